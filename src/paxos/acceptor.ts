@@ -3,7 +3,7 @@
  *
  *   Prepare ─▶ Promise        Accept ─▶ Accepted, to everybody
  *
- * Always holds: it promises and accepts nothing below its highest promise. A promise or vote leaves this server only
+ * Invariant: it promises and accepts nothing below its highest promise. A promise or vote leaves this server only
  * once it is durable. A server that is not a voter does neither, because it may have forgotten what it said
  * (identity.ts).
  */
@@ -15,13 +15,13 @@ import { ROUNDS_AHEAD } from './options';
 import type { Parts } from './parts';
 
 export class Acceptor {
-  /** The votes of the current call. They leave in one message. */
+  /** The votes cast during the current call. They are sent in one message. */
   private votes: { ballot: Ballot; rounds: RoundRange[] } | undefined;
 
   constructor(private readonly parts: Parts) {}
 
   /**
-   * Phase 1. Refuses a candidate that lacks rounds which are cut off here: it would not learn what was chosen in them.
+   * Phase 1. Refuses a candidate that lacks rounds which this server has truncated, since it could not learn their values.
    * @returns whether this server has promised the ballot, now or earlier
    */
   onPrepare(from: number, { ballot, from: start }: Prepare, question: QuestionId): boolean {
@@ -45,7 +45,7 @@ export class Acceptor {
     if (this.isTooFarAhead(entry.round)) return this.parts.ignore('too far ahead');
     const held = memory.log.get(entry.round);
     const again = held !== undefined && sameBallot(held.ballot, entry.ballot);
-    // Impossible between servers with the same history. If it happens, they notice when they compare their states.
+    // A conflicting value is impossible between servers with the same history. If they diverged, comparing states detects it.
     if (held && (again || entry.round < memory.committed) && !isSame(held, entry))
       return this.parts.ignore('other value');
     if (!again) memory.accept(entry);
@@ -62,7 +62,7 @@ export class Acceptor {
     this.parts.outbox.afterDurable({ type: 'loopback', message });
   }
 
-  /** The rounds of the next window are never too far ahead. So a server that has caught up can always vote. */
+  /** Whether a round is too far beyond `committed` to accept. The next `windowRounds` never are, so a caught-up server can vote. */
   private isTooFarAhead(round: Round): boolean {
     const { memory, limits } = this.parts;
     const isFull = memory.log.openBytes >= limits.aheadBytes;

@@ -45,7 +45,7 @@ export class Backlog {
     this.waitingBytes = 0;
   }
 
-  /** Copies the rest only after taking at least as many, so the work for each command stays constant. */
+  /** Frees the slots of taken commands once they are half of the array, so that `take` costs amortized constant time. */
   private releaseTaken(): void {
     if (this.head * 2 < this.commands.length) return;
     this.commands = this.commands.slice(this.head);
@@ -54,8 +54,8 @@ export class Backlog {
 }
 
 /**
- * Takes one command of each backlog in turn, so that a long backlog does not hold up the others.
- * @param maxBytes the most bytes of a batch. A single larger command is a batch of its own
+ * Builds a batch from the backlogs round-robin, so that a long backlog does not hold up the others.
+ * @param maxBytes the maximum size of a batch. A single larger command is a batch of its own
  */
 export function takeBatch(backlogs: Iterable<Backlog>, maxBytes: number): readonly Uint8Array[] {
   const batch: Uint8Array[] = [];

@@ -1,6 +1,6 @@
 import { countTo, type Of, record } from '../lib/schema';
 
-/** The most servers in a cluster. */
+/** The maximum number of servers in a cluster. */
 export const MAX_SERVERS = 16;
 
 /** The number of a server in its cluster: 1, 2, … */
@@ -31,22 +31,22 @@ export function sameBallot(a: Ballot, b: Ballot): boolean {
 }
 
 /**
- * Each generation of members (members.ts) has a range of its own for the counters of ballots and for incarnations. So a message
- * shows which generation it belongs to.
+ * Each generation of members (members.ts) has its own range, of this size, for ballot counters and incarnation numbers. A
+ * message's generation can therefore be derived from the ballot or incarnation in it.
  */
 const GENERATION_SPAN = 2 ** 32;
 
-/** The generation of a ballot's counter, or of an incarnation. */
+/** The generation of members to which a ballot counter or an incarnation number belongs. */
 export function generationOf(counter: number): number {
   return Math.floor(counter / GENERATION_SPAN);
 }
 
-/** Below all ballots of a generation, and above those of earlier ones. For the founders this is NO_BALLOT. */
+/** A ballot below all real ballots of a generation, and above those of earlier ones. NO_BALLOT for generation 0. */
 export function floorOf(generation: number): Ballot {
   return { counter: generation * GENERATION_SPAN, server: 0 };
 }
 
-/** As logs show it: `4.2` is counter 4 of server 2, and `1:4.2` the same after one change of members. */
+/** Formats a ballot for logs: `4.2` is counter 4 of server 2, and `1:4.2` is the same after one membership change. */
 export function showBallot({ counter, server }: Ballot): string {
   const generation = generationOf(counter);
   return `${generation > 0 ? `${generation}:` : ''}${counter % GENERATION_SPAN}.${server}`;

@@ -4,8 +4,7 @@
  *   PreVote(ballot, committed) ─▶ PreVoteReply(granted, promised, leader, committed)
  *   Prepare(ballot, from)      ─▶ Promise(granted, ballot, page, next), page by page
  *
- * This file keeps which servers the candidate asks, what they answered, and how long it may take. election.ts keeps the role
- * itself.
+ * This file tracks the candidate's requests, the replies and its time limit. election.ts owns the role itself.
  */
 import { type Ballot, compareBallots, type Round, type ServerId } from './ballot';
 import type { AcceptedValue, CrashVector, PromiseMessage } from './messages';
@@ -21,7 +20,7 @@ import { Quorum } from './quorum';
 export class PreVotes {
   private readonly granted = new Set<ServerId>();
   private readonly refused = new Set<ServerId>();
-  /** When to ask each peer again that has not granted its vote. */
+  /** When to retry the request, for each peer that has not granted its pre-vote. */
   private readonly askAgainMs = new Map<ServerId, number>();
 
   constructor(
@@ -36,7 +35,7 @@ export class PreVotes {
     return this.granted.size >= this.parts.membership.majority;
   }
 
-  /** So many refused that the others are not a majority. */
+  /** Whether so many peers refused that a majority is no longer possible. */
   get lost(): boolean {
     const { servers, majority } = this.parts.membership;
     return servers.length - this.refused.size < majority;
@@ -48,7 +47,7 @@ export class PreVotes {
     this.askAgainMs.delete(from);
   }
 
-  /** Asks again soon: a server that has just started refuses, and votes a moment later. */
+  /** Records a refusal and schedules an early retry, because a peer that has just started refuses but can vote a moment later. */
   onRefused(from: ServerId): void {
     if (this.granted.has(from)) return;
     this.refused.add(from);
@@ -84,10 +83,10 @@ export class PhaseOne {
   readonly adopted = new Map<Round, AcceptedValue>();
   private readonly from: Round;
   private readonly promises: Quorum;
-  /** For each peer that has not promised yet: the page to ask for, and when to ask again. */
+  /** For each peer that has not promised yet: the first round of the page to request, and when to retry. */
   private readonly awaited = new Map<ServerId, { from: Round; askAgainMs: number }>();
 
-  /** Promises the ballot to itself. The peers are asked once that promise is durable. */
+  /** The candidate first promises the ballot itself. Prepare is sent to the peers once that promise is durable. */
   constructor(
     private readonly parts: Parts,
     readonly ballot: Ballot,
@@ -108,7 +107,7 @@ export class PhaseOne {
     return this.promises.reached;
   }
 
-  /** One page of a granted promise. The caller has already merged its crash vector. */
+  /** Handles one page of a granted promise. The caller has already merged the message's crash vector. */
   onPromise(from: ServerId, promise: PromiseMessage): void {
     const awaited = this.awaited.get(from);
     if (awaited?.from !== promise.from) return this.parts.ignore('late answer');
@@ -125,15 +124,13 @@ export class PhaseOne {
     this.promises.add(from, incarnation);
   }
 
-  /** Refused, but not for a higher ballot. Asks again soon: a server that has just started votes a moment later. */
+  /** Schedules an early retry after a refusal that names no higher ballot: a peer that has just started can vote a moment later. */
   onRefused(from: ServerId): void {
     const awaited = this.awaited.get(from);
     if (awaited) awaited.askAgainMs = this.parts.nowMs + this.parts.limits.heartbeatMs;
   }
 
-  /**
-   * Some servers lost their memory. Their promises no longer count, and they are asked again from the first page on.
-   */
+  /** Discards the promises of servers that lost their state, and restarts every incomplete promise from its first page. */
   onIncarnations(vector: CrashVector): void {
     this.promises.discardStale(vector);
     for (const peer of this.parts.membership.peers) {
@@ -161,39 +158,39 @@ export class PhaseOne {
   }
 }
 
-/** The most time that a candidate gets, in election timeouts. */
+/** The upper bound on a candidate's time limit, in election timeouts. */
 const MOST_TIMEOUTS = 64;
 
 /**
- * How long a candidate may take, this server or another one. It follows from earlier elections, because a promise is
- * sent only once it is durable and disks may be slow. If every candidate gave up too early, no leader would ever be
- * elected.
+ * The adaptive time limit for a candidate, whether this server or another. It is derived from earlier elections, because a
+ * promise is sent only once it is durable and disks may be slow. With a fixed limit that is too short, every candidate would give
+ * up and no leader would ever be elected.
  */
 export class CandidateTime {
-  /** In election timeouts. */
+  /** The current time limit, in election timeouts. */
   timeouts = 1;
   private sinceMs: number | undefined;
 
-  /** A candidate has raised its ballot. */
+  /** Starts timing an election when a candidate raises its ballot, unless one is being timed already. */
   start(nowMs: number): void {
     this.sinceMs ??= nowMs;
   }
 
-  /** Nobody was elected in time. The next candidate gets twice as long. */
+  /** Doubles the time limit after an election that timed out. */
   onTimeout(): void {
     if (this.sinceMs === undefined) return;
     this.sinceMs = undefined;
     this.timeouts = Math.min(2 * this.timeouts, MOST_TIMEOUTS);
   }
 
-  /** There is a leader. The next candidate gets as long as this election took. */
+  /** Sets the time limit to the duration of the election that just succeeded, but at least one election timeout. */
   onElected(nowMs: number, electionTimeoutMs: number): void {
     if (this.sinceMs === undefined) return;
     this.timeouts = Math.max(1, (nowMs - this.sinceMs) / electionTimeoutMs);
     this.sinceMs = undefined;
   }
 
-  /** Whether no candidate is trying, or the present one has used up its time. */
+  /** Whether no election is in progress, or the current one has exceeded its time limit. */
   isOver(nowMs: number, electionTimeoutMs: number): boolean {
     return this.sinceMs === undefined || nowMs - this.sinceMs >= this.timeouts * electionTimeoutMs;
   }

@@ -1,11 +1,11 @@
 /**
  * Fetches committed rounds that this server missed, because messages got lost or it was down.
  *
- *   RequestValue ─▶ Values, page by page, one question at a time
+ *   RequestValue ─▶ Values, page by page, one request at a time
  *
- * It starts when a round is known to be chosen and has not arrived within a heartbeat interval. It asks the leader
- * first and then, if no answer comes, the others in turn. Rounds that nobody has committed yet are left to the leader.
- * If a peer has cut off the missing rounds, a `behind` effect says so: this server may need a snapshot.
+ * Catch-up starts when a round is known to be chosen and has not arrived within a heartbeat interval. It tries the leader first
+ * and, after a timeout, the other peers in turn. Rounds that no server has committed yet are left to the leader. If a peer has
+ * truncated the missing rounds, a `behind` effect reports that this server may need a snapshot.
  */
 import type { Round, ServerId } from './ballot';
 import type { QuestionId } from './effects';
@@ -16,14 +16,14 @@ export class CatchUp {
   /** This server has been waiting since `sinceMs` for all rounds below `round`. */
   private goal: { readonly round: Round; readonly sinceMs: number } | undefined;
   private asked: { readonly peer: ServerId; readonly from: Round; readonly sinceMs: number } | undefined;
-  /** How many questions in a row brought nothing. Decides who is asked next. */
+  /** Consecutive requests that made no progress. Selects the peer to try next. */
   private failures = 0;
-  /** The last `behind` effect: which peer had cut off the missing rounds, the first of them, and when. */
+  /** The last `behind` effect, to avoid repeating it: the peer that had truncated its log, the first missing round, and when. */
   private cutOff: { readonly peer: ServerId; readonly missing: Round; readonly atMs: number } | undefined;
 
   constructor(
     private readonly parts: Parts,
-    /** All rounds below are known to be chosen, by the votes that this server heard. */
+    /** All rounds below this are known to be chosen, from the votes that this server received. */
     private readonly chosen: () => Round,
     private readonly leader: () => ServerId,
   ) {}
@@ -42,7 +42,7 @@ export class CatchUp {
     else if (!this.asked && nowMs - this.goal.sinceMs >= limits.heartbeatMs) this.ask(this.nextPeer());
   }
 
-  /** Asks a peer whether it knows more. While a connection was down, broadcasts were lost. */
+  /** Requests newer rounds from a peer unless a request is pending. Used after a reconnect, since broadcasts were lost meanwhile. */
   check(peer: ServerId): void {
     if (!this.asked) this.ask(peer);
   }
@@ -61,7 +61,7 @@ export class CatchUp {
     outbox.reply(from, question, message);
   }
 
-  /** The caller has already passed the values to the learner. @param news whether more rounds are committed now */
+  /** Handles a reply whose values the learner has already received. @param news whether they advanced the commit position */
   onAnswer(from: ServerId, answer: Values, news: boolean): void {
     if (this.asked?.peer !== from || this.asked.from !== answer.from) return this.parts.ignore('late answer');
     this.asked = undefined;
@@ -75,7 +75,7 @@ export class CatchUp {
     if (answer.committed > this.parts.memory.committed) this.ask(from);
   }
 
-  /** The log continues from a snapshot. Asks at once for the rounds after it. */
+  /** Called after a snapshot was installed. Requests the rounds after it at once. */
   onInstalled(): void {
     this.asked = undefined;
     this.failures = 0;
@@ -83,7 +83,7 @@ export class CatchUp {
     if (this.behind > 0) this.ask(this.nextPeer());
   }
 
-  /** Reports the same peer again only after progress. A `new` server reports nothing: it first has to become a voter. */
+  /** Emits `behind`, for the same peer again only after progress. A `new` server emits nothing until it has become a voter. */
   private onCutOff(peer: ServerId, first: Round): void {
     const { memory, nowMs, limits, outbox } = this.parts;
     const { cutOff } = this;
@@ -94,7 +94,7 @@ export class CatchUp {
     outbox.emit({ type: 'behind', peer, first });
   }
 
-  /** A peer whose connection has closed is probably down. If it answers later all the same, its values are used. */
+  /** The request timeout: shorter for a disconnected peer, which is probably down. Values in a late reply are still used. */
   private patienceMs(peer: ServerId): number {
     const { peers, limits } = this.parts;
     return peers.get(peer).linked ? limits.questionTimeoutMs : limits.heartbeatMs;
@@ -119,8 +119,8 @@ export class CatchUp {
   }
 
   /**
-   * The leader first, then the others in turn. Peers that have committed more than this server come before those that
-   * have not.
+   * The peer to fetch from: the leader first, then the others in turn. If any peers have committed more than this server, only
+   * those are tried.
    */
   private nextPeer(): ServerId | undefined {
     const { membership, memory, peers } = this.parts;

@@ -1,7 +1,4 @@
-/**
- * What a replica wants done. It does nothing itself: carry out the effects of each call in their order, before the next
- * call.
- */
+/** The I/O that a replica requests, since it performs none itself. Carry out each call's effects in order, before the next call. */
 import type { Ballot, Round, ServerId } from './ballot';
 import type { Ticket } from './members';
 import type { AcceptedValue, Answer, BroadcastMessage, CrashVector, Question, Spoken, Standing } from './messages';
@@ -10,15 +7,15 @@ import type { AcceptedValue, Answer, BroadcastMessage, CrashVector, Question, Sp
 export interface HardState {
   /** The highest ballot promised. */
   readonly promised: Ballot;
-  /** Every round below is chosen, and its value is in the log. May lag behind what was committed. */
+  /** Every round below this is chosen, and its value is in the log. It is written lazily, so it may lag the commit position. */
   readonly committed: Round;
-  /** 0: this server has no incarnation yet. */
+  /** This server's incarnation number (identity.ts); 0 if it has none yet. */
   readonly incarnation: number;
   readonly standing: Standing;
   readonly vector: CrashVector;
-  /** What each server has said in the incarnation that the vector has of it. In the vector's order. */
+  /** The highest ballot and the vote count that each server reported in its incarnation in `vector`, in the same order. */
   readonly spoken: readonly Spoken[];
-  /** Missing until this server issues a ticket or enters a later generation. `disk` is that of its tickets, or ''. */
+  /** The current membership; absent until this server issues a ticket or enters a later generation. `disk`: its disk ID, or ''. */
   readonly members?: { readonly generation: number; readonly servers: readonly ServerId[]; readonly disk: string };
 }
 
@@ -26,39 +23,39 @@ export interface HardState {
 export interface DurableWrite {
   /** Replaces the state written before. */
   readonly state?: HardState;
-  /** Each replaces what was written for its round before. */
+  /** Newly accepted values. Each replaces any value written for the same round before. */
   readonly accepted?: readonly AcceptedValue[];
-  /** Rounds below may be deleted: a snapshot, durable since before, has their effect. */
+  /** Rounds below this may be deleted, because a snapshot that is already durable covers them. */
   readonly cut?: Round;
 }
 
 /** Everything that a server has written, as it finds it when it starts. */
 export interface StoredState {
   readonly state: HardState;
-  /** The lowest round kept; 0 if the log was never cut. */
+  /** The lowest round kept; 0 if the log was never truncated. */
   readonly first: Round;
   /** Every accepted value from `first` on, in order of rounds. There may be gaps above `state.committed`. */
   readonly accepted: readonly AcceptedValue[];
 }
 
-/** Identifies a question that a peer asked, so that the answer reaches it. The replica only passes it on. */
+/** Identifies a peer's request, so that you can route the reply. Opaque to the replica. */
 export type QuestionId = number;
 
 export type Role = 'follower' | 'candidate' | 'leader';
 
-/** Why a server has another role or another leader now, in words for a log. */
+/** Why a server's role or leader changed, as text for a log. */
 export type RoleReason =
-  // It leads, or follows this leader:
+  // The server became leader, or follows a new leader:
   | 'elected by a majority'
   | 'heard from it'
   | 'other servers follow it'
-  // It has no leader, and maybe stands for election:
+  // The server has no leader, and may become a candidate:
   | 'no heartbeat for an election timeout'
   | 'the connection to the leader closed'
   | 'the leader stepped down'
   | 'the members changed'
   | 'another server stands for election'
-  // It does not lead any more, or was not elected:
+  // The server stepped down, or lost the election:
   | 'a higher ballot was seen'
   | 'no majority answered for an election timeout'
   | 'no majority promised in time'
@@ -76,11 +73,11 @@ export type Effect =
   | { readonly type: 'broadcast'; readonly message: BroadcastMessage }
   /** Pass the message to `step` of this same replica, from its own id. This is how a server counts its own vote. */
   | { readonly type: 'loopback'; readonly message: BroadcastMessage }
-  /** Ask one peer. Pass its answer to `step`. If none comes, the replica asks again. */
+  /** Send a request to one peer, and pass its reply to `step`. The replica retries if no reply arrives. */
   | { readonly type: 'ask'; readonly to: ServerId; readonly message: Question }
-  /** Answer a question that came by `step`. */
+  /** Send the reply to a request that was passed to `step`. */
   | { readonly type: 'reply'; readonly to: ServerId; readonly question: QuestionId; readonly message: Answer }
-  /** Commands wait to be proposed: call `tick` after this time, even if it is not due yet. */
+  /** Call `tick` after this delay, ahead of the regular interval if necessary, because commands are waiting to be proposed. */
   | { readonly type: 'wake'; readonly afterMs: number }
   /**
    * The round is committed: apply its value. Needs no write of yours, because a majority has the value on disk. Each
@@ -94,16 +91,13 @@ export type Effect =
   | { readonly type: 'role'; readonly role: Role; readonly leader: Ballot; readonly reason: RoleReason }
   /** The answer to `issueTicket`. */
   | { readonly type: 'ticket'; readonly ticket: Ticket }
-  /** These servers vote from the next round on. If this one is not among them, it only catches up and lets others do so. */
+  /** The membership changed: these servers vote from the next round on. Any other server only fetches and serves committed rounds. */
   | { readonly type: 'members'; readonly servers: readonly ServerId[] }
   /**
-   * The peer has cut off rounds that this server lacks; its log starts at `first`. Get a snapshot, make it durable,
-   * then call `install`. The replica keeps asking other peers for the rounds meanwhile. Comes again after progress, or
-   * from another peer.
+   * The peer has truncated rounds that this server lacks; its log starts at `first`. Fetch a snapshot, make it durable, then call
+   * `install`. Meanwhile the replica keeps requesting the rounds from other peers. The effect is repeated only after progress, or
+   * for another peer.
    */
   | { readonly type: 'behind'; readonly peer: ServerId; readonly first: Round }
-  /**
-   * f+1 servers lost their memory, and with it maybe committed values. Nothing is safe any more: stop, and tell a
-   * person.
-   */
+  /** A majority of the servers lost their state, so committed values may be lost. Stop the server and alert an operator. */
   | { readonly type: 'halt'; readonly reason: string };

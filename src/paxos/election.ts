@@ -1,6 +1,6 @@
 /**
- * Who leads. Follows a leader, notices when it is gone, stands for election, and stops leading when no majority answers. Owns
- * the role and its timer; knows nothing about values.
+ * Leader election. Follows a leader, detects its failure, stands for election, and steps down when no majority replies. Owns the
+ * role and the election timer, and never handles values.
  *
  *   follower ── no heartbeat ──▶ candidate: pre-votes ── majority ──▶ candidate: phase 1 ── majority ──▶ leader
  *       ▲                              │ refused                            │ too slow                  │ no majority
@@ -8,8 +8,8 @@
  *
  * A leader or candidate that promises a higher ballot, or is overloaded, becomes a follower.
  *
- * Always holds: a ballot is raised only after a majority said that it has no leader either. One rule here matters for safety: a
- * leader or candidate that has promised a higher ballot steps down. Everything else only affects how soon there is a leader.
+ * Invariant: a server raises its ballot only after a majority said that it has no leader either. Only one rule here matters for
+ * safety: a leader or candidate that has promised a higher ballot steps down. The rest affects how soon there is a leader.
  */
 import { type Ballot, compareBallots, floorOf, NO_BALLOT, type ServerId, sameBallot } from './ballot';
 import { CandidateTime, PhaseOne, PreVotes } from './candidacy';
@@ -22,11 +22,11 @@ import type { Proposer } from './proposer';
 
 export class Election {
   role: Role = 'follower';
-  /** The ballot that this server stands for or leads in; NO_BALLOT for a follower. */
+  /** This server's own ballot as a candidate or leader; NO_BALLOT for a follower. */
   ballot: Ballot = NO_BALLOT;
   /**
-   * The ballot of the leader that takes this server's commands, its own if it leads; NO_BALLOT if there is none. During
-   * pre-votes this is still the ballot of the silent leader, because other servers may still hear it.
+   * The ballot of the leader to which this server sends commands (its own if it leads); NO_BALLOT if there is none. During
+   * pre-votes this is still the ballot of the unresponsive leader, because other servers may still be in contact with it.
    */
   leader: Ballot = NO_BALLOT;
   /** A candidate collects pre-votes first, then promises. */
@@ -38,7 +38,7 @@ export class Election {
   /** The highest counter seen in any ballot. */
   private highestCounter = 0;
   private leaderHeardMs = Number.NEGATIVE_INFINITY;
-  /** When a follower stands for election, or a candidate gives up; and why it does so. */
+  /** The election deadline, at which a follower becomes a candidate or a candidate gives up, and the reason to report then. */
   private dueMs = 0;
   private dueReason: RoleReason = 'no heartbeat for an election timeout';
   private reported: { readonly role: Role; readonly leader: Ballot } = { role: 'follower', leader: NO_BALLOT };
@@ -50,7 +50,7 @@ export class Election {
     this.heartbeats = new Heartbeats(parts);
   }
 
-  /** This server has started, or has become a voter. A cluster of one does not wait for anybody. */
+  /** Starts the election timer, at startup or when this server becomes a voter. A single-server cluster elects itself at once. */
   start(): void {
     const { nowMs, membership, memory } = this.parts;
     // A candidate that got this server's promise before the restart may still be trying.
@@ -88,15 +88,15 @@ export class Election {
   }
 
   /**
-   * The log continues from a snapshot, which does not say in which ballots its rounds were chosen. It may have been a
-   * higher one than this server leads in. If it announced those rounds in its own ballot, followers would commit what
-   * it had proposed for them.
+   * Steps down after a snapshot was installed. A snapshot does not record in which ballots its rounds were chosen, and one may be
+   * higher than this leader's. If the leader announced those rounds as committed in its own ballot, followers would commit the
+   * values that it had proposed for them, instead of the chosen ones.
    */
   onInstalled(): void {
     if (this.role !== 'follower') this.becomeFollower('a snapshot was installed', NO_BALLOT, RETRY_SHARE);
   }
 
-  /** A peer has entered this generation. It could not answer what it was asked before. */
+  /** Retries election requests to a peer that has just entered this generation of members and could not answer them before. */
   onArrived(peer: ServerId): void {
     this.preVotes?.askAgain(peer);
     this.phaseOne?.onRefused(peer);
@@ -110,13 +110,13 @@ export class Election {
     this.dueReason = 'the connection to the leader closed';
   }
 
-  /** Leader: whether a majority answered within an election timeout. Others: whether they heard a leader within one. */
+  /** On the leader: whether a majority replied within an election timeout. Elsewhere: whether a leader's message arrived in one. */
   get majority(): boolean {
     if (this.role === 'leader') return this.heartbeats.hasQuorum;
     return this.followed.server !== 0 && this.parts.nowMs - this.leaderHeardMs < this.parts.limits.electionTimeoutMs;
   }
 
-  /** The ballot of the leader, unless this server doubts that it is still there; else NO_BALLOT. */
+  /** The current leader's ballot; NO_BALLOT if there is no leader, or if this server is a candidate to replace it. */
   get followed(): Ballot {
     return this.role === 'candidate' ? NO_BALLOT : this.leader;
   }
@@ -139,7 +139,7 @@ export class Election {
   }
 
   /**
-   * Another server voted in this ballot, so the ballot has, or had, a leader.
+   * Handles a peer's vote. A vote proves that its ballot has, or had, a leader, so the leader of a lower ballot steps down.
    * @param sentMs when this server sent the Accept that the vote answers; undefined if it is not in flight here
    */
   onVote(from: ServerId, ballot: Ballot, sentMs: number | undefined): void {
@@ -149,7 +149,7 @@ export class Election {
     else if (compareBallots(ballot, this.ballot) > 0) this.becomeFollower('a higher ballot was seen');
   }
 
-  /** This server has promised a candidate its ballot, and gives it time to become leader. */
+  /** Called after this server promised a candidate's ballot. Resets the election timer to give that candidate time to win. */
   onPromised(ballot: Ballot): void {
     this.note(ballot);
     if (sameBallot(ballot, this.leader)) return;
@@ -157,7 +157,7 @@ export class Election {
     this.becomeFollower('another server stands for election', NO_BALLOT, this.candidateTime.timeouts);
   }
 
-  /** A server that was sent commands replies that it does not lead. */
+  /** Handles a NotLeader reply to forwarded commands: if the sender was this server's leader and has stepped down, forgets it. */
   onNotLeader(from: ServerId, leader: Ballot): void {
     this.note(leader);
     if (this.role !== 'follower' || this.leader.server !== from || leader.server === from) return;
@@ -166,8 +166,8 @@ export class Election {
   }
 
   /**
-   * What to answer to a heartbeat; undefined: nothing.
-   * @param followed whether the leader that this server follows sent it
+   * The reply to a heartbeat; undefined if none should be sent.
+   * @param followed whether the heartbeat came from the leader that this server follows
    */
   answerTo({ ballot, beat }: Heartbeat, followed: boolean): Alive | undefined {
     const { memory, options } = this.parts;
@@ -179,8 +179,8 @@ export class Election {
   }
 
   /**
-   * Whether this server has promised a ballot to a candidate that then failed. It cannot follow a leader with a lower ballot,
-   * and tells that leader so.
+   * Whether this server has promised a ballot to a candidate that then failed. It cannot follow a leader with a lower ballot, so
+   * it answers that leader's heartbeats with the promised ballot, which triggers a new election.
    */
   private get isStuck(): boolean {
     const { memory, nowMs, limits } = this.parts;
@@ -190,7 +190,7 @@ export class Election {
 
   // ---- pre-votes ----------------------------------------------------------------------------------------------------
 
-  /** Stands for election: asks for pre-votes in a ballot above all that it has seen. */
+  /** Becomes a candidate: requests pre-votes for a ballot higher than any that this server has seen. */
   stand(reason: RoleReason): void {
     const { memory, me } = this.parts;
     this.becomeFollower(reason, this.role === 'follower' ? this.leader : NO_BALLOT);
@@ -232,7 +232,7 @@ export class Election {
     if (committed < memory.log.first || memory.committed > committed + limits.windowRounds) return false;
     if (this.role === 'leader') return !this.heartbeats.hasQuorum;
     const { server } = this.followed;
-    // If the leader itself asks, it does not lead any more.
+    // Grant if there is no leader, its connection closed, or it requests the pre-vote itself and so has stepped down.
     if (server === 0 || server === from || !peers.get(server).linked) return true;
     return nowMs - this.leaderHeardMs >= limits.electionTimeoutMs;
   }
@@ -244,9 +244,9 @@ export class Election {
   }
 
   /**
-   * A peer refused its pre-vote because it has a leader, which this server does not hear. It can forward commands to
-   * that leader and catch up. But it reports no majority until it hears the leader itself, so its clients move to
-   * servers that answer sooner.
+   * Follows a leader that a peer named when refusing a pre-vote, although no heartbeat of that leader arrives here. This server
+   * can then forward commands and catch up. It reports no majority until the leader's messages arrive, so that its clients move
+   * to servers that respond sooner.
    */
   private followUnheard(from: ServerId, leader: Ballot): void {
     this.becomeFollower('other servers follow it', leader, leader.server === from ? 1 : RETRY_SHARE);
@@ -266,7 +266,7 @@ export class Election {
     if (this.phaseOne.won) this.becomeLeader(this.phaseOne);
   }
 
-  /** An answer to Prepare. The caller has already merged its crash vector. */
+  /** Handles a reply to Prepare. The caller has already merged the reply's crash vector. */
   onPromise(from: ServerId, promise: PromiseMessage): void {
     this.note(promise.promised);
     if (!this.phaseOne || !sameBallot(promise.ballot, this.ballot)) return this.parts.ignore('late answer');
@@ -291,7 +291,7 @@ export class Election {
     this.heartbeats.start(ballot);
   }
 
-  /** An answer to a heartbeat of this leader, or of another one. */
+  /** Handles a heartbeat reply. Replies are broadcast, so it may answer another leader's heartbeat. */
   onAlive(from: ServerId, { ballot, beat }: Alive): void {
     this.note(ballot);
     if (this.role !== 'leader') return;
@@ -327,10 +327,7 @@ export class Election {
     this.leader = leader;
   }
 
-  /**
-   * Tells the server what changed. Pre-votes are not reported: until a ballot is raised, they change nothing for
-   * anybody.
-   */
+  /** Emits a `role` effect if the role or the leader changed. The pre-vote phase is not reported, since it raises no ballot. */
   private report(reason: RoleReason): void {
     const { role, leader, reported } = this;
     if (role === reported.role && sameBallot(leader, reported.leader)) return;
@@ -338,7 +335,7 @@ export class Election {
     this.parts.outbox.emit({ type: 'role', role, leader, reason });
   }
 
-  /** Sets the time at which this server acts: at random between one and two times as many election timeouts. */
+  /** Resets the election deadline to a random time between `timeouts` and 2 × `timeouts` election timeouts from now. */
   private setTimer(timeouts = 1): void {
     this.dueMs = this.parts.laterMs(this.parts.limits.electionTimeoutMs * timeouts);
     this.dueReason = 'no heartbeat for an election timeout';

@@ -3,19 +3,18 @@
  *
  *   Forward(serial) ─▶ Taken(serial) | NotLeader(serial)
  *
- * Always holds while the leader's ballot stays the same: no command is lost or overtakes another one. A batch without
- * an answer is sent again with the same commands and serial. The leader may then get it twice, which the state machine
- * has to recognize. When the ballot changes, everything is dropped, and whoever proposed it proposes it again. A leader
- * without room says so, and is asked again a little later.
+ * Invariant: while the leader's ballot stays the same, no command is lost or reordered. An unanswered batch is resent with the
+ * same commands and serial, so the leader may get it twice and the state machine must deduplicate. When the ballot changes, all
+ * queued commands are dropped and the caller proposes them again. If the leader's queue is full, the batch is retried later.
  *
- * A follower may hear the leader and yet not reach it. If it has nothing to forward, it sends an empty batch now and
- * then, to notice that before a client posts.
+ * The connection to the leader may work in one direction only. An idle follower therefore sends an empty batch periodically, to
+ * detect that before a client posts.
  */
 import { Backlog, takeBatch } from './backlog';
 import type { ServerId } from './ballot';
 import type { Parts } from './parts';
 
-/** The leader counts as unreachable after this many question timeouts without an answer. */
+/** The leader counts as unreachable after this many request timeouts without a reply. */
 const MOST_TIMEOUTS = 2;
 
 export class Forwarder {
@@ -51,7 +50,7 @@ export class Forwarder {
     this.answeredMs = this.parts.nowMs;
   }
 
-  /** The leader has no room for the last batch. */
+  /** Schedules a retry, one heartbeat interval from now, of the batch that the leader refused because its queue is full. */
   onNoRoom(): void {
     if (this.out) this.out.dueMs = this.parts.nowMs + this.parts.limits.heartbeatMs;
     this.answeredMs = this.parts.nowMs;
@@ -63,7 +62,7 @@ export class Forwarder {
     return !this.out || nowMs - this.answeredMs < MOST_TIMEOUTS * limits.questionTimeoutMs;
   }
 
-  /** Whether this answers the last batch, and comes from the server that it was sent to. */
+  /** Whether a reply is for the batch in flight, and comes from the server to which that batch was sent. */
   isAnswer(from: ServerId, serial: number): boolean {
     return this.out?.to === from && this.serial === serial;
   }

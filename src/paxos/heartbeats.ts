@@ -11,12 +11,12 @@ import type { Parts } from './parts';
 export class Heartbeats {
   private beat = 0;
   private dueMs = 0;
-  /** When each of the latest heartbeats was sent, by its number. */
+  /** Send times of recent heartbeats, by heartbeat number. */
   private readonly sentMs = new Map<number, number>();
 
   constructor(private readonly parts: Parts) {}
 
-  /** This server was elected just now, so a majority has answered just now. */
+  /** Starts the heartbeats of a newly elected leader. The election counts as a fresh reply from every peer. */
   start(ballot: Ballot): void {
     const { peers, nowMs } = this.parts;
     for (const peer of peers.all()) peer.answeredMs = nowMs;

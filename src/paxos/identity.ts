@@ -1,24 +1,24 @@
 /**
- * Who am I? A server that starts finds out whether it still knows everything that it has said. If it forgot promises or votes,
- * it must not vote as if it had made none, whether its disk is empty or an older copy. So each loss of memory begins a new
- * incarnation of the server, and all servers keep the highest known incarnation of each other in a crash vector. (Michael,
- * Ports, Sharma, Szekeres: Recovering Shared Objects Without Stable Storage, DISC 2017.)
+ * Detects whether a server has lost state. A server that forgot promises or votes, because its disk is empty or an older copy,
+ * must not vote as if it had made none. Each loss of state therefore begins a new incarnation of the server, and all servers keep
+ * the highest known incarnation of each other in a crash vector. (Michael, Ports, Sharma, Szekeres: Recovering Shared Objects
+ * Without Stable Storage, DISC 2017.)
  *
- *   Recover(0) ─▶ RecoverReply(known, spoken)     what do you know of me?
+ *   Recover(0) ─▶ RecoverReply(known, spoken)     what has the peer recorded about this server?
  *
- *   found on disk    peers say           then it is       and votes once
- *   incarnation i    nothing more        voter, i         now
- *   incarnation i    more                outdated, k+1    f+1 voters have told it everything (recovery.ts)
- *   nothing          k is the highest    recovering, k+1  f+1 voters have told it everything
- *   nothing          never heard of it   new, 1           all peers have noted it
+ *   found on disk    peers report        then it is       and votes once
+ *   incarnation i    nothing newer       voter, i         now
+ *   incarnation i    something newer     outdated, k+1    f+1 voters have sent it their state (recovery.ts)
+ *   nothing          k is the highest    recovering, k+1  f+1 voters have sent it their state
+ *   nothing          no record of it     new, 1           all peers have recorded its incarnation
  *
- * A peer knows more if it has heard of a later incarnation, or if this server told it, in the same incarnation, of a promise or
- * vote that is not on the disk. A voter asks again whenever a connection is made anew, because its whole machine may have been
- * put back to a backup while it ran. ADR 15 says which old copies this reveals, and why the others do no harm.
+ * "Something newer" is a later incarnation, or a promise or vote of the same incarnation that is not on this server's disk. A
+ * voter repeats the check on every new connection, because its whole machine may have been rolled back to a backup while it ran.
+ * ADR 15 says which old copies this detects, and why the others do no harm.
  *
  * A new incarnation needs a higher number than every incarnation that ever voted. Before an incarnation votes, f+1 voters have
- * noted its number. So any f+1 voters together know the highest one, and so do all peers together. A number that fewer servers
- * know may be used again: it never voted, and answers to it do not outlive the process that asked.
+ * recorded its number, so any f+1 voters together know the highest one, and so do all peers together. A number that fewer servers
+ * know may be reused: it never voted, and replies to it do not outlive the process that requested them.
  */
 import { type Ballot, compareBallots, type ServerId } from './ballot';
 import type { QuestionId } from './effects';
@@ -39,7 +39,7 @@ interface Answer {
 export class Identity {
   private questions: RecoveryQuestions;
   private readonly answers = new Map<ServerId, Answer>();
-  /** Set while this server asks for the number of its next incarnation: the standing that it will have in it. */
+  /** The standing that this server will have in its next incarnation. Set only while it determines that incarnation's number. */
   private becoming: 'outdated' | 'recovering' | undefined;
   /** Set while this server has an incarnation, but may not vote in it yet. */
   private recovery: Recovery | undefined;
@@ -70,19 +70,19 @@ export class Identity {
     if (!this.mayVote) this.openQuestions.tick();
   }
 
-  /** Another server asks. What it is told here must be durable first. */
+  /** Replies to a peer's Recover request, once everything that the reply reveals is durable. */
   onRecover(from: ServerId, message: Recover, question: QuestionId): void {
     this.parts.outbox.afterDurable({ type: 'reply', to: from, question, message: replyTo(this.parts, from, message) });
     this.onSign(from);
   }
 
-  /** The connection to a peer is new. The peer may know more about this server than the disk does. */
+  /** Rechecks this server's state on a new connection to a peer, which may have records of it that are newer than the disk. */
   onLinkUp(peer: ServerId): void {
     if (this.mayVote) this.questions.ask(peer);
     else this.onSign(peer);
   }
 
-  /** An answer. The caller has already merged its crash vector. */
+  /** Handles a RecoverReply. The caller has already merged the reply's crash vector. */
   onReply(from: ServerId, reply: RecoverReply): void {
     if (!this.openQuestions.isAnswer(from, reply)) return this.parts.ignore('late answer');
     if (this.hasForgotten(reply)) return this.beginAnew();
@@ -98,8 +98,8 @@ export class Identity {
   }
 
   /**
-   * Some servers lost their memory, so their answers no longer count. This server may be one of them: its disk is an
-   * older copy, or its folder was moved away and came back after another one had taken its place.
+   * Discards the replies of servers that have lost their state. If this server is one of them, starts a new incarnation: its disk
+   * is an older copy, or its data folder was moved away and came back after another had taken its place.
    */
   onIncarnations(): void {
     if (this.isOver && !this.becoming) return this.beginAnew();
@@ -126,15 +126,15 @@ export class Identity {
   }
 
   /**
-   * Whether this server, in its present incarnation, told a peer of something that is not on the disk. That counts before it may
-   * vote as well: the disk may be a copy from that time, and the server may have voted since.
+   * Whether a peer has recorded a promise or vote of this incarnation that is missing from the disk. This applies even before
+   * this server is a voter: the disk may be a copy from that stage, and the server may have voted after the copy was made.
    */
   private hasForgotten({ known, spoken }: RecoverReply): boolean {
     const { memory } = this.parts;
     return !this.becoming && known === memory.incarnation && !memory.remembers(spoken);
   }
 
-  /** A peer is there, and may not have answered yet. */
+  /** Called when a peer turns out to be reachable. Sends it a request soon if its reply is still needed. */
   private onSign(peer: ServerId): void {
     if (this.recovery) this.recovery.onSign(peer);
     else if (!this.mayVote && !this.answers.has(peer)) this.questions.askSoon(peer);
@@ -151,26 +151,26 @@ export class Identity {
     const all = answers.length === membership.peers.length;
     if (!this.becoming) {
       if (!all && !this.hasWaited(answers)) return;
-      // Only to be safe: the disk may be a copy so recent that no peer has noticed.
+      // As a precaution, adopt the peers' highest promise: the disk may be a copy so recent that no peer could detect it.
       for (const { promised } of answers) if (compareBallots(promised, memory.promised) > 0) memory.promise(promised);
       return this.becomeVoter();
     }
     const voters = answers.filter(({ standing }) => standing === 'voter');
-    // Whoever knows that it lost its memory is not new, even if all who answer have lost theirs.
+    // A `recovering` server had an earlier incarnation, so it must not start as `new` even if no peer has a record of it.
     const least = memory.standing === 'recovering' ? memory.firstIncarnation : 0;
     const known = Math.max(least, this.parts.incarnationOf(me), ...answers.map((answer) => answer.known));
     if (known > 0 && (all || voters.length >= membership.majority)) this.startAs(this.becoming, known + 1);
     else if (known === 0 && all) this.startAs('new', 1);
   }
 
-  /** Whether this server and others that remember something are a majority, and the rest has had its time to answer. */
+  /** Whether this server and the replying peers that kept their state form a majority, and the other peers have timed out. */
   private hasWaited(answers: readonly Answer[]): boolean {
     const { membership, nowMs, limits } = this.parts;
     const remembering = answers.filter(({ standing, incarnation }) => standing !== 'recovering' && incarnation > 0);
     return remembering.length + 1 >= membership.majority && nowMs - this.startedMs >= limits.questionTimeoutMs;
   }
 
-  /** This server forgot something. It stops voting, and asks which incarnations it has had. */
+  /** Called when this server has lost state. Stops voting, and asks the peers for its highest earlier incarnation. */
   private beginAnew(): void {
     const { memory } = this.parts;
     const { standing, incarnation } = memory;

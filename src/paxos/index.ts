@@ -23,38 +23,38 @@
  *   first                                 then
  *   the `write` of a `persist` effect     the effects in its `then`: promises and votes. If these leave earlier, a
  *                                         crash can make the cluster choose two values for one round
- *   your snapshot of the applied rounds   `cut`, which drops these rounds from the log
- *   a snapshot that you got from a peer   `install`, which continues the log behind it
+ *   your snapshot of the applied rounds   `cut`, which truncates these rounds from the log
+ *   a snapshot that you got from a peer   `install`, which continues the log after it
  *
  * Nothing else has to wait. That includes `commit`: by then a majority has the value on disk. After a restart the
  * replica commits again every round that is still in the log, so your state machine starts from its snapshot and skips
  * the rounds that the snapshot contains. Then call `install` with the end of that snapshot, in case the last process
  * stored a peer's snapshot and stopped before `install`.
  *
- * Messages are plain data: numbers, texts, lists and Uint8Arrays. Send them as you like. They may get lost, arrive
+ * Messages are plain data: numbers, strings, arrays and Uint8Arrays. Send them as you like. They may get lost, arrive
  * late, twice, or in another order. `examples/replicas.ts` is a whole cluster in one process.
  *
  * ## Changing the members
  *
- *   1. Start the newcomers with the founders as `servers`, and with `generation`. They catch up, and do not vote.
+ *   1. Start the new servers with the initial members as `servers`, and with `generation`. They catch up, and do not vote.
  *   2. Call `issueTicket` on each future member, and collect the tickets.
  *   3. Propose a command of yours with the `Change`. Your `changeIn` finds it in its value. Keep it in your snapshots, for
  *      `install`.
- *   4. Stop those who left once the new members have a leader.
+ *   4. Stop the removed servers once the new members have a leader.
  *
- * ## Words
+ * ## Terms
  *
  *   round         one slot of the log: 0, 1, 2, …
  *   value         what is agreed on in a round: the bytes of a batch of commands. The empty value does nothing (Nop)
  *   ballot        (counter, server). Each candidate uses a new one, and higher ballots win
- *   promise       an acceptor's word to accept nothing in a lower ballot any more
+ *   promise       an acceptor's guarantee to accept nothing in a lower ballot any more
  *   accept        to vote for a value in a round and a ballot
  *   chosen        accepted by a majority in one ballot. No other value can be chosen for that round
  *   committed     known to be chosen, like all rounds below. As a number: all rounds below it are committed
  *   majority      f+1 of 2f+1 servers. A quorum is a majority that said the same
- *   incarnation   the life of a server between two losses of its memory
+ *   incarnation   the life of a server between two losses of its stored state
  *   crash vector  the highest known incarnation of each server
- *   cut           to drop the log below a round, because a snapshot replaces it. `first` is the lowest round left
+ *   cut           to truncate the log below a round, because a snapshot replaces it. `first` is the lowest round left
  *   generation    the members between two changes: 0, 1, 2, …
  *   standing      whether a server may vote: new, starting, outdated, recovering, voter
  *
@@ -71,7 +71,7 @@
  *
  *   missing rounds                  server that is behind        one peer
  *     committed there, not here       ── RequestValue, by pages ▶  ── Values ───────▶   commit
- *     cut off there                   ── RequestValue ─────────▶   ── Values(first) ▶   `behind`, then `install`
+ *     truncated there                 ── RequestValue ─────────▶   ── Values(first) ▶   `behind`, then `install`
  *
  *   start                           server that starts           each peer
  *     what do you know of me?         ── Recover(0) ───────────▶   ── RecoverReply ─▶   vote, if nothing was forgotten
@@ -87,17 +87,17 @@
  *   election     who leads, and why that changes
  *   candidacy    pre-votes and phase 1
  *   heartbeats   whether a majority still answers the leader
- *   identity     who am I: does this server remember everything that it said?
- *   recovery     what did I miss: what a server that forgot something learns before it votes
+ *   identity     detects whether this server has lost promises or votes that it made
+ *   recovery     what a server that lost state fetches from its peers before it votes again
  *   members      how the members change, and why that is safe
  *   forwarder    sends a follower's commands to the leader
- *   backlog      commands that wait
+ *   backlog      the queue of commands that wait to be proposed or forwarded
  *   memory, log  what must survive a crash, and the rounds in it
  *   quorum       the servers, and whether enough of them answered
  *   parts        what the roles share
- *   view         the state as others may see it
+ *   view         a read-only view of the state
  *   invariants   what holds after every call, for tests
- *   ballot, messages, effects, options, error: the types in between
+ *   ballot, messages, effects, options, error: shared types
  */
 export { type Random, seededRandom } from '../lib/prng';
 export {

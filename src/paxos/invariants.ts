@@ -35,7 +35,7 @@ function checkLog({ parts: { memory, me } }: Replica): void {
   invariant(openBytes === log.openBytes, `server ${me}: ${openBytes} bytes are open, it counts ${log.openBytes}`);
 }
 
-/** Role, ballot and leader fit together. */
+/** Checks that the replica's role, own ballot and leader are consistent. */
 function checkRole({ parts: { memory, me }, election }: Replica): void {
   const { role, ballot, leader, phaseOne } = election;
   const where = `server ${me}, ${role}`;
@@ -61,7 +61,7 @@ function checkStanding({ parts: { memory, me, membership }, election }: Replica)
   invariant(isLatest, `server ${me}: votes as ${incarnation}, its vector says ${known}`);
 }
 
-/** All queues keep their limits. */
+/** Checks that all queues are within their limits. */
 function checkBounds({ parts: { limits, me, membership }, proposer, learner, election }: Replica): void {
   invariant(proposer.inFlight <= limits.windowRounds, `server ${me}: ${proposer.inFlight} rounds are in flight`);
   invariant(election.role === 'leader' || proposer.inFlight === 0, `server ${me}: proposes, yet does not lead`);

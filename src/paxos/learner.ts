@@ -3,7 +3,7 @@
  *
  *   Accepted: counts votes       Accept, Heartbeat: how far the leader has committed       Values: from catch-up.ts
  *
- * Always holds: a round is committed once, after all rounds below it. And if a committed value is held in ballot b, it
+ * Invariant: a round is committed once, after all rounds below it. And if a committed value is held in ballot b, it
  * was chosen in b or a lower ballot. This is why the three ways agree:
  * - Votes: a majority accepted in b, and the value held here was accepted in b as well.
  * - The leader of b says that the round is chosen, and the value held here was accepted in b. A leader steps down when
@@ -29,12 +29,12 @@ interface Tally {
 
 export class Learner {
   private readonly tallies = new Map<Round, Tally>();
-  /** The last committed value ended this generation. Nothing after it is committed here. */
+  /** Set once a committed value contains a membership change. This learner then stops; the next generation gets a new one. */
   change: Change | undefined;
 
   constructor(private readonly parts: Parts) {}
 
-  /** Commits again what was committed before this server stopped. */
+  /** Emits `commit` effects again for the rounds that were committed before the restart and are still in the log. */
   start(): void {
     const { log } = this.parts.memory;
     for (let round = log.first; round < log.committed; round += 1) {
@@ -44,7 +44,7 @@ export class Learner {
     }
   }
 
-  /** Votes of one server. The caller has already merged its crash vector. */
+  /** Counts one server's votes. The caller has already merged the message's crash vector. */
   onAccepted(from: ServerId, { ballot, rounds, vector, votes }: Accepted): void {
     // Without an incarnation of its own, this server keeps no crash vector and cannot tell which votes are void.
     if (this.parts.memory.incarnation === 0) return this.parts.ignore('not a voter');
@@ -57,19 +57,19 @@ export class Learner {
     this.commitChosen();
   }
 
-  /** The leader of this ballot says that all rounds below `committed` are chosen. */
+  /** Commits the rounds below `committed`, which the leader of `ballot` reports as chosen. */
   onLeaderCommitted(ballot: Ballot, committed: Round): void {
     const { memory } = this.parts;
     while (memory.committed < committed && !this.change) {
       const held = memory.log.get(memory.committed);
-      // A value of another ballot may not be the chosen one. Catch-up fetches that.
+      // A value accepted in another ballot may not be the chosen one, so leave that round to catch-up.
       if (!held || !sameBallot(held.ballot, ballot)) break;
       this.commitNext();
     }
     this.commitChosen();
   }
 
-  /** Values that a peer has committed, in order. There is no gap between them and what is committed here. */
+  /** Commits values fetched from a peer's committed log. They must be in order, with no gap after this server's committed rounds. */
   onValues(values: readonly AcceptedValue[]): void {
     for (const value of values) {
       const { memory } = this.parts;
@@ -82,27 +82,25 @@ export class Learner {
     this.commitChosen();
   }
 
-  /** The log continues from a snapshot. Votes for rounds below are not needed any more. */
+  /** Called after a snapshot was installed. Drops the vote counts of the rounds that it covers. */
   onInstalled(): void {
     const { committed } = this.parts.memory;
     for (const round of this.tallies.keys()) if (round < committed) this.tallies.delete(round);
     this.commitChosen();
   }
 
-  /** Some servers lost their memory. Votes of their earlier incarnations no longer count. */
+  /** Discards the votes that servers cast before they lost their state, that is, in an earlier incarnation. */
   onIncarnations(vector: CrashVector): void {
     for (const tally of this.tallies.values()) tally.voters.discardStale(vector);
   }
 
-  /**
-   * All rounds below are chosen, by the votes. One more than is committed if only the value of that round is missing.
-   */
+  /** All rounds below this are known to be chosen: `committed`, plus one if the next round has a quorum but its value is missing. */
   get chosen(): Round {
     const { committed } = this.parts.memory;
     return this.tallies.get(committed)?.voters.reached ? committed + 1 : committed;
   }
 
-  /** For how many rounds votes are being counted. At most ROUNDS_AHEAD. */
+  /** The number of rounds whose votes are being counted. At most ROUNDS_AHEAD. */
   get counting(): number {
     return this.tallies.size;
   }
@@ -115,7 +113,7 @@ export class Learner {
     }
   }
 
-  /** Counts only the highest ballot of a round. @returns undefined if this vote is in a lower one */
+  /** A round's vote count, which is kept for its highest ballot only. @returns undefined if `ballot` is lower than that */
   private tallyOf(round: Round, ballot: Ballot): Tally | undefined {
     const tally = this.tallies.get(round);
     const order = tally ? compareBallots(tally.ballot, ballot) : -1;

@@ -1,7 +1,7 @@
 /**
  * The rounds that this server holds:
  *
- *   below `first`              cut off, a snapshot replaces them
+ *   below `first`              truncated; a snapshot covers them
  *   `first` to `committed`     chosen, without gaps
  *   `committed` to `end`       accepted, but not known to be chosen; there may be gaps
  *
@@ -13,7 +13,7 @@ import { PaxosError } from './error';
 import type { AcceptedValue } from './messages';
 import type { PaxosLimits } from './options';
 
-/** Some rounds in order. `next` is where the next page starts; -1: there is none. */
+/** One page of log entries, in order. `next` is the round at which the next page starts; -1 if this is the last. */
 export interface Page {
   readonly accepted: readonly AcceptedValue[];
   readonly next: Round;
@@ -36,7 +36,7 @@ export class Log {
     return this.firstRound;
   }
 
-  /** All rounds below are chosen, and each value is here or cut off. */
+  /** All rounds below this are chosen. Their values are in the log unless they were truncated. */
   get committed(): Round {
     return this.committedRounds;
   }
@@ -73,7 +73,7 @@ export class Log {
     return entry;
   }
 
-  /** Drops all rounds below. @throws PaxosError `not-committed` */
+  /** Truncates the log below the given round. @throws PaxosError `not-committed` */
   cut(below: Round): void {
     if (below > this.committedRounds) {
       const message = `round ${below} is not committed, only those below ${this.committedRounds}`;
@@ -82,10 +82,7 @@ export class Log {
     this.drop(below);
   }
 
-  /**
-   * Continues from a snapshot of all rounds below `first`, which is above what was committed. Keeps what is held from
-   * there on.
-   */
+  /** Continues after a snapshot of all rounds below `first`, which must be above `committed`. Keeps entries from `first` on. */
   continueFrom(first: Round): void {
     invariant(first > this.committedRounds, `every round below ${this.committedRounds} is committed, beyond ${first}`);
     this.drop(first);
@@ -99,12 +96,12 @@ export class Log {
     this.uncommittedBytes = 0;
   }
 
-  /** One page of what is held from a round on. */
+  /** One page of entries, committed or not, starting at round `from`. */
   page(from: Round, limits: PaxosLimits): Page {
     return this.pageBelow(from, this.end, limits);
   }
 
-  /** One page of what is committed from a round on. */
+  /** One page of committed entries, starting at round `from`. */
   committedPage(from: Round, limits: PaxosLimits): readonly AcceptedValue[] {
     return this.pageBelow(from, this.committedRounds, limits).accepted;
   }

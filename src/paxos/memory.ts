@@ -1,8 +1,8 @@
 /**
- * What must survive a crash: promise, incarnation, standing, crash vector, what the peers said, and the log. Collects
- * the changes, so that each call makes at most one write.
+ * A replica's durable state: promise, incarnation, standing, crash vector, each server's reported promises and votes, and the
+ * log. Batches the changes, so that each call to the replica makes at most one write.
  *
- * Always holds: promise and incarnation only grow within a generation, and no value is held in a ballot above the promise.
+ * Invariant: promise and incarnation only grow within a generation, and no value is held in a ballot above the promise.
  */
 import { invariant } from '../lib/assert';
 import {
@@ -28,18 +28,18 @@ export class Memory {
   private ownIncarnation = 0;
   private ownStanding: Standing = 'new';
   private incarnations: CrashVector;
-  /** In the order of the crash vector. This server's own place counts its own votes. */
+  /** Each server's highest ballot and vote count, in crash vector order. This server's own entry counts its own votes. */
   private spoken: Spoken[];
   private members: HardState['members'];
 
   private unsavedValues: AcceptedValue[] = [];
   private unsavedCut: Round | undefined;
-  /** Something changed that must be durable before the next message leaves. */
+  /** True if a change must be durable before the next message is sent. */
   private mustWrite = false;
-  /** Something changed that can wait for the next write: how far rounds are committed, what the peers said. */
+  /** True if there are changes that can wait for the next write: the commit position, or what the peers reported. */
   private hintsChanged = false;
 
-  /** @param position this server's place in the crash vector; -1: it is no member */
+  /** @param position this server's index in the crash vector; -1 if it is not a member */
   constructor(
     private position: number,
     servers: number,
@@ -56,7 +56,7 @@ export class Memory {
     return this.highestPromise;
   }
 
-  /** 0: this server has none yet. */
+  /** This server's incarnation number (identity.ts); 0 if it has none yet. */
   get incarnation(): number {
     return this.ownIncarnation;
   }
@@ -87,7 +87,7 @@ export class Memory {
     return floorOf(this.generation).counter + 1;
   }
 
-  /** What the tickets of this server call its disk; '' if it has issued none. */
+  /** The ID of this server's disk in its membership tickets (members.ts); '' until it issues one. */
   get disk(): string {
     return this.members?.disk ?? '';
   }
@@ -119,8 +119,8 @@ export class Memory {
   }
 
   /**
-   * Holds a value that was accepted here, or that is known to be chosen. Its ballot must have had a leader, so this
-   * server promises the ballot as well. That deposes only leaders of lower ballots, who are outdated anyway.
+   * Stores a value that was accepted here or is known to be chosen, and raises the promise to the value's ballot. That ballot
+   * must have had a leader, so the promise deposes only leaders of lower ballots, which are already outdated.
    */
   hold(entry: AcceptedValue): void {
     if (compareBallots(entry.ballot, this.highestPromise) > 0) this.highestPromise = entry.ballot;
@@ -140,14 +140,14 @@ export class Memory {
     return this.log.commitNext();
   }
 
-  /** Drops all rounds below, which a snapshot replaces. The promise stays. */
+  /** Truncates the log below a round, because a snapshot covers those rounds. The promise is kept. */
   cut(below: Round): void {
     if (below <= this.log.first) return;
     this.log.cut(below);
     this.unsavedCut = below;
   }
 
-  /** Continues from a snapshot of all rounds below `first`, which is above what was committed. */
+  /** Continues the log after a snapshot of all rounds below `first`, which must be above the commit position. */
   continueFrom(first: Round): void {
     this.log.continueFrom(first);
     this.unsavedCut = first;
@@ -163,9 +163,9 @@ export class Memory {
   }
 
   /**
-   * Takes over every incarnation that is higher than the one known here. A server without an incarnation of its own takes over
-   * none: if it lost its memory again, nobody could tell that it no longer knows them.
-   * @returns whether any was higher
+   * Merges a peer's crash vector, keeping the higher incarnation of each server. Does nothing while this server has no
+   * incarnation of its own: if it lost its state again, no peer could detect that the merged entries are gone.
+   * @returns whether any entry was raised
    */
   merge(vector: CrashVector): boolean {
     if (this.ownIncarnation === 0) return false;
@@ -175,7 +175,7 @@ export class Memory {
     return raised;
   }
 
-  /** Notes the incarnation of one server. @returns whether it was higher than the one known here */
+  /** Raises one server's entry in the crash vector. @returns whether `incarnation` was higher than the known one */
   noteIncarnation(position: number, incarnation: number): boolean {
     if (position >= this.incarnations.length || incarnation <= (this.incarnations[position] ?? 0)) return false;
     this.incarnations = this.incarnations.with(position, incarnation);
@@ -184,7 +184,7 @@ export class Memory {
     return true;
   }
 
-  /** Notes that a server, in its present incarnation, promised this ballot or voted in it, and has accepted so many values. */
+  /** Records that a server, in its current incarnation, promised or voted in `ballot` and has accepted `votes` values. */
   noteSpoken(position: number, ballot: Ballot, votes: number): void {
     const before = this.spokenBy(position);
     const highest = compareBallots(ballot, before.ballot) > 0 ? ballot : before.ballot;
@@ -193,22 +193,22 @@ export class Memory {
     this.hintsChanged = true;
   }
 
-  /** What a server has said in its present incarnation. */
+  /** The highest ballot and the vote count that a server has reported in its current incarnation. */
   spokenBy(position: number): Spoken {
     return this.spoken[position] ?? NOTHING_SPOKEN;
   }
 
-  /** Whether everything that this server said is in its memory. */
+  /** Whether this server's state includes the promise and votes that a peer has recorded for it. False means an outdated disk. */
   remembers({ ballot, votes }: Spoken): boolean {
     return compareBallots(ballot, this.highestPromise) <= 0 && votes <= this.votes;
   }
 
-  /** Whether something must be written before the messages of this call leave. */
+  /** Whether the current call must end with a write to disk. */
   get writeDue(): boolean {
     return this.mustWrite || this.unsavedCut !== undefined;
   }
 
-  /** Makes this call also write the changes that could have waited. @returns whether there are any */
+  /** Forces deferred changes, such as the commit position, into this call's write. @returns whether there are any */
   saveHints(): boolean {
     this.mustWrite = this.mustWrite || this.hintsChanged;
     return this.hintsChanged;
@@ -249,7 +249,7 @@ export class Memory {
     }
     this.highestPromise = state.promised;
     this.ownIncarnation = state.incarnation;
-    // The disk may be an older copy. The peers know.
+    // The disk may have been restored from a backup, so do not vote until the peers confirm that it is current.
     this.ownStanding = state.standing === 'voter' ? 'starting' : state.standing;
     this.incarnations = state.vector;
     for (const [position, spoken] of state.spoken.entries()) this.spoken[position] = spoken;

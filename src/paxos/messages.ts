@@ -1,9 +1,8 @@
 /**
- * All messages between replicas. Broadcasts go to every peer. Questions go to one peer and get one answer. Any of them may get
- * lost.
+ * All messages between replicas. Broadcasts go to every peer. Requests go to one peer and get one reply. Any may be lost.
  *
- * Each message is described once (lib/schema.ts). Its type, its encoding and the checks of its reader follow from the
- * description. `committed` is always a count: every round below it is chosen.
+ * Each message is declared once as a schema (lib/schema.ts), from which its type, encoding and validation are derived.
+ * `committed` is always a count: every round below it is chosen.
  */
 import {
   bytes,
@@ -32,16 +31,16 @@ export type AcceptedValue = Of<typeof AcceptedValue>;
 export const CrashVector = listOf(countTo(2 ** 48), MAX_SERVERS);
 export type CrashVector = Of<typeof CrashVector>;
 
-/** What a server has told others that must be on its disk. If its disk has less, it is an older copy. */
+/** A summary of the promises and votes that a server has sent. If its own disk shows less, the disk is an outdated copy. */
 export const Spoken = record({
-  /** The highest ballot that it promised or voted in. */
+  /** The highest ballot that the server promised or voted in. */
   ballot: Ballot,
-  /** How many values it has accepted in its incarnation. Its last round would not do: it may fill a gap below that. */
+  /** How many values the server has accepted in its incarnation. Its highest round would miss votes that fill a gap below it. */
   votes: count,
 });
 export type Spoken = Of<typeof Spoken>;
 
-/** Both ends belong to the range. */
+/** A range of rounds, inclusive at both ends. */
 export const RoundRange = checked(
   record({ from: count, to: count }),
   ({ from, to }) => from <= to,
@@ -49,7 +48,7 @@ export const RoundRange = checked(
 );
 export type RoundRange = Of<typeof RoundRange>;
 
-/** Where the next page starts; -1: this was the last. */
+/** The round at which the next page starts; -1 if this page is the last. */
 const NextPage = converted(
   count,
   (written) => written - 1,
@@ -76,16 +75,16 @@ export type Accepted = Of<typeof Accepted>;
 export const Heartbeat = typed('Heartbeat', {
   ballot: Ballot,
   committed: count,
-  /** The number of the heartbeat, so that an answer can name it. */
+  /** The heartbeat's sequence number, which the reply echoes. */
   beat: count,
   /** How many clients the sender has. */
   clients: count,
 });
 export type Heartbeat = Of<typeof Heartbeat>;
 
-/** A follower's answer to a heartbeat. After a change of members, a server without a leader sends it unasked. */
+/** A follower's reply to a heartbeat. After a membership change, a server without a leader also broadcasts it unprompted. */
 export const Alive = typed('Alive', {
-  /** The ballot of the leader that it follows; the floor of its generation if it may not vote. */
+  /** The ballot of the leader that the sender follows; `floorOf` its generation if the sender may not vote. */
   ballot: Ballot,
   committed: count,
   beat: count,
@@ -97,14 +96,11 @@ export type BroadcastMessage = Accept | Accepted | Heartbeat | Alive;
 
 // ---- questions ------------------------------------------------------------------------------------------------------
 
-/**
- * Would you vote for me in this ballot? A candidate asks before it raises its ballot, so that it deposes no healthy
- * leader.
- */
+/** Asks whether a peer would vote in this ballot. Sent before a candidate raises its ballot, so as not to depose a live leader. */
 export const PreVote = typed('PreVote', { ballot: Ballot, committed: count });
 export type PreVote = Of<typeof PreVote>;
 
-/** Phase 1a, for all rounds from `from` on. The answer comes in pages; each further page has its own question. */
+/** Phase 1a, for all rounds from `from` on. The reply is paged, and each page needs its own request. */
 export const Prepare = typed('Prepare', { ballot: Ballot, from: count });
 export type Prepare = Of<typeof Prepare>;
 
@@ -114,19 +110,19 @@ export type RequestValue = Of<typeof RequestValue>;
 
 /** A follower's commands, for the leader to propose. */
 export const Forward = typed('Forward', {
-  /** The number of the batch. A batch that is sent again keeps it. */
+  /** The batch's sequence number. A retry uses the same one. */
   serial: count,
   commands: listOf(bytes),
 });
 export type Forward = Of<typeof Forward>;
 
 /**
- * A server that starts asks its peers. With `incarnation` 0: what do you know of me? Otherwise it has lost some of its
- * memory: note this incarnation of me, and tell me what you promised and accepted.
+ * Sent by a starting server. With `incarnation` 0, it asks what the peer has recorded about the sender. Otherwise the sender has
+ * lost state: the peer records the new incarnation, and replies with its own promise and accepted values.
  */
 export const Recover = typed('Recover', {
   incarnation: count,
-  /** The first round of the page that it wants. */
+  /** The first round of the requested page. */
   from: count,
 });
 export type Recover = Of<typeof Recover>;
@@ -136,10 +132,10 @@ export type Question = PreVote | Prepare | RequestValue | Forward | Recover;
 // ---- answers --------------------------------------------------------------------------------------------------------
 
 export const PreVoteReply = typed('PreVoteReply', {
-  /** The ballot of the question. */
+  /** The ballot of the PreVote request. */
   ballot: Ballot,
   granted: flag,
-  /** The highest ballot promised here. A candidate that was refused needs a higher one. */
+  /** The highest ballot that the sender has promised. A refused candidate needs a higher one. */
   promised: Ballot,
   /** The ballot of the leader that the sender follows; NO_BALLOT: none. */
   leader: Ballot,
@@ -149,17 +145,14 @@ export type PreVoteReply = Of<typeof PreVoteReply>;
 
 /** Phase 1b. */
 export const PromiseMessage = typed('Promise', {
-  /** The ballot of the question. */
+  /** The ballot of the Prepare request. */
   ballot: Ballot,
-  /**
-   * False: a higher ballot is promised here, or the sender may not vote, or it has cut off rounds that the candidate
-   * lacks.
-   */
+  /** False if the sender has promised a higher ballot, may not vote, or has truncated rounds that the candidate lacks. */
   granted: flag,
   promised: Ballot,
-  /** The `from` of the question. */
+  /** The first round of this page, copied from the Prepare request. */
   from: count,
-  /** What was accepted here from that round on, one page of it. */
+  /** One page of the values that the sender has accepted, starting at round `from`. */
   accepted: listOf(AcceptedValue),
   next: NextPage,
   committed: count,
@@ -168,12 +161,12 @@ export const PromiseMessage = typed('Promise', {
 export type PromiseMessage = Of<typeof PromiseMessage>;
 
 export const Values = typed('Values', {
-  /** The `from` of the question. */
+  /** The first requested round, copied from the RequestValue. */
   from: count,
-  /** Committed values from that round on, without gaps. Empty if there are none. */
+  /** Committed values starting at round `from`, without gaps. Empty if the sender has none. */
   values: listOf(AcceptedValue),
   committed: count,
-  /** The lowest round in the sender's log. It has only a snapshot of everything below. */
+  /** The lowest round in the sender's log. Lower rounds exist only in its snapshot. */
   first: count,
 });
 export type Values = Of<typeof Values>;
@@ -182,7 +175,7 @@ export type Values = Of<typeof Values>;
 export const Taken = typed('Taken', { serial: count });
 export type Taken = Of<typeof Taken>;
 
-/** The commands were not taken: the server does not lead, or it leads and has no room for them now. */
+/** The forwarded commands were refused: the sender is not the leader, or it is the leader and its queue is full. */
 export const NotLeader = typed('NotLeader', {
   serial: count,
   /** The ballot of the leader that the sender follows, its own if it leads; NO_BALLOT: none. */
@@ -191,33 +184,33 @@ export const NotLeader = typed('NotLeader', {
 export type NotLeader = Of<typeof NotLeader>;
 
 /**
- * Whether a server may vote.
+ * Whether a server may vote. Only a `voter` does.
  *
- *   new         as far as it knows, it was never part of this cluster. It waits until all peers have noted it
- *   starting    it found its memory on the disk, and asks its peers whether it has said more than that
- *   outdated    the disk was an older copy. The server has to learn what it forgot
- *   recovering  the disk was empty. The server has to learn what it forgot
+ *   new         it has no record of having been in this cluster, and waits until all peers have recorded its incarnation
+ *   starting    it found state on its disk, and is checking with its peers that no promise or vote is missing from it
+ *   outdated    its disk was an older copy. It must recover the lost promises and votes from its peers
+ *   recovering  its disk was empty. It must recover the lost promises and votes from its peers
  *   voter       it votes
  */
 export const Standing = oneOf(['new', 'starting', 'outdated', 'recovering', 'voter']);
 export type Standing = Of<typeof Standing>;
 
 export const RecoverReply = typed('RecoverReply', {
-  /** The incarnation of the question. */
+  /** The incarnation in the Recover request. */
   incarnation: count,
-  /** The highest incarnation of the asking server that was known here before the question; 0: none. */
+  /** The requester's highest incarnation that the sender knew before this request; 0 if none. */
   known: count,
-  /** What the asking server has told the sender in that incarnation. */
+  /** The highest ballot and the vote count that the sender has recorded for the requester's latest incarnation. */
   spoken: Spoken,
-  /** The standing of the sender. */
+  /** The sender's voting status. */
   standing: Standing,
   promised: Ballot,
-  /** The `from` of the question. */
+  /** The first round of this page, copied from the Recover request. */
   from: count,
-  /** What was accepted here from that round on, one page of it. */
+  /** One page of the values that the sender has accepted, starting at round `from`. */
   accepted: listOf(AcceptedValue),
   next: NextPage,
-  /** The lowest round in the sender's log. It tells nothing about rounds below, even if it accepted values there. */
+  /** The lowest round in the sender's log. The reply omits lower rounds, even if the sender accepted values in them. */
   first: count,
   committed: count,
   vector: CrashVector,
@@ -227,8 +220,8 @@ export type RecoverReply = Of<typeof RecoverReply>;
 export type Answer = PreVoteReply | PromiseMessage | Values | Taken | NotLeader | RecoverReply;
 
 /**
- * All messages between replicas. They are sent with their index. A new one shifts those that protocol/wire/peer.ts adds behind it, so it
- * needs a new version of the protocol.
+ * All messages between replicas. A message's index in this list is its tag on the wire. Adding one shifts the tags of the
+ * messages that protocol/wire/peer.ts appends, so it requires a new protocol version.
  */
 export const PaxosMessage = union(
   Accept,

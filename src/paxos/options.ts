@@ -4,39 +4,37 @@ import type { Round, ServerId } from './ballot';
 import { PaxosError } from './error';
 import type { Change } from './members';
 
-/** How long a replica waits for what, and how much it keeps. */
+/** A replica's timeouts and size limits. */
 export interface PaxosLimits {
-  /** How often a leader sends a heartbeat. A follower that has been behind for this long asks for what it misses. */
+  /** The leader's heartbeat interval. Also how long a follower waits for missing rounds before it requests them. */
   readonly heartbeatMs: number;
-  /** A follower stands for election after hearing no leader for a random time between this and twice this. */
+  /** A follower starts an election after a random time between this and twice this without a message from the leader. */
   readonly electionTimeoutMs: number;
   /** An Accept that no majority answered is repeated after this time at the earliest. */
   readonly retransmitMs: number;
-  /** A question without an answer is asked again after this time. */
+  /** An unanswered request to a peer is retried after this time. */
   readonly questionTimeoutMs: number;
-  /** The most rounds that a leader has proposed and not yet committed. */
+  /** The maximum number of rounds that a leader has proposed and not yet committed. */
   readonly windowRounds: number;
-  /**
-   * With fewer rounds than this in flight, commands are proposed soon. With more, they wait and form larger batches.
-   */
+  /** With fewer rounds than this in flight, commands are proposed soon. Otherwise they wait and form larger batches. */
   readonly pipelineRounds: number;
   /** The largest batch, in bytes of commands. A full batch does not wait for `pipelineRounds`. */
   readonly batchBytes: number;
   /** The largest page of a Promise, Values or RecoverReply. A single larger value is a page of its own. */
   readonly pageBytes: number;
   readonly pageRounds: number;
-  /** A server takes more commands, of its own or of a follower, while fewer bytes than this are waiting. */
+  /** Backpressure threshold: more commands from a server are taken only while fewer than this many of its bytes are queued. */
   readonly roomBytes: number;
-  /** The most bytes of one server's commands that may wait. `propose` drops what is beyond. */
+  /** The hard limit on one server's queued commands, in bytes. `propose` drops commands that would exceed it. */
   readonly backlogBytes: number;
-  /** A server that is behind accepts new rounds until it holds so many bytes of them. Then it has to catch up first. */
+  /** A lagging server accepts new rounds until it holds this many uncommitted bytes. Then it must catch up first. */
   readonly aheadBytes: number;
 }
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** For servers whose messages take a few milliseconds. Between continents, make all times ten times as long. */
+/** Defaults for a network latency of a few milliseconds. Between continents, multiply all times by ten. */
 export const DEFAULT_PAXOS_LIMITS: PaxosLimits = {
   heartbeatMs: 50,
   electionTimeoutMs: 400,
@@ -58,19 +56,16 @@ export interface ReplicaOptions {
   /** The ids of the servers that the cluster began with, ascending. There must be an odd number of them. */
   readonly servers: readonly ServerId[];
   /**
-   * Set this before the first change of members: the cluster exists, and has reached this generation or a later one. So a server
-   * with an empty or old disk neither founds it again, nor votes with members of the past.
+   * Set this before the first membership change. It declares that the cluster exists and has reached at least this generation, so
+   * that a server with an empty or old disk neither bootstraps the cluster again nor votes with former members.
    */
   readonly generation?: number | undefined;
   /**
-   * The first change to this generation that a committed value has, if any. Without this option the members never change. With
-   * it, any server that you let connect may fetch committed values.
+   * Returns the first membership change to `generation` that a committed value contains, if any. Without this option the members
+   * never change. With it, any server that you let connect may fetch committed values.
    */
   changeIn?(value: Uint8Array, generation: number): Change | undefined;
-  /**
-   * Varies the timers, so that servers do not act at the same time: `seededRandom(seed)`, with another seed on each
-   * server.
-   */
+  /** Jitter for the timers, so that servers do not act at the same time. Use `seededRandom` with a different seed per server. */
   readonly random: Random;
   readonly limits: PaxosLimits;
   /**
@@ -81,8 +76,8 @@ export interface ReplicaOptions {
   /** How many clients this server has. Its peers see the number in their `view()`. Without this option it is 0. */
   clients?(): number;
   /**
-   * Whether your state machine cannot take more rounds for now. Meanwhile this server does not lead, and neither accepts nor
-   * fetches values. It still answers heartbeats, so a leader that needs its vote waits for it. Otherwise it catches up later.
+   * Whether your state machine cannot take more rounds for now. While true, this server does not lead, accept or fetch values. It
+   * still answers heartbeats, so a leader that needs its vote waits for it. If its vote is not needed, it catches up later.
    */
   isOverloaded?(): boolean;
 }
@@ -96,7 +91,7 @@ export const ROUNDS_AHEAD: Round = 65_536;
 /** Changes that need not be durable at once are written after this time at the latest. */
 export const HINT_WRITE_MS = 1_000;
 
-/** After a failed candidacy, a server stands again after this share of the election timeout, or up to twice that. */
+/** After a failed election, a candidate retries after a random time between this fraction of the election timeout and twice it. */
 export const RETRY_SHARE = 0.25;
 
 /** @throws PaxosError `bad-options` */

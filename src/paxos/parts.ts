@@ -1,7 +1,4 @@
-/**
- * What the roles of one replica share: its memory, what is known of its peers, the effects of the current call, and the
- * time.
- */
+/** The state shared by a replica's roles: durable state, peer status, the effects of the current call, and the time. */
 import type { Round, ServerId } from './ballot';
 import type { Effect, QuestionId, StoredState } from './effects';
 import { Memory } from './memory';
@@ -51,7 +48,7 @@ export class Parts {
     this.peers.setMembers(this.membership);
   }
 
-  /** False: this server only catches up. It is no member, or its generation is known to be over. */
+  /** False if this server only catches up and never votes, because it is not a member or its generation is known to be over. */
   get takesPart(): boolean {
     return this.membership.servers.includes(this.me) && this.memory.generation >= (this.options.generation ?? 0);
   }
@@ -73,10 +70,7 @@ export class Parts {
     return this.memory.vector[this.membership.position(server)] ?? 0;
   }
 
-  /**
-   * A random time between `ms` and twice that from now, so that servers that wait for the same thing do not act at
-   * once.
-   */
+  /** A deadline with jitter, between `ms` and twice that from now, so that servers waiting for the same thing do not act together. */
   laterMs(ms: number): number {
     return this.nowMs + ms * (1 + this.options.random.next());
   }
@@ -87,8 +81,8 @@ export class Parts {
 }
 
 /**
- * The effects of one call: first everything that may leave at once, then one write with everything that must wait for
- * it. Writes become durable in their order, so an answer that waits for an empty write waits for all earlier writes.
+ * Collects the effects of one call: first those that can run at once, then one write with the effects that must wait for it.
+ * Writes become durable in order, so a reply that waits for an empty write waits for all earlier writes.
  */
 export class Outbox {
   private effects: Effect[] = [];
@@ -110,9 +104,7 @@ export class Outbox {
     this.effects.push({ type: 'reply', to, question, message });
   }
 
-  /**
-   * For everything that reveals a promise, a vote or an incarnation: it leaves once all writes until now are durable.
-   */
+  /** Defers an effect until all writes so far are durable. Required for anything that reveals a promise, vote or incarnation. */
   afterDurable(effect: Effect): void {
     this.waiting.push(effect);
   }
@@ -132,21 +124,21 @@ export class Outbox {
 /** What is known of a peer from its messages. Nothing here matters for safety. */
 export interface Peer {
   readonly id: ServerId;
-  /** How far it had committed when it last said so. */
+  /** The commit position that the peer last reported. */
   committed: Round;
   clients: number;
-  /** False: it last said that it does not vote. */
+  /** False if the peer's last heartbeat reply said that it is not a voter. */
   voting: boolean;
-  /** When it was last heard, on the caller's clock. */
+  /** When the last message from the peer arrived, on the caller's clock. */
   lastHeardMs: number;
-  /** When this leader sent the latest of its messages that the peer has answered: check-quorum counts this. */
+  /** When this leader sent the latest message that the peer has answered. Used by check-quorum. */
   answeredMs: number;
-  /** False: the transport reported that its connection closed. */
+  /** False if the transport reported that the connection to the peer closed. */
   linked: boolean;
 }
 
 export class Peers {
-  /** The other members, and every other server that was heard of. */
+  /** The other members, and any non-member that has sent a message or connected. */
   private readonly peers = new Map<ServerId, Peer>();
   private members: readonly Peer[] = [];
 
@@ -177,7 +169,7 @@ export class Peers {
     return [...this.peers.values()].filter(({ committed }) => committed > round).map(({ id }) => id);
   }
 
-  /** The furthest that any peer had committed when it last said so. */
+  /** The highest commit position that any peer has reported. */
   highestCommitted(): Round {
     let highest = 0;
     for (const peer of this.peers.values()) highest = Math.max(highest, peer.committed);

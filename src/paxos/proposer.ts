@@ -3,7 +3,7 @@
  *
  *   propose ─▶ backlog of each server ─▶ batch ─▶ Accept ─▶ (Accepted, learner.ts)
  *
- * Always holds: the leader proposes one value for a round in its ballot. Before anything new it proposes again what
+ * Invariant: the leader proposes one value for a round in its ballot. Before anything new it proposes again what
  * phase 1 found, with Nops in the gaps. At most `windowRounds` are proposed and not committed.
  */
 import { invariant } from '../lib/assert';
@@ -19,16 +19,14 @@ export const NOP = new Uint8Array(0);
 /** An Accept is repeated after this many times the usual round trip. The wait doubles with each repeat. */
 const REPEAT_TRIPS = 2;
 const MOST_DOUBLINGS = 4;
-/**
- * The longest wait between repeats, in election timeouts. So a fault that lost messages is overcome soon after it ends.
- */
+/** The upper bound on the retransmission backoff, in election timeouts, so that progress resumes soon after a network fault. */
 const MOST_TIMEOUTS = 4;
 /** The weight of the latest round trip in the average, as in TCP (RFC 6298). */
 const TRIP_SHARE = 1 / 8;
 
 /**
- * Each round costs the servers a dozen messages, however much is in it. So while commands come faster than rounds are agreed
- * on, the next round begins this many milliseconds after the last one: longer if rounds take long, as on busy servers.
+ * Bounds on the pause between two rounds under load. A round costs a dozen messages whatever its size, so while commands arrive
+ * faster than rounds commit, the leader pauses to batch them: for PAUSE_TRIPS round trips, within these bounds.
  */
 const SHORTEST_PAUSE_MS = 3;
 const LONGEST_PAUSE_MS = 15;
@@ -41,26 +39,24 @@ interface Flight {
 }
 
 export class Proposer {
-  /** The waiting commands of each server, this one included. */
+  /** The queued commands, one queue per originating server, this one included. */
   private readonly backlogs: ReadonlyMap<ServerId, Backlog>;
   private ballot: Ballot = NO_BALLOT;
-  /** What phase 1 found, by round. It is proposed as long as `next` < `adoptedEnd`. */
+  /** The previously accepted values that phase 1 found, by round. They are proposed again while `next` < `adoptedEnd`. */
   private adopted: ReadonlyMap<Round, AcceptedValue> = new Map();
   private adoptedEnd: Round = 0;
   /** The next round to propose a value for. */
   private next: Round = 0;
-  /** The rounds in flight, each at its number modulo the window. */
+  /** A ring buffer of the rounds in flight, indexed by round modulo `windowRounds`. */
   private readonly flights: readonly Flight[];
-  /**
-   * The average time from Accept to commit. Repeated Accepts do not count: it is unclear which of them was answered.
-   */
+  /** The moving average of the time from Accept to commit. Retransmitted rounds are excluded, since their timing is ambiguous. */
   private tripMs = 0;
-  /** The next round whose trip is to be measured. */
+  /** The next round whose time from Accept to commit is to be measured. */
   private measured: Round = 0;
   /** When the next batch may be proposed, unless the last one was a single command and is committed. */
   private nextBatchMs = 0;
   private lastCommands = 0;
-  /** When `tick` will be called for that. */
+  /** When the pending `wake` effect is due. Avoids requesting a second one for the same pause. */
   private wakeMs = 0;
   /** The peers that have answered a heartbeat in this ballot, on their present connection. */
   private readonly listening = new Set<ServerId>();
@@ -87,7 +83,7 @@ export class Proposer {
     for (const round of adopted.keys()) this.adoptedEnd = Math.max(this.adoptedEnd, round + 1);
   }
 
-  /** Stops leading. Drops the waiting commands: whoever proposed them proposes them again. */
+  /** Stops leading and drops the queued commands. Their originating servers propose them again to the next leader. */
   resign(): void {
     this.ballot = NO_BALLOT;
     this.adopted = new Map();
@@ -101,13 +97,13 @@ export class Proposer {
   }
 
   /**
-   * Takes commands of this server, or of a follower.
-   * @returns false: there was no room, and none of them was taken
+   * Queues commands from this server or from a follower.
+   * @returns false if the queue is full; then none of them was queued
    */
   enqueue(from: ServerId, commands: readonly Uint8Array[]): boolean {
     const { me, limits } = this.parts;
     const backlog = this.backlogs.get(from);
-    // A follower keeps what is not taken here and sends it again, so it gets less room than this server's own clients.
+    // A follower keeps and retries refused commands, so its limit is lower than that of this server's own commands.
     if (backlog && (from === me || backlog.bytes < limits.roomBytes) && backlog.add(commands)) return true;
     this.parts.ignore('backlog full');
     return false;
@@ -144,7 +140,7 @@ export class Proposer {
       if (waitedMs < lateMs && !wasMissed) continue;
       const entry = memory.log.get(round);
       invariant(entry, `round ${round} is proposed and its value is not here`);
-      // Repeated rounds are not measured, so count how long this one has taken already.
+      // Retransmitted rounds are not measured, so raise the round-trip estimate to the time that this round has taken so far.
       if (flight.repeats === 0) this.tripMs = Math.max(this.tripMs, waitedMs);
       if (waitedMs >= lateMs) flight.repeats += 1;
       this.send(round, entry.value);
@@ -152,7 +148,7 @@ export class Proposer {
     this.hasNewListener = false;
   }
 
-  /** A peer answered a heartbeat. Before its first answer it may have missed Accepts, so the next tick repeats those that wait. */
+  /** Handles a heartbeat reply. A peer's first reply means that it may have missed Accepts, so the next tick resends them. */
   onAlive(peer: ServerId): void {
     this.hasNewListener ||= !this.listening.has(peer);
     this.listening.add(peer);
@@ -185,7 +181,7 @@ export class Proposer {
     return this.inFlight < limits.pipelineRounds && this.pauseIsOver;
   }
 
-  /** If it is not over, asks to be called again when it is. */
+  /** Whether the pause between batches is over. If not, emits a `wake` effect for its end. */
   private get pauseIsOver(): boolean {
     const { nowMs, outbox } = this.parts;
     if (nowMs >= this.nextBatchMs || (this.inFlight === 0 && this.lastCommands === 1)) return true;
@@ -206,7 +202,7 @@ export class Proposer {
     this.proposeNext(value);
   }
 
-  /** Measures the rounds that have been committed since the last call. */
+  /** Updates the round-trip estimate with the rounds committed since the last call. */
   private measure(): void {
     const { memory, nowMs } = this.parts;
     for (; this.measured < Math.min(memory.committed, this.next); this.measured += 1) {
@@ -216,12 +212,12 @@ export class Proposer {
     this.measured = Math.max(this.measured, memory.committed);
   }
 
-  /** Rounds that this server learned about in another way need no proposal. */
+  /** Skips rounds that were committed without this leader's proposal, for example through catch-up. */
   private skipCommitted(): void {
     this.next = Math.max(this.next, this.parts.memory.committed);
   }
 
-  /** The Accept leaves at once. The leader's own vote waits for its disk, like every vote. */
+  /** Proposes a value for the next round. The Accept is sent at once; the leader's own vote waits for its disk write. */
   private proposeNext(value: Uint8Array): void {
     const round = this.next;
     this.next += 1;

@@ -1,5 +1,5 @@
 /**
- * Which servers there are, and whether enough of them have said the same. All safety arguments rest on two facts:
+ * Cluster membership and quorum counting. All safety arguments rest on two facts:
  *
  *   1. Any two quorums have a server in common.
  *   2. If one server is taken out of a quorum, the rest still has a server in common with any f+1 of the other servers.
@@ -23,7 +23,7 @@ export class Membership {
     this.majority = majorityOf(servers.length);
   }
 
-  /** A server's place in every crash vector. */
+  /** A server's index in the crash vector. Throws if the server is not a member. */
   position(id: ServerId): number {
     const position = this.servers.indexOf(id);
     invariant(position >= 0, `server ${id} is not in the cluster`);
@@ -37,11 +37,11 @@ export function majorityOf(servers: number): number {
 }
 
 /**
- * The servers that gave the same answer, such as a vote, each with its incarnation. If a server loses its memory, its
- * answer no longer counts, even if it was counted before: the server may have forgotten it.
+ * Counts the servers that gave the same answer, such as a vote, each with its incarnation. If a server loses its state, its
+ * answer is removed again, because the server may have forgotten it.
  */
 export class Quorum {
-  /** In the order of the crash vector; 0: no answer. */
+  /** The incarnation in which each server answered, in crash vector order; 0 if it has not answered. */
   private readonly incarnations: number[];
   private answered = 0;
 
@@ -60,7 +60,7 @@ export class Quorum {
     return (this.incarnations[this.membership.position(server)] ?? 0) > 0;
   }
 
-  /** Removes answers of earlier incarnations. */
+  /** Removes the answers of servers that have lost their state since, that is, whose incarnation in `vector` is higher. */
   discardStale(vector: CrashVector): void {
     for (const [position, incarnation] of this.incarnations.entries()) {
       if (incarnation === 0 || incarnation >= (vector[position] ?? 0)) continue;

@@ -1,21 +1,21 @@
 /**
- * What did I miss? A server that lost some of its memory asks its peers what they promised and accepted, and votes
- * again once enough of them have told it everything. identity.ts says when this is needed, and what an incarnation is.
+ * Recovery of a server that lost some or all of its state. It fetches its peers' promises and accepted values, and votes again
+ * once enough peers have reported all of theirs. identity.ts says when this is needed, and what an incarnation is.
  *
- *   Recover(i) ─▶ RecoverReply(page, next)     note my incarnation i, and tell what you promised and accepted
+ *   Recover(i) ─▶ RecoverReply(page, next)     the peer records incarnation i, and reports its promise and accepted values
  *
- * Why f+1 voters are enough. Say that the earlier incarnation of this server took part in a quorum, of promises or of
- * votes. f other servers took part as well, and f+1 servers answer here, so one of them, P, did both.
- * - P promised or voted before it answered: its answer tells of it, and this server takes it over.
- * - P answered first: it had already noted the new incarnation. The crash vector in its promise or vote says so, and
- *   whoever counts that quorum discards what the earlier incarnation said.
- * The same holds if P loses its own memory, because answers of an earlier incarnation are discarded as well.
+ * Why f+1 voters are enough. Say that the earlier incarnation of this server took part in a quorum, of promises or of votes. f
+ * other servers took part as well, and f+1 servers reply here, so one of them, P, did both.
+ * - P promised or voted before it replied: its reply contains that promise or vote, and this server adopts it.
+ * - P replied first: it had already recorded the new incarnation. The crash vector in its promise or vote shows that, and the
+ *   server that counts the quorum discards the earlier incarnation's part in it.
+ * The same holds if P loses its own state, because replies from an earlier incarnation are discarded as well.
  *
- * P tells nothing about rounds that it has cut off, though it may have voted in them. They are chosen, so this server
- * first has to commit them all, by catch-up or from a snapshot. Then it can tell whoever asks what was chosen there.
+ * P reports nothing about rounds that it has truncated, though it may have voted in them. They are chosen, so this server must
+ * first commit them all, by catch-up or from a snapshot. Then it can report their chosen values to any candidate.
  *
- * If all servers were put back to backups that were made one after the other, there may never be f+1 voters. In that
- * case an outdated server votes once all others have told it everything: nobody knows more.
+ * If all servers were restored from backups taken at different times, there may never be f+1 voters. In that case an outdated
+ * server votes once all other servers have reported everything, since no further information exists.
  */
 import { type Ballot, compareBallots, NO_BALLOT, type Round, type ServerId } from './ballot';
 import type { Page } from './log';
@@ -23,15 +23,15 @@ import type { AcceptedValue, Recover, RecoverReply, Standing } from './messages'
 import { ROUNDS_AHEAD } from './options';
 import type { Parts } from './parts';
 
-/** What one peer has told so far, in its present incarnation. */
+/** The progress of one peer's recovery replies, in that peer's current incarnation. */
 interface Told {
   readonly standing: Standing;
   readonly incarnation: number;
-  /** It has noted this server's incarnation. */
+  /** Whether the peer has recorded this server's new incarnation. */
   readonly noted: boolean;
-  /** It has told everything that it promised and accepted, and had this standing all the time. */
+  /** Whether the peer has reported its promise and all its accepted values, and its standing has not changed since. */
   readonly complete: boolean;
-  /** It told nothing about rounds below, because it has cut them off. */
+  /** The peer reported nothing about rounds below this one, because it has truncated them. */
   readonly first: Round;
 }
 
@@ -42,7 +42,7 @@ export class Recovery {
   private promised: Ballot = NO_BALLOT;
   /** For each round, the value with the highest ballot that a peer has accepted. */
   private readonly accepted = new Map<Round, AcceptedValue>();
-  /** The peers that answered since `checkHope` last looked, and the servers that had lost their memory then. */
+  /** The peers that have replied since the last check in `checkHope`. `hopelessAsOf` lists those that had lost their state then. */
   private readonly heard = new Set<ServerId>();
   private hopelessAsOf = '';
   private halted = false;
@@ -73,18 +73,18 @@ export class Recovery {
     this.heard.add(from);
     if (tooFar) return this.parts.ignore('too far ahead');
     this.collect(reply);
-    // If this server is far behind, it waits for catch-up first, which fetches each committed round only once.
+    // If this server is far behind, delay the next page until catch-up has run, which fetches each committed round only once.
     if (!isLast) this.questions.turnPage(from, reply.next, this.behind() <= limits.pageRounds);
   }
 
-  /** A peer is there that may have more to tell. */
+  /** Called when a peer turns out to be reachable. Sends it a request soon, unless its report is already complete. */
   onSign(peer: ServerId): void {
     const told = this.told.get(peer);
     const isDone = told?.noted && (told.complete || this.parts.memory.standing === 'new');
     if (!isDone) this.questions.askSoon(peer);
   }
 
-  /** Some servers lost their memory. What they told no longer counts, and they are asked again. */
+  /** Discards the reports of peers that have lost their state since, and requests them again from the start. */
   onIncarnations(): void {
     for (const [peer, { incarnation }] of this.told) {
       if (incarnation >= this.parts.incarnationOf(peer)) continue;
@@ -104,7 +104,7 @@ export class Recovery {
     return voters.length >= membership.majority || (memory.standing === 'outdated' && whole.length === all);
   }
 
-  /** Takes over the promises and values that the peers told. They must become durable together with the right to vote. */
+  /** Adopts the highest promise and values that the peers reported. They must be written atomically with the `voter` standing. */
   takeOver(): void {
     const { memory } = this.parts;
     if (compareBallots(this.promised, memory.promised) > 0) memory.promise(this.promised);
@@ -116,9 +116,9 @@ export class Recovery {
   }
 
   /**
-   * Halts if this server can never vote again: f+1 servers forgot something, this one among them, and at least one
-   * forgot everything. The answers are not from the same moment, and a server that was recovering may vote by now. So
-   * all peers must have said the same twice in a row.
+   * Halts if this server can never vote again: f+1 servers lost state, this one among them, and at least one lost all of it. The
+   * replies are from different moments, and a peer that was recovering may be a voter by now, so two consecutive sets of replies
+   * from all peers must show the same result.
    */
   checkHope(): void {
     const { membership, memory } = this.parts;
@@ -155,11 +155,11 @@ export class Recovery {
   }
 }
 
-/** The `Recover` questions of one incarnation: what each peer is asked, and when it is asked again. */
+/** Tracks the `Recover` requests of one incarnation: which page is requested from each peer, and when to retry. */
 export class RecoveryQuestions {
   private readonly asked = new Map<ServerId, { from: Round; sentMs: number; isOpen: boolean }>();
 
-  /** @param incarnation 0: asks only what the peers know of this server */
+  /** @param incarnation 0 to request only what the peers have recorded about this server */
   constructor(
     private readonly parts: Parts,
     private readonly incarnation: number,
@@ -169,12 +169,11 @@ export class RecoveryQuestions {
     for (const peer of this.parts.membership.peers) this.ask(peer);
   }
 
-  /** Asks once this server's incarnation is durable. Leaves out the rounds that are committed here. */
+  /** Sends a request once this server's incarnation is durable. It skips the rounds that are committed here. */
   ask(to: ServerId): void {
     const { memory, outbox, nowMs } = this.parts;
     const asked = this.asked.get(to);
-    // A question that is repeated stays the same. The answer to the first one may still be on its way, from a slow
-    // disk.
+    // A retry requests the same page, so that a late reply to the first attempt (from a slow disk) still matches.
     const isSame = asked?.isOpen && memory.committed < asked.from + ROUNDS_AHEAD;
     const from = isSame ? asked.from : Math.max(asked?.from ?? 0, memory.committed);
     this.asked.set(to, { from, sentMs: nowMs, isOpen: true });
@@ -182,24 +181,24 @@ export class RecoveryQuestions {
     outbox.afterDurable({ type: 'ask', to, message });
   }
 
-  /** Asks at once, unless it did so just now: otherwise two servers that both wait would keep each other busy. */
+  /** Sends a request unless one was sent within a heartbeat interval. Two recovering servers would otherwise ping-pong requests. */
   askSoon(peer: ServerId): void {
     if (this.sinceAskedMs(peer) >= this.parts.limits.heartbeatMs) this.ask(peer);
   }
 
-  /** Asks from the beginning. */
+  /** Restarts the requests to a peer from the first page. */
   askAnew(peer: ServerId): void {
     this.asked.delete(peer);
     this.ask(peer);
   }
 
-  /** The next question to this peer is for the page from `next` on. @param isNow false: it is asked later */
+  /** Advances to the peer's page that starts at `next`. @param isNow false to leave the request to the next retry */
   turnPage(peer: ServerId, next: Round, isNow: boolean): void {
     this.asked.set(peer, { from: next, sentMs: this.parts.nowMs, isOpen: false });
     if (isNow) this.ask(peer);
   }
 
-  /** Asks again where no answer came in time. */
+  /** Retries the requests that have timed out. */
   tick(): void {
     for (const peer of this.parts.membership.peers) {
       if (this.sinceAskedMs(peer) >= this.parts.limits.questionTimeoutMs) this.ask(peer);
@@ -210,7 +209,7 @@ export class RecoveryQuestions {
     return reply.incarnation === this.incarnation && reply.from === this.asked.get(from)?.from;
   }
 
-  /** The question to this peer is answered. */
+  /** Marks the request to this peer as answered. */
   close(peer: ServerId): void {
     const asked = this.asked.get(peer);
     if (asked) asked.isOpen = false;
@@ -222,13 +221,13 @@ export class RecoveryQuestions {
 }
 
 /**
- * Answers a server that starts. Notes its incarnation, and tells what was promised and accepted here if this server
- * remembers it all.
+ * Builds the reply to a Recover request. Records the requester's incarnation, and includes a page of this server's accepted
+ * values if its own standing makes them reliable.
  */
 export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start }: Recover): RecoverReply {
   const { memory, membership } = parts;
   const known = parts.incarnationOf(from);
-  // A server without an incarnation notes nothing: if it lost its memory again, nobody could tell that the note is gone.
+  // Record it only if this server has an incarnation itself. Otherwise no peer could detect a later loss of the record.
   if (incarnation > 0 && memory.incarnation > 0) memory.noteIncarnation(membership.position(from), incarnation);
   const tells = incarnation > 0 && remembersAll(memory.standing);
   return {
@@ -247,15 +246,15 @@ export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start
 }
 
 /**
- * If the question starts below the log, says only where the log starts. The other server needs the rest later, perhaps much
- * later.
+ * The requested page of accepted values. If `start` is below the truncation point, the page is empty and only says where the log
+ * starts: the requester has to catch up first, and may need the rest much later.
  */
 function pageFrom({ memory, limits }: Parts, start: Round): Page {
   const { first } = memory.log;
   return start < first ? { accepted: [], next: first } : memory.log.page(start, limits);
 }
 
-/** Whether a server can tell all its promises and votes. An outdated one tells those of an earlier time. */
+/** Whether a server's report of its promises and votes is usable. That of an outdated server is complete as of an earlier time. */
 function remembersAll(standing: Standing): boolean {
   return standing === 'voter' || standing === 'outdated';
 }

@@ -1,7 +1,4 @@
-/**
- * Passes everything that comes in to the roles, in the right order, and returns their effects. `index.ts` has the
- * overview.
- */
+/** The entry point of Paxos: dispatches messages, commands and ticks to the roles and returns their effects. See `index.ts`. */
 import { invariant, unreachable } from '../lib/assert';
 import { Acceptor } from './acceptor';
 import { type Ballot, floorOf, NO_BALLOT, type Round, type ServerId } from './ballot';
@@ -40,8 +37,8 @@ import { type ReplicaView, viewOf } from './view';
 export type { ReplicaView } from './view';
 
 /**
- * One server's part in the agreement. Every method that returns effects expects you to carry them out, in order, before
- * the next call. Times are milliseconds on a monotonic clock of yours, the same for all calls.
+ * One server's instance of Multi-Paxos. Carry out the effects that a method returns, in order, before the next call. Times are
+ * milliseconds on your monotonic clock, which must be the same for all calls.
  */
 export class Replica {
   // `invariants.ts` and tests read these.
@@ -56,9 +53,9 @@ export class Replica {
   /** The leader that commands were last forwarded to, and the crash vector that the roles have last seen. */
   private followed: Ballot = NO_BALLOT;
   private knownVector: CrashVector = [];
-  /** What the ticket of this process calls it; '' if it has issued none. */
+  /** The ID of this process in its membership tickets (members.ts); '' until it issues one. */
   private process = '';
-  /** The members that were not heard in this generation since this server entered it. */
+  /** The members from which no message of the current generation has arrived yet. */
   private awaited = new Set<ServerId>();
   private announceDueMs = 0;
   private lastWriteMs = 0;
@@ -79,8 +76,8 @@ export class Replica {
   }
 
   /**
-   * Call this once, first. Commits again what the stored log has committed, and asks the peers what they know of this
-   * server.
+   * Call this once, first. Replays the stored committed rounds as `commit` effects, and asks the peers whether this server's disk
+   * is up to date.
    */
   start(nowMs: number): Effect[] {
     this.parts.nowMs = nowMs;
@@ -91,8 +88,8 @@ export class Replica {
   }
 
   /**
-   * A message has arrived from a peer, or by a `loopback` effect from this server itself.
-   * @param question for a `Question`: any number that identifies it. The `reply` effect has the same one
+   * Handles a message from a peer, or from this server itself through a `loopback` effect.
+   * @param question for a request: any number that identifies it. The `reply` effect carries the same number
    */
   step(from: ServerId, message: PaxosMessage, nowMs: number, question?: QuestionId): Effect[] {
     this.parts.nowMs = nowMs;
@@ -106,10 +103,10 @@ export class Replica {
   /**
    * Proposes commands. A follower forwards them to the leader.
    *
-   * They may get lost: if there is no leader, if more than `backlogBytes` are waiting, or if the leader changes. So
-   * keep each command until it is committed, and propose it again, in order, after a `role` effect with a leader, and
-   * after a while. A command may then be committed twice, which your state machine has to recognize. While the leader
-   * stays the same, no command that was accepted here is lost or overtakes another one.
+   * Commands may be lost if there is no leader, if more than `backlogBytes` are queued, or if the leader changes. Keep each
+   * command until it is committed, and propose it again, in order, after a `role` effect with a leader and after a timeout. A
+   * command may then be committed twice, so your state machine must deduplicate. While the leader stays the same, commands that
+   * were queued here are neither lost nor reordered.
    * @throws PaxosError `bad-command`
    */
   propose(commands: readonly Uint8Array[], nowMs: number): Effect[] {
@@ -120,7 +117,7 @@ export class Replica {
     return this.finish();
   }
 
-  /** How many bytes of commands to propose now. More would only wait. 0 if there is no leader. */
+  /** Backpressure: how many more bytes of commands `propose` should be given now. 0 if there is no leader. */
   get roomBytes(): number {
     const { me, limits } = this.parts;
     const { role, leader } = this.election;
@@ -141,7 +138,7 @@ export class Replica {
   }
 
   /**
-   * Drops the log below a committed round. First make a snapshot durable that contains the effect of all rounds below.
+   * Truncates the log below a committed round. First make a snapshot durable that covers all rounds below it.
    * @throws PaxosError `not-committed`
    */
   cut(below: Round, nowMs: number): Effect[] {
@@ -151,10 +148,10 @@ export class Replica {
   }
 
   /**
-   * Continues the log from a peer's snapshot, which contains the effect of all rounds below `round`. First make it
-   * durable, and replace your state by it: there will be no `commit` effects for these rounds. Does nothing if this
-   * server has committed them itself meanwhile.
-   * @param change the last change of members in these rounds, if any
+   * Continues the log after a peer's snapshot that covers all rounds below `round`. First make the snapshot durable and load it
+   * into your state machine: there will be no `commit` effects for these rounds. Does nothing if this server has committed them
+   * itself in the meantime.
+   * @param change the last membership change in these rounds, if any
    */
   install(round: Round, nowMs: number, change?: Change): Effect[] {
     this.parts.nowMs = nowMs;
@@ -169,8 +166,8 @@ export class Replica {
   }
 
   /**
-   * Commits a value as the next round, without a vote. This is only for a value that a log begins with: every server must have
-   * committed the same one before it gets any other message.
+   * Commits a value as the next round, without a vote. Use it only to seed a new log: every server must have committed the same
+   * value before it receives any message.
    */
   beginWith(value: Uint8Array, nowMs: number): Effect[] {
     this.parts.nowMs = nowMs;
@@ -178,14 +175,14 @@ export class Replica {
     return this.finish();
   }
 
-  /** The rounds that this peer said it had are of another log. This server does not wait for them. */
+  /** Forgets a peer's reported commit position because it belongs to a different log, so that catch-up does not aim for it. */
   disregard(peer: ServerId): void {
     this.notePeerCommitted(peer, 0);
   }
 
   /**
-   * Asks for a `ticket` effect. A change of members needs the ticket of each future member (members.ts).
-   * @param unique a text that no other process has used or will use, such as 16 random hexadecimal digits
+   * Requests a `ticket` effect. A membership change needs the ticket of each future member (members.ts).
+   * @param unique a string that no other process has used or will use, such as 16 random hexadecimal digits
    */
   issueTicket(unique: string, nowMs: number): Effect[] {
     const { memory, membership, outbox, me } = this.parts;
@@ -230,7 +227,7 @@ export class Replica {
 
   // ---- generations (members.ts) -------------------------------------------------------------------------------------
 
-  /** Each generation has roles of its own. */
+  /** Creates fresh Paxos roles. Called again after each membership change, so that no role keeps state of the old generation. */
   private createRoles(): void {
     this.acceptor = new Acceptor(this.parts);
     this.proposer = new Proposer(this.parts, this.acceptor);
@@ -246,12 +243,12 @@ export class Replica {
     this.knownVector = this.parts.memory.vector;
   }
 
-  /** Every round before this generation is committed here. */
+  /** Switches to the generation that a membership change begins. All earlier rounds must be committed on this server. */
   private enter({ generation, tickets }: Change): void {
     const { memory, outbox, me } = this.parts;
     const servers = tickets.map(({ id }) => id);
     const named = tickets.find(({ id }) => id === me);
-    // One member stands at once: the last leader, if it stays.
+    // One member starts an election at once: the last leader if it is still a member, otherwise the first member.
     const candidate = servers.includes(memory.promised.server) ? memory.promised.server : servers[0];
     this.acceptor.sendVotes();
     this.parts.enter(generation, servers, standingOnEntry(named, memory.disk, this.process));
@@ -266,7 +263,7 @@ export class Replica {
     else if (candidate === me && this.election.role === 'follower') this.election.stand('the members changed');
   }
 
-  /** Without a leader nobody else would tell servers of an earlier generation that it is over. */
+  /** Broadcasts the current generation while there is no leader, whose heartbeats would show lagging servers the change. */
   private announce(): void {
     const { memory, outbox, nowMs, limits, options } = this.parts;
     const { generation, committed } = memory;
@@ -285,16 +282,16 @@ export class Replica {
     return this.parts.takesPart && this.parts.membership.peers.includes(peer);
   }
 
-  /** The sender is not a member of the same generation. Both only learn how much the other has committed. */
+  /** Handles a message from a non-member or from another generation. The two servers only exchange their commit positions. */
   private onOutsider(from: ServerId, message: PaxosMessage, question: QuestionId | undefined): void {
     const { memory, outbox } = this.parts;
     const { committed, log } = memory;
     this.parts.ignore('other generation');
-    // The cluster exists. A server that still waits to found it would never ask for a snapshot.
+    // A later generation proves that the cluster exists. Leave `new`, in which this server would never request a snapshot.
     if (memory.standing === 'new' && (senderGeneration(message) ?? 0) > 0)
       memory.become('recovering', memory.incarnation);
     if ('committed' in message) this.notePeerCommitted(from, message.committed);
-    // The members of the next generation may be waiting for this server.
+    // The sender's generation has no leader (`beat` is 0) and may need this server's vote, so catch up at once.
     if (message.type === 'Alive' && message.beat === 0 && message.committed > committed) this.catchUp.check(from);
     if (question === undefined) return;
     outbox.reply(from, question, { type: 'Values', from: committed, values: [], committed, first: log.first });
@@ -310,7 +307,7 @@ export class Replica {
     if (!isCatchUp && !(isAlike && this.votesWith(from))) return this.onOutsider(from, message, question);
     if (generation !== undefined && this.awaited.delete(from)) {
       this.election.onArrived(from);
-      // A voter asks as well: its whole machine may have been put back to a time before the change.
+      // Even a voter checks its state with the peer: its machine may have been rolled back to before the membership change.
       this.identity.onLinkUp(from);
     }
     if (isBroadcast(message)) this.onBroadcast(from, message);
@@ -334,7 +331,7 @@ export class Replica {
     }
   }
 
-  /** Every question gets exactly one answer, now or once something is durable. */
+  /** Dispatches a peer's request. Each gets exactly one reply, either at once or after a write is durable. */
   private onQuestion(from: ServerId, message: Question, question: QuestionId): void {
     switch (message.type) {
       case 'PreVote':
@@ -404,7 +401,7 @@ export class Replica {
     this.election.onAlive(from, message);
   }
 
-  /** Phase 1a. The candidate itself has promised its ballot, durably, before it asks. */
+  /** Phase 1a. A candidate durably promises its own ballot before it sends Prepare, so this counts as its promise. */
   private onPrepare(from: ServerId, message: Prepare, question: QuestionId): void {
     this.parts.memory.noteSpoken(this.parts.membership.position(from), message.ballot, 0);
     if (this.acceptor.onPrepare(from, message, question)) this.election.onPromised(message.ballot);
@@ -435,7 +432,7 @@ export class Replica {
     this.catchUp.onAnswer(from, message, this.parts.memory.committed > committed);
   }
 
-  /** A leader without room does not take the commands. The follower asks again later. */
+  /** Queues a follower's commands. Replies NotLeader if this server does not lead or its queue is full; the follower retries. */
   private onForward(from: ServerId, { serial, commands }: Forward, question: QuestionId): void {
     const { leader, role } = this.election;
     const taken = role === 'leader' && this.proposer.enqueue(from, commands);
@@ -460,12 +457,12 @@ export class Replica {
     peer.voting = voting;
   }
 
-  /** Takes over the crash vector of a message, before anything in the message is counted. */
+  /** Merges a message's crash vector. Call it before counting the message's votes or promises, so that stale ones are dropped. */
   private merge(vector: CrashVector): void {
     if (this.parts.memory.merge(vector)) this.onVectorChanged();
   }
 
-  /** Some servers lost their memory. All roles discard what these had said before. */
+  /** If the crash vector shows that a server lost its state, makes all roles discard that server's earlier votes and promises. */
   private onVectorChanged(): void {
     const { vector } = this.parts.memory;
     if (vector === this.knownVector) return;
@@ -473,7 +470,7 @@ export class Replica {
     this.learner.onIncarnations(vector);
     this.election.phaseOne?.onIncarnations(vector);
     this.identity.onIncarnations();
-    // This server may be one of them. Then it must step down before anything else is counted.
+    // This server may itself be the one that lost state. Then it must step down before any more votes are counted.
     this.election.stepDownIfDeposed();
   }
 
@@ -488,7 +485,7 @@ export class Replica {
     this.parts.memory.saveHints();
   }
 
-  /** Ends every call: steps down if necessary, sends what may leave, and returns the effects. */
+  /** Ends every call: steps down if necessary, sends pending proposals, forwards and votes, and returns the effects. */
   private finish(): Effect[] {
     const { memory, outbox } = this.parts;
     if (this.learner.change) this.enter(this.learner.change);
@@ -502,8 +499,8 @@ export class Replica {
   }
 
   /**
-   * When the leader changes, everything that is not committed is proposed again. So what was waiting for the last
-   * leader is dropped.
+   * Drops the commands queued for forwarding when the leader changes. The caller proposes all uncommitted commands again, so they
+   * are not lost.
    */
   private dropForwards(): void {
     if (this.followed === this.election.leader) return;

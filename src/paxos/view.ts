@@ -1,42 +1,42 @@
-/** The state of a replica as others may see it. */
+/** A read-only view of a replica's state, for status displays and logs. */
 import type { Ballot, Round, ServerId } from './ballot';
 import type { Role } from './effects';
 import type { Election } from './election';
 import type { Standing } from './messages';
 import type { Parts } from './parts';
 
-/** What is known of a peer. */
+/** What this replica knows about one peer. */
 export interface PeerView {
   readonly id: ServerId;
   readonly committed: Round;
   readonly clients: number;
-  /** False: it last said that it does not vote. */
+  /** False if the peer's last heartbeat reply said that it is not a voter. */
   readonly voting: boolean;
-  /** False: the transport reported that its connection closed. */
+  /** False if the transport reported that the connection to the peer closed. */
   readonly linked: boolean;
-  /** On the clock that you pass to `tick`; minus infinity: never. */
+  /** When the last message from the peer arrived, on the clock that you pass to `tick`; minus infinity if none has. */
   readonly lastHeardMs: number;
 }
 
 export interface ReplicaView {
-  /** How often the members have changed, and who they are now. */
+  /** How many membership changes there have been. `servers` are the current members. */
   readonly generation: number;
   readonly servers: readonly ServerId[];
   readonly role: Role;
   readonly standing: Standing;
-  /** How often it has begun without memory; 0 until its peers have told it. */
+  /** Increases each time this server starts with lost or outdated state; 0 until it has learned the number from its peers. */
   readonly incarnation: number;
-  /** The ballot that it stands for, leads in, or follows; NO_BALLOT: none. */
+  /** The ballot in which this server is a candidate or leader, or that of the leader it follows; NO_BALLOT if there is none. */
   readonly ballot: Ballot;
   /** The id of the leader; 0: none. */
   readonly leader: ServerId;
-  /** All rounds below are committed. */
+  /** All rounds below this one are committed. */
   readonly committed: Round;
-  /** The lowest round in the log. All below are cut off. */
+  /** The lowest round in the log. Lower rounds were truncated after a snapshot. */
   readonly first: Round;
   /**
-   * Whether commands that are proposed here get committed, as far as is known. Leader: a majority answered within an
-   * election timeout. Others: they heard a leader within one, and it takes what they forward.
+   * Whether commands proposed on this server are expected to commit. On the leader: a majority replied within an election
+   * timeout. On other servers: a leader's message arrived within one, and the leader replies to forwarded commands.
    */
   readonly majority: boolean;
   /** How many rounds are known to be chosen, but not committed here. */
