@@ -9,21 +9,19 @@ import { announce, parseLogLevel } from './lib/log';
 
 void main();
 
-/** Only this file ends the process. */
+/** Runs the command and exits. No other file ends the process. */
 async function main(): Promise<void> {
   process.once('uncaughtException', (error) => process.exit(report(error)));
   process.once('unhandledRejection', (error) => process.exit(report(error)));
   process.once('exit', closeLostTerminals);
   process.stdout.on('error', endWithoutOutput);
   const status = await run(process.argv);
-  // An error of standard output arrives a moment later.
+  // A write error on standard output is reported asynchronously, so give it one turn of the event loop before exiting.
   await new Promise((resolve) => setImmediate(resolve));
   process.exit(status);
 }
 
-/**
- * Closes terminals that are gone. Before it exits, Node resets the modes of its terminals, and aborts if one is gone but open.
- */
+/** Closes standard streams whose terminal has hung up. Node resets terminal modes on exit, and aborts if such a one is open. */
 function closeLostTerminals(): void {
   for (const descriptor of [0, 1, 2]) {
     try {
@@ -63,7 +61,7 @@ function report(error: unknown): number {
   return expected?.status ?? EXIT.invariant;
 }
 
-/** Standard output cannot be written to. If its reader has ended, as in `synod … | head`, that is not an error. */
+/** Exits after a write error on standard output. A closed pipe, as in `synod … | head`, counts as success. */
 function endWithoutOutput(error: NodeJS.ErrnoException): void {
   if (error.code === 'EPIPE') process.exit(EXIT.ok);
   process.exit(report(new ExitError(EXIT.disk, `cannot write to standard output: ${error.message}`)));

@@ -1,4 +1,4 @@
-/** Handles clients that arrive, stay, leave, or stop reading. */
+/** Handles the hello, pings and departure of clients, and clients that stop reading. */
 
 import type { PeerKey } from '../protocol/transport/transport';
 import { type ClientFrame, isSpoken, SPOKEN_VERSIONS } from '../protocol/wire/frames';
@@ -34,9 +34,9 @@ export class ClientLifecycle {
     const refusal = this.refusalOf(hello, known);
     if (refusal !== undefined) return this.out.answer(peer, { type: 'refused', reason: refusal });
     const client = known ?? this.admit(peer, hello.previous, nowMs);
-    // A client says hello again if an answer was late. It can stay with its server.
+    // A client repeats `hello` if the reply was late. Keep it on the same server.
     if (client.server !== 0) client.home = client.server;
-    // A client that had stopped reading is served again only once it has caught up. Saying hello does not change that.
+    // A client that stopped reading is served again only once it has caught up, even if it sends `hello`.
     if (client.stalled ? !this.flow.hasCaughtUp(client.account) : this.flow.isFull(client.account)) {
       return this.stall(client, nowMs);
     }
@@ -46,8 +46,7 @@ export class ClientLifecycle {
 
   onPing(peer: PeerKey, client: Client | undefined, { attachment, token }: Ping): void {
     const hasRead = this.flow.onToken(client?.account ?? this.flow.of(peer), token);
-    // If the client had stopped reading, `onRead` may just have given it a new attachment. Then an answer about the old one is
-    // pointless.
+    // `onRead` may give a stalled client a new assignment. The ping names the old one, so it gets no reply in that case.
     const wasStalled = client?.stalled;
     if (hasRead) for (const reader of client ? [client] : this.clients.onLink(peer)) this.onRead(reader);
     if (wasStalled) return;
@@ -55,14 +54,14 @@ export class ClientLifecycle {
     else this.out.answer(peer, { type: 'unknown' });
   }
 
-  /** The connection is gone, and so are the messages that waited for it. */
+  /** Forgets a peer whose connection has closed, including its count of unread bytes, since ZeroMQ has discarded its queue. */
   onGone(peer: PeerKey): void {
     const client = this.clients.ofPeer(peer);
     if (client) this.forget(client);
     this.flow.remove(peer);
   }
 
-  /** The client is gone. Its server is told. */
+  /** Removes a client and notifies its server. */
   forget(client: Client): void {
     this.placement.void(client);
     this.slowClients.remove(client);
@@ -70,7 +69,7 @@ export class ClientLifecycle {
     if (isChannel(client.peer)) this.flow.onChannel(client.account, -1);
   }
 
-  /** The client does not read. Its attachment ends, and nothing more is queued for it. */
+  /** Handles a client whose queue is full: ends its assignment, and queues nothing more for it until it has caught up. */
   onFull(client: Client, nowMs: number): void {
     if (client.stalled) return;
     if (client.server !== 0) client.home = client.server;
@@ -79,24 +78,24 @@ export class ClientLifecycle {
     this.stall(client, nowMs);
   }
 
-  /** The connection of some client closed. ZeroMQ does not say which. */
+  /** Schedules a probe of all peers after a client connection closed, because ZeroMQ does not report which one it was. */
   onClosed(): void {
     this.probes.onClosed();
   }
 
-  /** Whether there are clients to test, or to try again. */
+  /** Whether probes or retries of stalled clients are pending, which need frequent ticks. */
   get isBusy(): boolean {
     return this.probes.due > 0 || this.slowClients.size > 0;
   }
 
   tick(nowMs: number): void {
     for (const client of this.clients.silentSince(nowMs - this.limits.clientDeadAfterMs)) this.forget(client);
-    // Sending fails if the peer is gone. A client that is there takes the message for an ordinary sign of life.
+    // Probe with a `pong`: the send fails if the peer is gone, and a live client treats it as an ordinary keepalive.
     for (const peer of this.probes.take()) this.out.token(peer, 'pong');
     for (const client of this.slowClients.take(nowMs)) this.tryAgain(client, nowMs);
   }
 
-  /** The client returned a token, so it has read something. */
+  /** Called when a client acknowledges data. Resets its backoff, and reassigns it if it was stalled and has caught up. */
   private onRead(client: Client): void {
     this.slowClients.onRead(client);
     if (!client.stalled || !this.flow.hasCaughtUp(client.account)) return;
@@ -105,8 +104,8 @@ export class ClientLifecycle {
   }
 
   /**
-   * Gives the client a new attachment if it has read almost everything. If it still does not read, sending fails and `onFull`
-   * is called.
+   * Retries a stalled client: gives it a new assignment if it has read almost everything. If it still does not read, sending
+   * fails and `onFull` is called.
    */
   private tryAgain(client: Client, nowMs: number): void {
     if (this.flow.hasCaughtUp(client.account)) this.placement.assign(client);
@@ -114,14 +113,14 @@ export class ClientLifecycle {
   }
 
   /**
-   * Sends the client no payloads until it is tried again. If it has much to read, a `check` asks it to say when it is done.
-   * Each attempt sends one, because it may be lost.
+   * Stops sending payloads to a client until its next retry. If it has much unread, sends a `check`, whose token it returns when
+   * it has caught up. Every retry sends a new `check`, because the last one may have been lost.
    */
   private stall(client: Client, nowMs: number): void {
     if (client.stalled) return;
     this.slowClients.add(client, nowMs);
     const { peer, account } = client;
-    // One is enough for all clients of a link.
+    // The clients behind a gateway share one connection, so one outstanding `check` covers them all.
     const isAsked = isChannel(peer) && account.checked === account.sent;
     if (!isAsked && !this.flow.hasCaughtUp(account)) this.out.token(peer, 'check');
   }
@@ -149,22 +148,21 @@ export class ClientLifecycle {
 }
 
 /**
- * Finds out who is gone. When a client's connection closes, ZeroMQ does not say whose. So each known peer is sent one
- * message, and sending fails for those that are gone. Each tick sends a limited number, starting with the peers that
- * were tested longest ago.
+ * Finds the peers that have disconnected. ZeroMQ does not report whose connection closed, so each known peer is sent one message,
+ * which fails for those that are gone. Each tick probes a limited number, least recently probed first.
  */
 class PeerProbes {
-  /** How many peers are still to be tested. */
+  /** How many peers remain to be probed. */
   due = 0;
 
   constructor(private readonly flow: FlowControl) {}
 
-  /** A connection closed. It may be anyone's. */
+  /** Schedules all peers for probing, since the closed connection may belong to any of them. */
   onClosed(): void {
     this.due = this.flow.size;
   }
 
-  /** The peers to test now. */
+  /** The peers to probe in this tick. */
   take(): readonly PeerKey[] {
     const count = Math.min(this.due, this.flow.size, PROBES_PER_TICK);
     this.due = Math.min(this.due, this.flow.size) - count;
@@ -174,36 +172,36 @@ class PeerProbes {
 }
 
 /**
- * The clients that do not read. Nothing is queued for them. Each is tried again after a pause, which doubles until the
- * client shows that it has read. Each tick tries a limited number.
+ * The stalled clients: those that stopped reading. Nothing is queued for them. Each is retried with exponential backoff, which is
+ * reset when the client acknowledges data. Each tick retries a limited number.
  */
 class SlowClients {
-  /** When each is tried again, milliseconds. Whoever was tried longest ago comes first. */
+  /** When each client's next retry is due, in the order in which they stalled. */
   private readonly dueMs = new Map<Client, number>();
 
   get size(): number {
     return this.dueMs.size;
   }
 
-  /** The client cannot be written to, or has too much to read. */
+  /** Marks a client as stalled, schedules its retry, and doubles its backoff. */
   add(client: Client, nowMs: number): void {
     client.stalled = true;
     this.dueMs.set(client, nowMs + client.pauseMs);
     client.pauseMs = Math.min(2 * client.pauseMs, LAST_RETRY_MS);
   }
 
-  /** The client is being tried again, or is gone. */
+  /** Clears a client's stalled state, because it is being retried or has left. */
   remove(client: Client): void {
     client.stalled = false;
     this.dueMs.delete(client);
   }
 
-  /** The client has read something. */
+  /** Resets the backoff of a client that has acknowledged data. */
   onRead(client: Client): void {
     client.pauseMs = FIRST_RETRY_MS;
   }
 
-  /** The clients to try now. */
+  /** Removes and returns the clients whose retry is due, at most RETRIES_PER_TICK. */
   take(nowMs: number): readonly Client[] {
     const due: Client[] = [];
     for (const [client, dueMs] of this.dueMs) {

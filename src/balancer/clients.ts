@@ -1,4 +1,4 @@
-/** The clients that the balancer knows, and the server that each is attached to. */
+/** The balancer's registry of clients, and the server to which each is assigned. */
 
 import { addTo, removeFrom } from '../lib/multimap';
 import type { PeerKey } from '../protocol/transport/transport';
@@ -10,20 +10,20 @@ import { FIRST_RETRY_MS } from './limits';
 export interface Client {
   readonly peer: PeerKey;
   readonly account: Account;
-  /** 0 while it waits for a server. */
+  /** The number of the client's current assignment to a server; 0 while it waits for one. */
   attachment: Attachment;
-  /** The id of its server; 0 if it has none. */
+  /** The id of the client's server; 0 if it has none. */
   server: number;
-  /** The server to attach it to again if that server can serve; 0 for any. */
+  /** The preferred server for the client's next assignment, used if that server can serve; 0 for no preference. */
   home: number;
-  /** The reason to give the client for its next attachment. */
+  /** The reason to report to the client with its next assignment. */
   reason: AttachReason;
-  /** For how many milliseconds its last server had not been serving when the client was taken from it. */
+  /** How long the client's last server had been unable to serve when the client was moved off it. */
   unservedMs: number;
   lastHeardMs: number;
-  /** It does not read. Nothing is sent to it until it is tried again. */
+  /** True if the client has stopped reading. It gets no payloads until it is retried. */
   stalled: boolean;
-  /** The pause before it is tried again, milliseconds. */
+  /** The backoff before the next retry if the client stalls. */
   pauseMs: number;
 }
 
@@ -32,14 +32,14 @@ const MAX_ATTACHMENT = 0xffff_ffff;
 export class Clients {
   private readonly byPeer = new Map<PeerKey, Client>();
   private readonly byAttachment = new Map<Attachment, Client>();
-  /** Those with a connection of their own. The others are here as long as their link is. */
+  /** The directly connected clients, which time out individually. Clients behind a gateway time out with its connection. */
   private readonly connected = new Set<Client>();
   private readonly byLink = new Map<PeerKey, Set<Client>>();
   private readonly byServer = new Map<number, Set<Client>>();
 
   /**
-   * @param lastAttachment attachments are numbered from the next number on. Each balancer process needs another start: a server
-   * may still send to attachments of the previous process, and no client of this one may get these messages.
+   * @param lastAttachment assignments are numbered from the next number on. Each balancer process needs a different start,
+   * because a server may still send to assignments of the previous process, and those messages must not reach the wrong client.
    */
   constructor(private lastAttachment: Attachment) {}
 
@@ -72,7 +72,7 @@ export class Clients {
     return [...this.byPeer.values()].filter((client) => client.attachment === 0 && !client.stalled);
   }
 
-  /** When the client that has been silent for longest was last heard. */
+  /** The oldest `lastHeardMs` of all directly connected clients, which determines the next timeout; infinity if there are none. */
   get firstHeardMs(): number {
     let firstMs = Number.POSITIVE_INFINITY;
     for (const { lastHeardMs } of this.connected) firstMs = Math.min(firstMs, lastHeardMs);
@@ -85,7 +85,7 @@ export class Clients {
     return silent;
   }
 
-  /** The balancer itself was not listening for `ms`. That does not count as silence. */
+  /** Extends the clients' timeouts by `ms`, a time during which the balancer itself was paused and could not receive. */
   ignorePause(ms: number, nowMs: number): void {
     for (const client of this.connected) client.lastHeardMs = Math.min(nowMs, client.lastHeardMs + ms);
   }
@@ -109,7 +109,7 @@ export class Clients {
     return client;
   }
 
-  /** Attaches the client to a server, under a number that was not used before. */
+  /** Assigns the client to a server, under a new assignment number. */
   attach(client: Client, server: number): void {
     this.detach(client);
     this.lastAttachment = (this.lastAttachment % MAX_ATTACHMENT) + 1;
@@ -121,7 +121,7 @@ export class Clients {
     else this.byServer.set(server, new Set([client]));
   }
 
-  /** Ends the client's attachment. @returns its number; 0 if there was none */
+  /** Ends the client's assignment. @returns the assignment's number; 0 if there was none */
   detach(client: Client): Attachment {
     const { attachment, server } = client;
     if (attachment === 0) return 0;

@@ -1,10 +1,11 @@
 /**
- * The balancer without its sockets and clock. It attaches each client to the server with the fewest clients, moves
- * clients away from dead servers, and passes messages on without reading them. It stores nothing: after a restart,
- * servers and clients register again.
+ * The balancer's logic, without sockets or a clock. It assigns each client to the server with the fewest clients, moves clients
+ * away from dead servers, and forwards messages without reading them. It is stateless: after a restart, servers and clients
+ * register again.
  *
- * This file receives all events and passes messages on. `client-lifecycle.ts` and `server-lifecycle.ts` handle who
- * comes and goes, `gateway-connections.ts` the clients of gateways. `placement.ts` chooses a server for each client, and `startup.ts` decides when to begin with that.
+ * This file receives all events and forwards messages. `client-lifecycle.ts` and `server-lifecycle.ts` handle arrivals and
+ * departures, and `gateway-connections.ts` the clients behind gateways. `placement.ts` chooses each client's server, and
+ * `startup.ts` decides when assignment may begin.
  */
 
 import { Throttle } from '../lib/rate';
@@ -45,21 +46,21 @@ export interface BalancerOptions {
   readonly instance: string;
   readonly pid: number;
   readonly limits: BalancerLimits;
-  /** Returns a random number that nobody can guess, never 0. */
+  /** Returns an unguessable flow-control token, never 0. */
   readonly newToken: () => Token;
 }
 
 export interface BalancerFigures extends BalancerInfo {
-  /** Clients without a server. */
+  /** The number of clients that are waiting for a server. */
   readonly waiting: number;
-  /** Frames that were dropped since the start, because their clients sent too many. */
+  /** The number of frames dropped by the per-client rate limit since the start. */
   readonly throttled: number;
 }
 
 export class Balancer {
   private readonly flow: FlowControl;
   private readonly frameLimiter: FrameLimiter;
-  /** Limits what each link sends for channels without a client. */
+  /** Rate limit, per gateway connection, on frames for channels that have no registered client. */
   private readonly newcomers: FrameLimiter;
   private readonly links = new Links();
   private readonly out: EffectQueue;
@@ -70,12 +71,12 @@ export class Balancer {
   private readonly clientLifecycle: ClientLifecycle;
   private readonly badFrames = new Throttle(1000);
   private readonly tooFast = new Throttle(1000);
-  /** Dropped frames of clients since the last pause. */
+  /** Client frames dropped since the last pause in reading (see DROPS_BEFORE_REST). */
   private dropped = 0;
   private throttled = 0;
-  /** When the balancer last did anything. */
+  /** When the balancer last handled an event. A long gap means that this process was paused. */
   private awakeMs: number;
-  /** How long after the last tick somebody may turn out to be gone, or a server unable to serve. */
+  /** The time from the last tick until the earliest client or server timeout can expire. */
   private sleepMs = TICK_MS;
 
   constructor(
@@ -101,7 +102,7 @@ export class Balancer {
     this.awakeMs = startedAtMs;
   }
 
-  /** A message from a client. `frame` is undefined if it could not be decoded. */
+  /** Handles a message from a client. `frame` is undefined if it could not be decoded. */
   onClient(
     peer: PeerKey,
     frame: ClientFrame | undefined,
@@ -113,7 +114,7 @@ export class Balancer {
     return this.out.take();
   }
 
-  /** A message from the link of a gateway. */
+  /** Handles a bundle from a gateway: a numbered batch of messages from the clients behind it, or a heartbeat if it is empty. */
   onBundle(connection: PeerKey, bundle: Bundle, nowMs: number): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
     const { link, number, parcels } = bundle;
@@ -129,7 +130,7 @@ export class Balancer {
       nowMs,
     );
     if (pace !== 'ok') this.onTooFast(connection, NO_PAYLOAD, 'drop', nowMs);
-    // A link begins with a heartbeat.
+    // An empty bundle is a heartbeat. If it has number 1, it starts a new bundle stream.
     else if (isNext || (number === 1 && parcels.length === 0)) {
       if (!isNext) this.links.begin(connection, link, nowMs);
       this.out.beat(connection);
@@ -138,7 +139,7 @@ export class Balancer {
     return this.out.take();
   }
 
-  /** Whether links have something to get. Then call `flush` at the end of this turn of the event loop. */
+  /** Whether messages for gateways are buffered. If so, call `flush` at the end of this turn of the event loop. */
   get hasGathered(): boolean {
     return this.links.hasGathered;
   }
@@ -147,9 +148,9 @@ export class Balancer {
     return this.links.take().map((one) => ({ type: 'toLink', ...one }));
   }
 
-  /** @returns false if the link sends more that is of no client than a gateway would */
+  /** Handles one message of a bundle. @returns false if it is malformed or exceeds the rate limit for unregistered channels */
   private onParcel(connection: PeerKey, { routes, payload }: Parcel, nowMs: number): boolean {
-    // Only the balancer sends a payload to many.
+    // A gateway's message has exactly one route. Only the balancer addresses one payload to several channels.
     const [first, second] = routes;
     if (!first || second) return false;
     const peer = channelKey(connection, first.channel);
@@ -157,7 +158,7 @@ export class Balancer {
     if (!client && this.newcomers.onFrame(connection, payload.length, nowMs) !== 'ok') return false;
     const frame = decodeClient(first.route);
     if (client && first.route.length === 0) this.clientLifecycle.forget(client);
-    // A channel without a client was told so already.
+    // Ignore all but `hello` on a channel without a client: the gateway was already notified that the client is gone.
     else if (client || frame?.type === 'hello') this.onFrame(peer, frame, payload, nowMs);
     return true;
   }
@@ -189,7 +190,7 @@ export class Balancer {
         break;
       case 'info-request':
         this.out.answer(peer, { type: 'info', info: this.info(nowMs) });
-        // The client of another balancer may ask for hours, and does not ping.
+        // Another balancer's client may poll for hours and never pings, so it needs a `check` to acknowledge what it read.
         if (this.flow.isCheckDue(this.flow.of(peer))) this.out.token(peer, 'check');
         break;
       default:
@@ -197,7 +198,7 @@ export class Balancer {
     }
   }
 
-  /** A message from a server. `frame` is undefined if it could not be decoded. */
+  /** Handles a message from a server. `frame` is undefined if it could not be decoded. */
   onServer(
     peer: PeerKey,
     frame: ServerFrame | undefined,
@@ -208,7 +209,7 @@ export class Balancer {
     const server = this.servers.ofPeer(peer);
     if (!frame) this.onBadFrame('a server', nowMs);
     else if (frame.type === 'beat') this.onBeat(peer, frame, nowMs);
-    // The other frames count only from registered servers. A server registers with its next beat.
+    // All other frames are ignored until the server has registered, which it does with its next heartbeat.
     else if (server && frame.type === 'data') this.passToClients(server, frame.to, payload, nowMs);
     else if (server && frame.type === 'leaving') {
       this.serverLifecycle.onGone(server, frame.differs ? 'differs' : 'leaving', nowMs);
@@ -216,7 +217,7 @@ export class Balancer {
     return this.out.take();
   }
 
-  /** A message could not be delivered, because the peer is gone or does not read. */
+  /** Handles a failed send: the peer has disconnected (`gone`), or its queue is full because it does not read (`full`). */
   onUndelivered(
     side: 'client' | 'server',
     peer: PeerKey,
@@ -225,7 +226,7 @@ export class Balancer {
   ): readonly BalancerEffect[] {
     if (side === 'client') this.endLink(peer);
     if (side === 'server') {
-      // Does nothing for `full`: a server that does not read is soon silent too. Clients repeat requests that get no answer.
+      // Ignore `full`: a server that does not read soon misses its heartbeats too, and clients retry unanswered requests.
       const server = this.servers.ofPeer(peer);
       if (server && reason === 'gone') this.serverLifecycle.onGone(server, 'closed', nowMs);
     } else if (reason === 'gone') {
@@ -237,20 +238,20 @@ export class Balancer {
     return this.out.take();
   }
 
-  /** Some connection closed. The socket does not say whose. */
+  /** Handles a closed connection. ZeroMQ does not report which peer it was, so all peers on that side are probed. */
   onDisconnect(side: 'client' | 'server'): readonly BalancerEffect[] {
     if (side === 'server') this.serverLifecycle.onClosed();
     else this.clientLifecycle.onClosed();
     return this.out.take();
   }
 
-  /** Says which servers may register from now on. Any other loses its clients at once. */
+  /** Sets the servers that may register. A connected server that is not in the list loses its clients at once. */
   setServers(ids: readonly number[], nowMs: number): readonly BalancerEffect[] {
     for (const server of this.servers.setIds(ids)) this.serverLifecycle.onGone(server, 'leaving', nowMs);
     return this.out.take();
   }
 
-  /** How long after the last tick the next one is due, milliseconds. Any call may shorten it. */
+  /** The delay from the last tick to the next one. Any call may shorten it, so read it again after each. */
   get tickMs(): number {
     return this.serverLifecycle.isBusy || this.clientLifecycle.isBusy ? TICK_MS : this.sleepMs;
   }
@@ -265,7 +266,7 @@ export class Balancer {
     const { deadAfterMs, clientDeadAfterMs } = this.options.limits;
     const goneMs = Math.min(this.clients.firstHeardMs, this.links.firstHeardMs) + clientDeadAfterMs;
     const dueInMs = Math.ceil(Math.min(goneMs, this.serverLifecycle.dueMs) - nowMs);
-    // A longer sleep could not be told from a pause of this process.
+    // Cap the sleep: `ignoreOwnPause` would mistake a longer one for a pause of this process.
     this.sleepMs = Math.max(TICK_MS, Math.min(dueInMs, 0.4 * deadAfterMs, LONGEST_SLEEP_MS));
     return this.out.take();
   }
@@ -279,7 +280,7 @@ export class Balancer {
     return { ...this.info(nowMs), waiting: this.clients.waiting().length, throttled: this.throttled };
   }
 
-  /** The number of clients together with those that only ask how this balancer is, up to the limit for clients. */
+  /** The number of clients plus peers that only poll this balancer's status, capped at the client limit. */
   get peerCount(): number {
     return Math.min(this.flow.size, this.options.limits.clients);
   }
@@ -288,13 +289,14 @@ export class Balancer {
     const elsewhere = Math.max(0, beat.clients - this.clients.occupancy(beat.server));
     this.serverLifecycle.onBeat(peer, beat, nowMs);
     const server = this.servers.ofPeer(peer);
-    // A single balancer knows better than the beat, which lacks what is on its way.
+    // A sole balancer ignores the heartbeat's client count, which misses changes in flight; its own count is exact.
     if (server && this.options.hasSiblings) server.clientsElsewhere = elsewhere;
   }
 
   /**
-   * Whether none of the servers that this balancer reaches has served for longer than an election takes. Its clients keep their servers,
-   * where they can still read, but are told: another balancer may reach the majority.
+   * Whether this balancer may be partitioned from the majority: all servers that it reaches have been unable to serve for longer
+   * than an election takes. Its clients keep their servers, where they can still read, but get its status so that they can try
+   * another balancer.
    */
   private mayBeCutOff(nowMs: number): boolean {
     const { hasSiblings, limits } = this.options;
@@ -315,7 +317,7 @@ export class Balancer {
     };
   }
 
-  /** If the balancer itself was stopped for a while, it heard nobody. That time does not count as silence of the others. */
+  /** Extends all peers' timeouts if this process was paused, so that the pause does not make them look dead. */
   private ignoreOwnPause(nowMs: number): void {
     const pausedMs = nowMs - this.awakeMs;
     this.awakeMs = nowMs;
@@ -328,7 +330,7 @@ export class Balancer {
 
   private passToServer(client: Client, attachment: Attachment, payload: Uint8Array): void {
     const server = this.servers.get(client.server);
-    // The client sent this before it knew its current attachment. It will send it again.
+    // Drop a message sent under an outdated assignment. The client resends it once it learns the current one.
     if (!server || client.attachment !== attachment) return;
     this.out.push({ type: 'payloadToServer', peer: server.peer, attachment, payload });
   }
@@ -344,7 +346,7 @@ export class Balancer {
       const { attachment } = addressee;
       const client = this.clients.ofAttachment(attachment);
       if (client?.server !== server.id) {
-        // The server was told before, but the message may have been lost.
+        // The assignment has ended. Notify the server again, since the first notice may have been lost.
         this.out.toServer(server.peer, { type: 'gone', attachment });
       } else if (this.flow.isFull(client.account)) {
         this.clientLifecycle.onFull(client, nowMs);
@@ -355,7 +357,7 @@ export class Balancer {
     this.out.payload(readers, payload);
   }
 
-  /** The server ended the attachment. The client has to say hello again. */
+  /** Handles a server ending a client's assignment. The client must send `hello` again. */
   private onDetach(server: ConnectedServer, attachment: Attachment): void {
     const client = this.clients.ofAttachment(attachment);
     if (client?.server !== server.id) return;
@@ -364,7 +366,7 @@ export class Balancer {
     this.out.toClient(client.peer, { type: 'unknown' });
   }
 
-  /** Drops a frame without reading it. */
+  /** Drops a frame that exceeds the rate limit, and pauses reading after many drops. With `tell`, also notifies the sender. */
   private onTooFast(peer: PeerKey, payload: Uint8Array, pace: 'tell' | 'drop', nowMs: number): void {
     const { framesPerSec } = this.options.limits;
     this.throttled += 1;

@@ -1,4 +1,4 @@
-/** What the balancer's core wants done. `process.ts` carries it out, in order. */
+/** The I/O that the balancer's core requests. `process.ts` carries the effects out in order. */
 
 import { pushTo } from '../lib/multimap';
 import type { PeerKey } from '../protocol/transport/transport';
@@ -12,19 +12,19 @@ import { channelOf, connectionOf, isChannel, type Links } from './gateway-connec
 export type BalancerEffect =
   | { readonly type: 'toClient'; readonly peer: PeerKey; readonly frame: ToClientFrame }
   | { readonly type: 'toServer'; readonly peer: PeerKey; readonly frame: ToServerFrame }
-  /** A client's message for its server, unread. */
+  /** Forward a client's opaque payload to its server. */
   | {
       readonly type: 'payloadToServer';
       readonly peer: PeerKey;
       readonly attachment: Attachment;
       readonly payload: Uint8Array;
     }
-  /** A server's message for these clients, unread. */
+  /** Forward a server's opaque payload to these clients. */
   | { readonly type: 'payloadToClients'; readonly to: readonly Recipient[]; readonly payload: Uint8Array }
   | { readonly type: 'toLink'; readonly peer: PeerKey; readonly bundle: Bundle }
   /** Stop reading from clients for a moment, because they sent too much that had to be dropped. */
   | { readonly type: 'rest'; readonly ms: number }
-  /** Clients are given servers from now on. */
+  /** Startup is complete: clients are assigned to servers from now on. */
   | { readonly type: 'opened' }
   | { readonly type: 'log'; readonly level: 'info' | 'warn'; readonly text: string };
 
@@ -54,14 +54,14 @@ export class EffectQueue {
     this.links.add(connectionOf(peer), { routes, payload: NO_PAYLOAD });
   }
 
-  /** Answers a request that anybody may repeat at will. A peer that does not read gets no answers. */
+  /** Replies to a request unless the peer's queue is full, so that a peer cannot fill memory by repeating it without reading. */
   answer(peer: PeerKey, frame: ToClientFrame): void {
     if (!this.flow.isFull(this.flow.of(peer))) this.toClient(peer, frame);
   }
 
   /**
-   * Sends a sign of life with a token, to learn what the peer has read. The peer returns the token of a `check` at once, and
-   * the token of a `pong` with its next ping.
+   * Sends a flow-control token, to learn how much the peer has read. The peer returns the token of a `check` at once, and the
+   * token of a `pong` with its next ping.
    */
   token(peer: PeerKey, type: 'pong' | 'check'): void {
     const account = this.flow.of(peer);
@@ -69,7 +69,7 @@ export class EffectQueue {
     this.effects.push({ type: 'toClient', peer: account.peer, frame: { type, token: this.flow.check(account) } });
   }
 
-  /** Sends the same message to all of these clients. Asks those that got much whether they have read it. */
+  /** Sends one payload to all these clients, followed by a flow-control `check` for each connection that is due for one. */
   payload(readers: readonly (readonly [Client, Addressee])[], payload: Uint8Array): void {
     const to: Recipient[] = [];
     const onLinks = new Map<Account, Parcel['routes'][number][]>();
@@ -87,7 +87,7 @@ export class EffectQueue {
     }
   }
 
-  /** Answers the heartbeat of a link. */
+  /** Answers a gateway's heartbeat. */
   beat(connection: PeerKey): void {
     const account = this.flow.of(connection);
     if (this.flow.isFull(account)) return this.token(connection, 'check');
@@ -95,9 +95,9 @@ export class EffectQueue {
     this.count(account, 0);
   }
 
-  /** Tells a gateway that this link has ended: with a bundle that is out of turn. */
+  /** Notifies a gateway that its bundle stream has ended, by sending a bundle with the out-of-sequence number 0. */
   refuseLink(peer: PeerKey, link: number): void {
-    // It may have read more than its tokens show.
+    // The gateway may have read more than it has acknowledged, so request an acknowledgement instead.
     if (this.flow.isFull(this.flow.of(peer))) return this.token(peer, 'check');
     this.effects.push({ type: 'toLink', peer, bundle: { link, number: 0, parcels: [] } });
     this.count(this.flow.of(peer), 0);

@@ -1,12 +1,12 @@
 /**
- * Limits what clients get and send.
+ * Flow control for traffic to clients, and rate limits for traffic from them.
  *
- * What they get is counted in bytes until they have read it. ZeroMQ limits only the number of messages in a queue,
- * whatever their size. To learn what a client has read, the balancer sends it a random token from time to time. When
- * the client returns the token, it has read everything that was sent before it. So a lost token does no harm.
+ * Outgoing data is counted in bytes until the client has read it, because ZeroMQ limits only the number of queued messages, not
+ * their size. The balancer periodically sends a random token, and by returning it the client acknowledges everything sent before.
+ * Acknowledgements are cumulative, so a lost token does no harm.
  *
- * An account belongs to a connection. It stays when the client says hello again, because the queue stays too. The clients on
- * the link of a gateway share its account.
+ * Each connection has one account of these counters. It survives a repeated `hello`, because ZeroMQ's queue does too. All clients
+ * behind a gateway share the account of its connection.
  */
 
 import { TokenBucket } from '../lib/rate';
@@ -17,15 +17,15 @@ import { type BalancerLimits, LINK_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from './l
 
 export interface Account {
   readonly peer: PeerKey;
-  /** How many clients it has, if it is a link. */
+  /** How many clients share this connection, if it is a gateway's; otherwise 0. */
   channels: number;
-  /** Bytes sent to it so far. */
+  /** Total bytes sent on this connection. */
   sent: number;
-  /** How many of them it is known to have read. */
+  /** Total bytes that the peer has acknowledged. */
   read: number;
-  /** How many of them were sent before the last token. */
+  /** The value of `sent` when the last token was sent. */
   checked: number;
-  /** Tokens that it did not return yet, and how many bytes were sent before each. The oldest first. */
+  /** The tokens that the peer has not returned yet, oldest first, each with the number of bytes sent before it. */
   checks: readonly { readonly token: Token; readonly sent: number }[];
 }
 
@@ -33,12 +33,12 @@ type FlowLimits = Pick<BalancerLimits, 'clientQueueBytes' | 'allQueuesBytes' | '
 
 /** Counts what each peer was sent and has not read yet. */
 export class FlowControl {
-  /** In the order in which `oldest` returned them, or in which they were added. */
+  /** The accounts by connection, least recently probed first (see `oldest`). */
   private readonly accounts = new Map<PeerKey, Account>();
   private owedByAll = 0;
   private channels = 0;
 
-  /** @param newToken returns a random number that nobody can guess, never 0 */
+  /** @param newToken returns an unguessable random number, never 0 */
   constructor(
     private readonly limits: FlowLimits,
     private readonly newToken: () => Token,
@@ -59,13 +59,13 @@ export class FlowControl {
     return account;
   }
 
-  /** A client has come to a link (1), or has left it (-1). */
+  /** Counts a client joining (1) or leaving (-1) a gateway connection. */
   onChannel(account: Account, change: 1 | -1): void {
     account.channels += change;
     this.channels += change;
   }
 
-  /** The connection is gone, and its queue too. */
+  /** Drops the account of a closed connection. Its unread bytes no longer count, since ZeroMQ has discarded its queue. */
   remove(peer: PeerKey): void {
     const account = this.accounts.get(peer);
     if (account) this.owedByAll -= account.sent - account.read;
@@ -84,18 +84,18 @@ export class FlowControl {
     return sent - checked >= this.limits.checkBytes;
   }
 
-  /** The next token for the peer. The message that carries it has to be counted already. */
+  /** Issues the next flow-control token for a peer. First count the message that will carry it, with `onSent`. */
   check(account: Account): Token {
     account.checked = account.sent;
     const last = account.checks.at(-1);
-    // The peer has not returned any of many tokens. It gets the last one again.
+    // Too many tokens are outstanding. Resend the last one, to keep the list bounded.
     if (last && account.checks.length >= MAX_CHECKS) return last.token;
     const token = this.newToken();
     account.checks = [...account.checks, { token, sent: account.sent }];
     return token;
   }
 
-  /** The peer returned a token. @returns whether that shows that it has read something new */
+  /** Handles a returned token, which acknowledges all bytes sent before it. @returns false if the token is not outstanding */
   onToken(account: Account, token: Token): boolean {
     const index = account.checks.findIndex((check) => check.token === token);
     const check = account.checks[index];
@@ -107,13 +107,13 @@ export class FlowControl {
   }
 
   /**
-   * Whether nothing more may be queued for this peer. That is so if it has too much to read, or if all together have
-   * too much and it has more than its share.
+   * Whether nothing more may be queued for this peer: either it has too many unread bytes, or the total for all peers is over its
+   * limit and this peer has more than its share.
    */
   isFull({ sent, read, channels }: Account): boolean {
     const { clientQueueBytes, allQueuesBytes, checkBytes } = this.limits;
     const owed = sent - read;
-    // Shares shrink as others come, but what was sent stays.
+    // Shares alone do not bound the total: they shrink as peers arrive, while bytes already queued stay.
     if (this.owedByAll > 2 * allQueuesBytes && owed > checkBytes) return true;
     if (owed > clientQueueBytes * Math.min(1 + channels, LINK_QUEUES)) return true;
     return (
@@ -121,12 +121,12 @@ export class FlowControl {
     );
   }
 
-  /** Whether it has read almost everything. */
+  /** Whether the peer has at most `checkBytes` unread. */
   hasCaughtUp({ sent, read }: Account): boolean {
     return sent - read <= this.limits.checkBytes;
   }
 
-  /** The peers that this method did not return for the longest time. */
+  /** Returns the next `count` accounts round-robin, for probing, and moves them to the end of the order. */
   oldest(count: number): readonly Account[] {
     const taken: Account[] = [];
     for (const account of this.accounts.values()) {
@@ -143,18 +143,18 @@ export class FlowControl {
 
 interface LimitedPeer {
   readonly frames: TokenBucket;
-  /** When it was last told that it sends too fast, milliseconds. */
+  /** When the peer was last notified that it exceeds the rate limit. */
   toldAtMs: number;
 }
 
-/** How often a peer is told that it sends too fast, at most. Milliseconds. */
+/** The minimum interval between rate-limit notices to one peer. */
 const TOLD_EVERY_MS = 1000;
 
-/** Limits how many frames per second are read from each peer, whether it said hello or not. */
+/** A rate limit on the frames from each peer, whether or not it has sent `hello`. */
 export class FrameLimiter {
   /**
-   * The peers that sent something recently, and those that did before. A peer is forgotten after the time that it takes
-   * to refill its bucket.
+   * Token buckets of the peers that sent in the current period (`fresh`) and in the previous one (`old`). A period is the time to
+   * refill a bucket, so older buckets are full and can be evicted.
    */
   private fresh = new Map<PeerKey, LimitedPeer>();
   private old = new Map<PeerKey, LimitedPeer>();
@@ -166,8 +166,8 @@ export class FrameLimiter {
   }
 
   /**
-   * Counts a frame from this peer.
-   * @returns `ok` if it may be read. Otherwise drop it; with `tell`, also tell the peer that it sends too fast
+   * Counts a frame from this peer against its rate limit.
+   * @returns `ok` to process the frame, `drop` to drop it, `tell` to drop it and notify the peer
    */
   onFrame(peer: PeerKey, payloadBytes: number, nowMs: number): 'ok' | 'tell' | 'drop' {
     const limited = this.limitedPeer(peer, nowMs);
@@ -179,7 +179,7 @@ export class FrameLimiter {
 
   private limitedPeer(peer: PeerKey, nowMs: number): LimitedPeer {
     if (nowMs - this.sinceMs >= this.fillsInMs) {
-      // After twice that time the buckets of recent peers are full again, too.
+      // After two periods without a rotation, the buckets in `fresh` are full as well and can be evicted.
       this.old = nowMs - this.sinceMs >= 2 * this.fillsInMs ? new Map() : this.fresh;
       this.fresh = new Map();
       this.sinceMs = nowMs;

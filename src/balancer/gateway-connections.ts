@@ -1,11 +1,12 @@
 /**
- * The links of gateways (ADR 41). Each channel of a link is a client with a key of its own. But all of them share one heartbeat and one
- * flow account, and what they get is gathered into bundles. Nothing gets lost on a link, or it ends with all its clients.
+ * Gateway connections (ADR 41). A gateway multiplexes many clients over one connection, each on a channel with its own peer key.
+ * They share one heartbeat and one flow-control account, and their messages are batched into a stream of numbered bundles. If a
+ * bundle is lost, the stream ends and all its clients are dropped.
  */
 import type { PeerKey } from '../protocol/transport/transport';
 import { type Bundle, inGroups, nextNumber, type Parcel } from '../protocol/wire/bundles';
 
-/** The keys of connections have no such character. */
+/** The first character of a channel's peer key. It is above 0xff, so it never occurs in the key of a real connection. */
 const MARK = 0x100;
 const CHANNEL_CHARS = 3;
 const BUNDLE_BYTES = 256 * 1024;
@@ -22,14 +23,14 @@ export function channelOf(peer: PeerKey): number {
   return 0x10000 * peer.charCodeAt(1) + peer.charCodeAt(2);
 }
 
-/** The connection that a channel is on, or the connection itself. */
+/** The key of the gateway connection that carries a channel. Any other peer key is returned unchanged. */
 export function connectionOf(peer: PeerKey): PeerKey {
   return isChannel(peer) ? peer.slice(CHANNEL_CHARS) : peer;
 }
 
 interface Link {
   readonly id: number;
-  /** The numbers of the last bundles. */
+  /** The sequence numbers of the last bundle received and the last bundle sent. */
   received: number;
   sent: number;
   heardMs: number;
@@ -37,14 +38,14 @@ interface Link {
 
 export class Links {
   private readonly byConnection = new Map<PeerKey, Link>();
-  /** What is to be sent. */
+  /** Outgoing messages per gateway connection, buffered until `take` makes bundles of them. */
   private readonly gathered = new Map<PeerKey, Parcel[]>();
 
   get hasGathered(): boolean {
     return this.gathered.size > 0;
   }
 
-  /** @returns whether the bundle is the next one of the connection's link */
+  /** Records an incoming bundle. @returns false unless it is the next in sequence of the connection's current stream */
   accepts(connection: PeerKey, { link: id, number }: Bundle, nowMs: number): boolean {
     const link = this.byConnection.get(connection);
     if (link?.id !== id || number !== nextNumber(link.received)) return false;
@@ -53,7 +54,7 @@ export class Links {
     return true;
   }
 
-  /** @param id of a link whose first bundle has come */
+  /** Starts a bundle stream on a connection, once its first bundle has arrived. @param id the stream's ID from that bundle */
   begin(connection: PeerKey, id: number, nowMs: number): void {
     this.byConnection.set(connection, { id, received: 1, sent: 0, heardMs: nowMs });
   }
@@ -63,7 +64,7 @@ export class Links {
     this.gathered.delete(connection);
   }
 
-  /** @param parcel undefined: only a heartbeat */
+  /** Buffers a message for a gateway. Without `parcel`, only ensures that a bundle is sent, as a heartbeat. */
   add(connection: PeerKey, parcel?: Parcel): void {
     const parcels = this.gathered.get(connection) ?? [];
     if (parcel) parcels.push(parcel);
@@ -83,7 +84,7 @@ export class Links {
     return bundles;
   }
 
-  /** When the link that has been silent for longest was last heard. */
+  /** When the longest-silent gateway last sent a bundle, which determines the next timeout; infinity if there are none. */
   get firstHeardMs(): number {
     let firstMs = Number.POSITIVE_INFINITY;
     for (const { heardMs } of this.byConnection.values()) firstMs = Math.min(firstMs, heardMs);
@@ -94,7 +95,7 @@ export class Links {
     return [...this.byConnection].flatMap(([connection, { heardMs }]) => (heardMs < beforeMs ? [connection] : []));
   }
 
-  /** The balancer itself was not listening for `ms`. That does not count as silence. */
+  /** Extends the gateways' timeouts by `ms`, a time during which the balancer itself was paused and could not receive. */
   ignorePause(ms: number, nowMs: number): void {
     for (const link of this.byConnection.values()) link.heardMs = Math.min(nowMs, link.heardMs + ms);
   }

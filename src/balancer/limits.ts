@@ -4,35 +4,33 @@ export interface BalancerLimits {
   readonly deadAfterMs: number;
   /** A client that was silent for this long counts as gone. */
   readonly clientDeadAfterMs: number;
-  /** A server that cannot serve for this long loses its clients, if another server can. Milliseconds. */
+  /** If a server cannot serve for this long, its clients are moved, provided that another server can serve. */
   readonly drainAfterMs: number;
-  /** The most clients at the same time. More are refused. */
+  /** The maximum number of concurrent clients. Further ones are refused. */
   readonly clients: number;
   /**
-   * The most bytes that a client may have to read; a single message may exceed this. A client with more has to catch up
-   * from the history. This also limits fast readers, to this many bytes in each round trip.
+   * The maximum of unread bytes queued for one client; a single message may exceed it. A client over the limit must catch up from
+   * the history. This also limits fast readers to this many bytes per round trip.
    */
   readonly clientQueueBytes: number;
   /**
-   * The same for all clients together. Beyond it, clients with more than their share have to catch up from the history.
-   * At most twice as much can be waiting.
+   * The maximum of unread bytes queued for all clients together. Above it, clients with more than their share must catch up from
+   * the history. The total stays within twice this limit.
    */
   readonly allQueuesBytes: number;
   /**
-   * After this many bytes a client is asked to show that it has read them. A client that catches up is live again when
-   * it has no more than this to read.
+   * A client must acknowledge what it has read after every this many bytes. A lagging client gets live messages again once it has
+   * no more than this unread.
    */
   readonly checkBytes: number;
-  /** Frames read from one client, per second and at once. More are dropped. */
+  /** The rate limit on one client's frames; `framesAtOnce` is the burst size. Excess frames are dropped. */
   readonly framesPerSec: number;
   readonly framesAtOnce: number;
   /** A large frame counts several times: once more for every `frameBytes` bytes of its payload. */
   readonly frameBytes: number;
 }
 
-/**
- * The memory that ZeroMQ needs for a message besides its payload, bytes. That is for three parts and a routing frame.
- */
+/** ZeroMQ's memory overhead per message besides the payload, in bytes, for three parts and a routing frame. */
 export const MESSAGE_BYTES = 256;
 /**
  * After this many dropped frames the balancer pauses reading from clients for `REST_MS`. A large frame counts several
@@ -44,24 +42,24 @@ export const DROPS_BEFORE_REST = 16;
 export const DROPPED_BYTES = 2048;
 export const REST_MS = 2;
 export const LONGEST_REST_MS = 8;
-/** The link of a gateway may have as much to read as this many clients. */
+/** A gateway connection may have up to this many times `clientQueueBytes` unread, since it carries many clients. */
 export const LINK_QUEUES = 8;
 
-/** The most tokens that a client may leave unanswered. After that it gets the last one again. */
+/** The maximum of unreturned flow-control tokens per client. Beyond it, the last token is sent again instead of a new one. */
 export const MAX_CHECKS = 64;
 
-/** The time between two ticks while there is work for them, and the longest one otherwise. Milliseconds. */
+/** The tick interval while probes or retries are pending. Otherwise the balancer sleeps for up to LONGEST_SLEEP_MS. */
 export const TICK_MS = 100;
 export const LONGEST_SLEEP_MS = 1000;
-/** How many clients each tick tests after some connection closed. */
+/** How many clients are probed per tick to find out whose connection closed. */
 export const PROBES_PER_TICK = 1000;
-/** How many clients that do not read are tried again in each tick. */
+/** How many stalled clients (those that stopped reading) are retried per tick. */
 export const RETRIES_PER_TICK = 100;
-/** The pause before a client that does not read is tried again. It doubles from the first to the last value. */
+/** The initial backoff before a client that stopped reading is retried. It doubles up to LAST_RETRY_MS. */
 export const FIRST_RETRY_MS = 100;
 export const LAST_RETRY_MS = 6400;
 /**
- * A beat shows that a server is alive only this long after another process claimed its id, milliseconds. Before that, the beat
- * may be an old one. If the server is gone, a message to it fails within this time.
+ * After a second process claims a server's id, that server's heartbeats are not proof of life for this long, because they may
+ * have been sent before it died. If it is dead, a message to it fails within this time.
  */
 export const CLAIM_SETTLES_MS = 100;

@@ -1,6 +1,6 @@
 /**
- * Chooses a server for each client: its previous one if it should return there, otherwise the one with the fewest
- * clients. If no server can serve, the client waits and is told why. Servers are told when an attachment ends.
+ * Chooses a server for each client: its previous one if it should return there, otherwise the one with the fewest clients. If no
+ * server can serve, the client waits and is sent the reason. A server is notified when an assignment to it ends.
  */
 import type { AttachReason } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
@@ -9,7 +9,7 @@ import type { ConnectedServer, Servers } from './servers';
 import type { Startup } from './startup';
 
 export class Placement {
-  /** What the waiting clients were last told. */
+  /** The status last sent to the waiting clients, so that only changes are sent. */
   private told = '';
 
   constructor(
@@ -20,7 +20,7 @@ export class Placement {
     private readonly out: EffectQueue,
   ) {}
 
-  /** Attaches the client to a server, or tells it to wait. */
+  /** Assigns the client to a server, or sends it `wait` if none is available. */
   assign(client: Client): void {
     this.void(client);
     const server = this.startup.isOpen ? (this.homeOf(client) ?? this.leastOccupied()) : undefined;
@@ -28,7 +28,7 @@ export class Placement {
     else this.out.toClient(client.peer, { type: 'wait', ...this.startup.standing() });
   }
 
-  /** Ends the client's attachment, and tells its server. */
+  /** Ends the client's assignment and notifies its server. */
   void(client: Client): void {
     const server = this.servers.get(client.server);
     const attachment = this.clients.detach(client);
@@ -36,7 +36,7 @@ export class Placement {
   }
 
   /**
-   * Takes all clients from a server.
+   * Ends the assignments of all clients of a server.
    * @param unservedMs how long the server has not served them
    * @returns these clients, which need another server now
    */
@@ -50,8 +50,8 @@ export class Placement {
   }
 
   /**
-   * Call this when something has changed with the servers. Attaches waiting clients, or tells them what has changed.
-   * @param displaced clients that lost their server and have not been told anything yet
+   * Call this after any change in the servers' state. Assigns waiting clients, or sends them the new reason for waiting.
+   * @param displaced clients that lost their server and have not been notified yet
    */
   review(displaced: readonly Client[]): void {
     const standing = this.startup.standing();
@@ -85,7 +85,7 @@ export class Placement {
     return this.clients.occupancy(id) + clientsElsewhere;
   }
 
-  /** Of several with as few clients, the leader comes first: it does not have to forward their posts. */
+  /** The serving server with the fewest clients. The leader wins ties, because it does not have to forward their posts. */
   private leastOccupied(): ConnectedServer | undefined {
     let least: ConnectedServer | undefined;
     for (const server of this.servers.serving()) {

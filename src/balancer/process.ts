@@ -12,30 +12,30 @@ import { Balancer, type BalancerFigures } from './core';
 import type { BalancerEffect } from './effects';
 
 const LINGER_MS = 100;
-/** A number holds this many random bytes exactly. */
+/** The size of a flow-control token. Six bytes fit exactly in a JavaScript number. */
 const TOKEN_BYTES = 6;
 const NO_PAYLOAD = new Uint8Array(0);
 
 export interface RunBalancerOptions {
   readonly config: ClusterConfig;
-  /** Which of the balancers this is; by default the first. */
+  /** Which of the configured balancers this process is; by default the first. */
   readonly self?: BalancerConfig;
   readonly transport: Transport;
   readonly machine: Machine;
   readonly log: Logger;
-  /** Called once, when clients are served. */
+  /** Called once, when the balancer starts to assign clients to servers. */
   readonly onOpened?: () => void;
 }
 
 export interface RunningBalancer {
   /** Never resolves, because nothing ends a balancer except `close`. */
   readonly failed: Promise<ExitError>;
-  /** The number of clients that have said hello and are still here. */
+  /** The number of registered clients. */
   readonly clients: () => number;
-  /** The same with the clients of other balancers that are looking for a better one. */
+  /** The number of registered clients, plus other balancers' clients that poll this one in search of a better balancer. */
   readonly peers: () => number;
   figures(): BalancerFigures;
-  /** Says which servers may register from now on. */
+  /** Sets the servers that may register. */
   setServers(ids: readonly number[]): void;
   close(): Promise<void>;
 }
@@ -63,7 +63,7 @@ export async function runBalancer({
     now(),
   );
   let routers: { clients: Router; servers: Router } | undefined;
-  /** Effects from before both sockets were bound. */
+  /** Effects produced before both sockets were bound, to be performed afterwards. */
   const early: Performed[] = [];
   let willFlush = false;
   let alarm: Alarm | undefined;
@@ -85,7 +85,7 @@ export async function runBalancer({
       perform(core.flush());
     });
   };
-  /** Until this resolves, nothing is read from clients. */
+  /** Set while reading from clients is paused; resolves when the pause ends. */
   let rest: Promise<void> | undefined;
   const restOf = (ms: number) => {
     return new Promise<void>((resolve) => {
@@ -167,7 +167,7 @@ function tokenOf(random: Uint8Array): Token {
   return random.reduce((token, byte) => 256 * token + byte, 0) || 1;
 }
 
-/** A message has two frames. The first one says what to do with the second. */
+/** Decodes the routing frame of a message. @returns undefined unless the message is exactly that frame and a payload */
 function frameOf<Frame>(frames: Frames, decode: (bytes: Uint8Array) => Frame | undefined): Frame | undefined {
   return frames.length === 2 && frames[0] ? decode(frames[0]) : undefined;
 }

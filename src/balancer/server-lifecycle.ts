@@ -13,7 +13,7 @@ import type { Startup } from './startup';
 export type Departure = 'silent' | 'closed' | 'leaving' | 'differs';
 
 export class ServerLifecycle {
-  /** A connection closed. It may have been too early to notice whose, so all servers are tested once more. */
+  /** Whether to probe all servers again on the next tick. A probe right after a disconnect may be too early to fail. */
   private probeAgain = false;
   private readonly refusals = new Throttle(1000);
 
@@ -25,7 +25,7 @@ export class ServerLifecycle {
     private readonly out: EffectQueue,
   ) {}
 
-  /** A beat from a server. The first one registers it. */
+  /** Handles a server's heartbeat. The first one registers the server. */
   onBeat(peer: PeerKey, beat: Beat, nowMs: number): void {
     const registration = this.servers.onBeat(peer, beat, nowMs);
     switch (registration.type) {
@@ -33,7 +33,7 @@ export class ServerLifecycle {
         this.refuse(peer, beat.server, registration.reason, nowMs);
         return;
       case 'claimed':
-        this.beat(registration.holder); // If that server is gone, sending to it fails.
+        this.beat(registration.holder); // Probe the id's current holder: the send fails if it is dead.
         return;
       case 'joined':
         this.onJoined(registration.server, [], nowMs);
@@ -48,10 +48,7 @@ export class ServerLifecycle {
     }
   }
 
-  /**
-   * The server is dead or leaves. Moves its clients at once. If another process was waiting for its id, that one gets
-   * it now.
-   */
+  /** Removes a server that is dead or leaving, and moves its clients at once. Admits any process that was waiting for its id. */
   onGone(server: ConnectedServer, why: Departure, nowMs: number): void {
     const words = {
       silent: `has been silent for ${this.limits.deadAfterMs} ms`,
@@ -71,8 +68,8 @@ export class ServerLifecycle {
   }
 
   /**
-   * The connection of some server closed. Sends to all, because that fails for the one that is gone. This is faster
-   * than waiting for a timeout.
+   * Probes all servers after a server connection closed. The send fails for the one that is gone, which detects it sooner than
+   * the heartbeat timeout.
    */
   onClosed(): void {
     this.probe();
@@ -83,7 +80,7 @@ export class ServerLifecycle {
     return this.probeAgain;
   }
 
-  /** When the first server counts as dead, or loses its clients, unless it says something else before. */
+  /** The earliest time at which a server is declared dead or has its clients moved, unless a heartbeat changes that first. */
   get dueMs(): number {
     const { deadAfterMs, drainAfterMs } = this.limits;
     const dueOf = ({ lastHeardMs, idleSinceMs = Number.POSITIVE_INFINITY }: ConnectedServer) =>
@@ -98,7 +95,7 @@ export class ServerLifecycle {
     for (const server of this.servers.silentSince(nowMs - deadAfterMs)) {
       this.onGone(server, 'silent', nowMs);
     }
-    if (this.servers.serving().length === 0) return; // The clients could not go anywhere better.
+    if (this.servers.serving().length === 0) return; // Without a serving server, clients have nowhere to move.
     for (const server of this.servers.all()) {
       const idleMs = nowMs - (server.idleSinceMs ?? nowMs);
       if (idleMs > drainAfterMs) this.drain(server, idleMs);
@@ -108,8 +105,8 @@ export class ServerLifecycle {
   private onJoined(server: ConnectedServer, displaced: readonly Client[], nowMs: number): void {
     const [connected, all] = [this.servers.all().length, this.servers.ids.length];
     this.out.log('info', `server ${server.id} connected (${connected} of ${all})`);
-    // This must come before any attachment. When a server learns that the balancer is a new one, it drops the
-    // attachments that it has.
+    // Send the heartbeat before any assignment: it carries a new balancer instance ID, which makes the server drop all the
+    // assignments that it has.
     this.beat(server);
     this.review(displaced, nowMs);
   }

@@ -12,28 +12,28 @@ export interface ConnectedServer {
   readonly id: number;
   readonly instance: string;
   /**
-   * The name by which this server knows the balancer. It is new for each registration. When the name changes, a server
-   * drops its attachments. So a server that was wrongly taken for dead keeps no clients that have moved.
+   * The balancer instance ID shown to this server, new for each registration. A server drops its client assignments when the ID
+   * changes, so one that was wrongly declared dead does not keep clients that have moved.
    */
   readonly balancer: string;
   peer: PeerKey;
-  /** Its key before it reconnected. Messages that still come from there are old. */
+  /** The server's peer key before it reconnected. Messages that still arrive under that key are stale. */
   formerPeer: PeerKey | undefined;
   lastHeardMs: number;
   serving: boolean;
   leads: boolean;
-  /** How many clients it has from other balancers. */
+  /** How many clients the server has through other balancers. */
   clientsElsewhere: number;
   majority: boolean;
-  /** Whether it says that this cluster has served clients before. */
+  /** Whether the server reports that this cluster has served clients before. */
   established: boolean;
-  /** Since when it has not been able to serve; undefined if it can. */
+  /** Since when the server has been unable to serve; undefined while it can. */
   idleSinceMs: number | undefined;
 }
 
 /**
- * A process that wants the id of a server that may still be alive. It is refused if that server sends a beat, and
- * accepted if that server is dead.
+ * A process that tries to register with the id of a server that may still be alive. It is refused if that server sends another
+ * heartbeat, and admitted if that server turns out to be dead.
  */
 interface Claim {
   readonly peer: PeerKey;
@@ -46,7 +46,7 @@ export type Registration =
   /** The server was not connected before. */
   | { readonly type: 'joined'; readonly server: ConnectedServer }
   | { readonly type: 'refused'; readonly reason: RefuseReason }
-  /** Another server has this id, but it may be dead and should be tested. */
+  /** Another process is registered with this id. It may be dead, so the caller should probe it. */
   | { readonly type: 'claimed'; readonly holder: ConnectedServer };
 
 export class Servers {
@@ -71,7 +71,7 @@ export class Servers {
     return removed;
   }
 
-  /** Handles a beat. The first one registers the server. */
+  /** Handles a server's heartbeat. The first one registers the server. */
   onBeat(peer: PeerKey, beat: Beat, nowMs: number): Registration {
     if (!isSpoken(beat.version)) return { type: 'refused', reason: 'other-version' };
     if (beat.cluster !== this.cluster) return { type: 'refused', reason: 'other-cluster' };
@@ -89,8 +89,8 @@ export class Servers {
   }
 
   /**
-   * This server has sent a beat. Returns the process that claims its id and has to be refused, if there is one. Just after a
-   * claim the beat proves nothing: the server may have sent it before it was killed.
+   * Call after a heartbeat from server `id`. Removes and returns the process that claims the same id, which must be refused. A
+   * heartbeat just after the claim does not count: the server may have sent it before it was killed.
    */
   takeClaim(id: number, nowMs: number): PeerKey | undefined {
     const claim = this.claims.get(id);
@@ -99,13 +99,13 @@ export class Servers {
     return claim.peer;
   }
 
-  /** The server is dead or has left. */
+  /** Unregisters a server that is dead or has left. */
   remove(server: ConnectedServer): void {
     this.connected.delete(server.id);
     this.byPeer.delete(server.peer);
   }
 
-  /** The id is free now. @returns the server that waited for it and now has it */
+  /** Registers the process that was waiting for a server id that is now free. @returns the new server, if there was one */
   admitClaimant(id: number, nowMs: number): ConnectedServer | undefined {
     const claim = this.claims.get(id);
     this.claims.delete(id);
@@ -120,7 +120,7 @@ export class Servers {
     return this.connected.get(id);
   }
 
-  /** In order of their ids. */
+  /** The connected servers, in order of their ids. */
   all(): readonly ConnectedServer[] {
     return this.ids.map((id) => this.connected.get(id)).filter((server) => server !== undefined);
   }
@@ -133,7 +133,7 @@ export class Servers {
     return this.all().filter((server) => server.lastHeardMs < beforeMs);
   }
 
-  /** The balancer itself was not listening for `ms`. That does not count as silence. */
+  /** Extends the servers' timeouts by `ms`, a time during which the balancer itself was paused and could not receive. */
   ignorePause(ms: number, nowMs: number): void {
     for (const server of this.connected.values()) {
       server.lastHeardMs = Math.min(nowMs, server.lastHeardMs + ms);

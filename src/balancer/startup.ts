@@ -1,14 +1,14 @@
 /**
- * Decides when the balancer starts to attach clients. A new cluster waits until all servers can serve. A cluster that
- * has served before needs only a majority, after a short time in which all servers can register. So a restarted
- * balancer does not wait for a dead server. One server that can serve shows that there is a majority: only the log knows which of the
+ * Decides when the balancer starts to assign clients. A new cluster waits until all servers can serve. A cluster that has served
+ * before needs only a majority, after a short grace period for all servers to register, so that a restarted balancer does not
+ * wait for a dead server. One serving server is taken as proof of a majority, because only the replicated log says which of the
  * configured servers vote.
  */
 import type { WaitReason } from '../protocol/wire/frames';
 import type { BalancerLimits } from './limits';
 import type { Servers } from './servers';
 
-/** What clients without a server are told. */
+/** The status sent to clients that wait for a server: why, and how many servers are connected and needed. */
 export interface Standing {
   readonly reason: WaitReason;
   readonly connected: number;
@@ -29,7 +29,7 @@ export class Startup {
     return this.opened;
   }
 
-  /** Starts to attach clients if it is time. @returns the reason if it started just now */
+  /** Starts to assign clients if enough servers are ready. @returns the condition that was met, only on the call that starts it */
   maybeOpen(nowMs: number): 'all' | 'majority' | undefined {
     if (this.opened) return undefined;
     const settled = nowMs - this.startedAtMs >= this.limits.deadAfterMs;
@@ -43,14 +43,14 @@ export class Startup {
   }
 
   /**
-   * Whether clients get the server that they name, so that they stay where they were. This is so for `clientDeadAfterMs` after
-   * the balancer began to serve or was stopped for a while. Later it would only make the load uneven.
+   * Whether a reconnecting client is assigned to the previous server that it names. True for `clientDeadAfterMs` after the
+   * balancer began to serve or was paused. After that, such stickiness would only make the load uneven.
    */
   keepsPlaces(nowMs: number): boolean {
     return nowMs < this.keepsPlacesUntilMs;
   }
 
-  /** The balancer begins to serve, or was stopped for a while. */
+  /** Starts the period in which clients return to their previous servers. Called when serving begins and after a pause. */
   onAway(nowMs: number): void {
     if (this.opened) this.keepsPlacesUntilMs = nowMs + this.limits.clientDeadAfterMs;
   }

@@ -1,4 +1,4 @@
-/** A bug: something that must always hold does not. A server that finds one stops. */
+/** A violated invariant, which always means a bug. A server that encounters one stops. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }

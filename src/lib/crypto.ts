@@ -1,9 +1,9 @@
-/** `#crypto` in Node: the cryptography that clients need. `imports` in package.json gives a browser web/crypto.ts. */
+/** Node's version of `#crypto`, the cryptography that clients need. Browsers get web/crypto.ts (`imports` in package.json). */
 import { createHash } from 'node:crypto';
 
 export { randomBytes } from 'node:crypto';
 
-/** In hexadecimal. */
+/** The SHA-256 digest, in hexadecimal. */
 export function sha256(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }

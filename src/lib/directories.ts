@@ -1,17 +1,17 @@
-/** Directories that outlive a loss of power. */
+/** Creates and syncs directories so that they survive a power failure. */
 import { closeSync, fsyncSync, mkdirSync, openSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCode } from './files';
 
 const OWNER_ONLY = 0o700;
-/** For what is above a folder, if others may look for it there. */
+/** A mode for `makeFolder`'s parent folders that leaves access to the umask, for paths that other users must traverse. */
 export const BY_UMASK = 0o777;
 
 /**
- * Makes a folder that is its owner's alone, and what is missing above it. Does not use `mkdirSync` with `recursive`, because
- * that loops for ever where the system allows no new folders (/proc).
- * @param above the mode of folders above it
+ * Durably creates a folder with mode 0700, and any missing parents. Does not use `mkdirSync` with `recursive`, because that loops
+ * for ever where the system allows no new folders (/proc).
+ * @param above the mode of the parents that are created
  * @throws the system's error
  */
 export function makeFolder(folder: string, above = OWNER_ONLY): void {
@@ -38,7 +38,7 @@ function makeOne(folder: string, mode: number, above: number, hasParent = false)
     fsyncSync(opened);
     closeSync(opened);
   } catch (error) {
-    // Of a folder that was there, the parent may be one that this process cannot open.
+    // Ignore a failed sync if the folder already existed: this process may lack permission to open its parent.
     if (isNew) throw error;
   }
 }
@@ -47,7 +47,7 @@ function isThere(folder: string): boolean {
   return statSync(folder, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** What was made, renamed or removed in a directory is durable from here on. @throws the system's error */
+/** Fsyncs a directory, which makes creations, renames and removals in it durable. @throws the system's error */
 export async function syncDirectory(directory: string): Promise<void> {
   const opened = await open(directory, 'r');
   try {

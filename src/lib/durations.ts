@@ -1,4 +1,4 @@
-/** A histogram of how long something took. It needs no allocation, and always takes the same memory. */
+/** A histogram of durations with fixed buckets. Recording a value allocates no memory. */
 
 const BOUNDS_MS = [0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 10_000, Number.POSITIVE_INFINITY];
 
@@ -15,7 +15,7 @@ export class Durations {
     this.sumMs += ms;
   }
 
-  /** For each bound: how many took at most so long. The last bound is infinite. */
+  /** Cumulative buckets, as in Prometheus: how many durations were at most `boundMs`. The last bound is infinite. */
   buckets(): readonly { readonly boundMs: number; readonly count: number }[] {
     let count = 0;
     return BOUNDS_MS.map((boundMs, bucket) => {

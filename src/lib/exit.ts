@@ -4,13 +4,13 @@
  */
 export const EXIT = {
   ok: 0,
-  /** Any other failure. `chat`: a line was refused, or the nick is taken. `status --check`: a server is missing. */
+  /** Any other failure. `chat`: a message was refused, or the nick is taken. `status --check`: a server is missing. */
   failure: 1,
   /** The command line was wrong. */
   usage: 2,
   /**
-   * A data folder is damaged or missing, or belongs to another cluster, server or log. `verify`: or the servers do not
-   * agree. Also for a backup, and for a file that cannot be imported.
+   * A data folder or backup is damaged or missing, or belongs to another cluster, server or log. Also used when `verify` finds
+   * that the servers disagree, and when a file cannot be imported.
    */
   data: 65,
   /** No server could be reached. */
@@ -19,7 +19,7 @@ export const EXIT = {
   invariant: 70,
   /** The system refused something: a port is in use, or a permission is missing. */
   system: 71,
-  /** ZeroMQ used more memory than it should need, so the server or balancer ended before the system would kill it. */
+  /** ZeroMQ exceeded its expected memory use, so the server or balancer exited before the system could kill it. */
   memory: 72,
   /** Another process is using the data folder. */
   locked: 73,
@@ -27,13 +27,13 @@ export const EXIT = {
   disk: 74,
   /** A post was not confirmed in time. */
   unconfirmed: 75,
-  /** More than f servers lost their data. Somebody must reset the cluster. */
+  /** A majority of the servers lost their data. An operator must reset the cluster. */
   reset: 76,
   /** The balancer refused this server: it is of another cluster or version, or another running server has its id. */
   refused: 77,
   /** The configuration is wrong. */
   config: 78,
-  /** This server is not in the cluster any more. Nothing should start it again. */
+  /** This server was removed from the cluster. A supervisor should not restart it. */
   removed: 79,
 } as const;
 

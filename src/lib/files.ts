@@ -1,4 +1,4 @@
-/** Where a person's files are, how they are named, and the errors that the system gives for them. */
+/** Helpers for the user's folders, safe file names, and system error codes. */
 import { createHash } from 'node:crypto';
 import { homedir, userInfo } from 'node:os';
 import path from 'node:path';
@@ -22,8 +22,8 @@ export function homeFolder(): string {
 
 /**
  * A folder of the XDG Base Directory Specification.
- * @param variable the environment variable that may name it
- * @param usual where it is otherwise, below the home folder
+ * @param variable the environment variable that overrides the default
+ * @param usual the default, relative to the home folder
  */
 export function xdgFolder(environment: NodeJS.ProcessEnv, variable: string, usual: string): string {
   const named = environment[variable];
@@ -35,8 +35,8 @@ const MAX_NAME_BYTES = 200;
 const SHORT_NAME_CHARS = 32;
 
 /**
- * Turns a name that somebody chose, such as a nick, into a file name. Letters and digits stay, everything else
- * becomes `%` and its bytes. Different names give different file names, and none of them leads to another folder.
+ * Turns a user-chosen name, such as a nick, into a file name. Characters other than letters, digits and `_@!+-` are
+ * percent-encoded. Different names give different file names, and path traversal is impossible.
  */
 export function fileName(name: string): string {
   const safe = name.replace(/[^\p{L}\p{N}_@!+-]/gu, (character) =>

@@ -1,4 +1,4 @@
-/** The first `limit` items in an order, without sorting all of them. Equal ones stay in the order in which they came. */
+/** The `limit` smallest items by `compare`, sorted, without sorting all of them. Stable: equal items keep their input order. */
 export function firstOf<Item>(items: Iterable<Item>, limit: number, compare: (a: Item, b: Item) => number): Item[] {
   let first: Item[] = [];
   let last: Item | undefined;

@@ -1,4 +1,4 @@
-/** Values as people read or paste them. */
+/** Formats values for people to read or paste. */
 
 /** A duration in the largest unit of which there are at least two: `90 s`, `3 min`, `47 h`, `60 days`. */
 export function formatDuration(ms: number): string {
@@ -10,7 +10,7 @@ export function formatDuration(ms: number): string {
   return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} days`;
 }
 
-/** `512 bytes`, `1.5 KB`, `25 MB`. Each unit has 1,024 of the one before. */
+/** Formats a size as `512 bytes`, `1.5 KB` or `25 MB`, in powers of 1,024. */
 export function formatBytes(bytes: number): string {
   const power = [1, 2, 3, 4].findLast((one) => bytes >= 1024 ** one);
   if (!power) return counted(bytes, 'byte');
@@ -18,7 +18,7 @@ export function formatBytes(bytes: number): string {
   return `${number < 100 ? Math.round(10 * number) / 10 : Math.round(number)} ${'KMGT'[power - 1]}B`;
 }
 
-/** The text with quotes if a shell needs them. */
+/** Quotes a text for use as one shell argument, if it needs quoting. */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
@@ -28,22 +28,22 @@ export function hexOf(bytes: Uint8Array): string {
   return bytes.reduce((digits, byte) => digits + byte.toString(16).padStart(2, '0'), '');
 }
 
-/** `1 line`, `2 lines`. */
+/** A count with its noun in singular or plural: `1 file`, `2 files`. */
 export function counted(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? '' : 's'}`;
 }
 
-/** What people call a balancer. @param balancers how many there are */
+/** A balancer's name in messages: `balancer 2`, or `the balancer` if it is the only one. @param balancers how many there are */
 export function balancerName(id: number, balancers: number): string {
   return balancers === 1 ? 'the balancer' : `balancer ${id}`;
 }
 
-/** For pure code, which may not name `Date`, because that can also read the clock. */
+/** `new Date(time)` for deterministic code, in which `Date` is banned because it can also read the clock. */
 export function toDate(time: number | string): Date {
   return new Date(time);
 }
 
-/** The parts of an invitation, from what follows its `#`. Slashes are between them, as a shell would act on `&`. */
+/** Parses the fragment (after `#`) of an invitation link. Parameters are separated by `/`, since `&` is special in a shell. */
 export function linkParts(fragment: string): URLSearchParams {
   return new URLSearchParams(fragment.replaceAll('/', '&'));
 }

@@ -14,12 +14,12 @@ export type LogFormat = (typeof LOG_FORMATS)[number];
 
 let format: LogFormat = 'text';
 
-/** For all lines of this process from now on. */
+/** Sets the format of all further log output of this process. */
 export function setLogFormat(wanted: LogFormat): void {
   format = wanted;
 }
 
-/** @param prefix what stands before the text in plain text */
+/** Formats one log line as text or JSON. @param prefix precedes the text in the plain-text format */
 function lineOf(part: string, level: LogLevel, text: string, prefix = part): string {
   if (format === 'text') return `${prefix}: ${text}\n`;
   const time = new Date(thisMachine.clock.wallMs()).toISOString();
@@ -35,8 +35,8 @@ export interface Logger {
 
 /**
  * A logger that calls `write` with lines such as `server 1 warn: text`.
- * @param part who speaks, such as `server 1`
- * @param least lower levels are dropped
+ * @param part the component that logs, such as `server 1`
+ * @param least the minimum level; lower ones are dropped
  */
 export function createLogger(part: string, least: LogLevel, write: (line: string) => void): Logger {
   const at = (level: LogLevel) => {
@@ -58,15 +58,15 @@ function singleLine(text: string): string {
   return text.replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]+/g, ' ');
 }
 
-/** How much may wait for a slow reader. Lines beyond that are dropped. */
+/** The maximum of log output buffered for a slow reader. Lines beyond that are dropped. */
 const MAX_WAITING_BYTES = 64 * 1024;
 
 /** Standard error. It has a handle if it is a terminal or a pipe, and none if it is a file. */
 type Output = Writable & { readonly _handle?: { setBlocking?(isBlocking: boolean): void } | null };
 
 /**
- * Writes log lines. Never throws, blocks or fills the memory, even if the reader stops, the terminal closes or the disk
- * is full. Lines that cannot be written are dropped, and the next line that can be written is preceded by their number.
+ * Writes log lines. Never throws, blocks or buffers without bound, even if the reader stops, the terminal closes or the disk is
+ * full. Lines that cannot be written are dropped, and a warning with their count precedes the next line that can be.
  */
 export class LineOutput {
   private dropped = 0;
@@ -112,13 +112,13 @@ export class LineOutput {
 
 let standardError: LineOutput | undefined;
 
-/** Writes to standard error. Does nothing if nobody reads it. */
+/** Writes to standard error without blocking. Drops the text if the reader is too far behind or gone. */
 export function writeError(text: string): void {
   standardError ??= new LineOutput(process.stderr);
   standardError.write(text);
 }
 
-/** Tells the user something on standard error, whatever SYNOD_LOG says. Only JSON shows the level. */
+/** Prints a message to standard error regardless of SYNOD_LOG. The level appears only in the JSON format. */
 export function announce(part: string, level: LogLevel, text: string): void {
   writeError(lineOf(part, level, text));
 }

@@ -28,7 +28,7 @@ export interface Machine {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly pid: number;
-  /** Bytes that nobody can guess. */
+  /** Cryptographically secure random bytes. */
   randomBytes(count: number): Uint8Array;
 }
 
@@ -62,7 +62,7 @@ export const thisMachine: Machine = {
   },
 };
 
-/** One timer that sleeps until something is due. */
+/** A one-shot timer that keeps the earliest of the deadlines that it is given. */
 export class Alarm {
   private dueMs = Number.POSITIVE_INFINITY;
   private cancel: Cancel | undefined;
@@ -72,7 +72,7 @@ export class Alarm {
     private readonly act: () => void,
   ) {}
 
-  /** Acts once, in `ms` milliseconds at the latest. An earlier time that is set stays. */
+  /** Schedules `act` to run in `ms` milliseconds, unless it is already scheduled to run sooner. */
   within(ms: number): void {
     if (ms === Number.POSITIVE_INFINITY) return;
     const dueMs = this.machine.clock.monotonicMs() + ms;
@@ -82,7 +82,7 @@ export class Alarm {
     this.cancel = this.machine.timers.after(ms, () => this.ring());
   }
 
-  /** Acts now, and no longer at the time that was set. */
+  /** Runs `act` now, and cancels the pending timer. */
   ring(): void {
     this.clear();
     this.act();
@@ -95,7 +95,7 @@ export class Alarm {
   }
 }
 
-/** A random source with a seed that no other process has. */
+/** A pseudo-random generator with a random seed, so that processes get different sequences. */
 export function freshRandom(machine = thisMachine): Random {
   return seededRandom(machine.randomBytes(4).reduceRight((seed, byte) => 256 * seed + byte));
 }

@@ -1,4 +1,4 @@
-/** Maps from a key to a set, a list or a count. They keep no empty one. */
+/** Helpers for maps whose values are sets, lists or counts. A key is deleted when its value becomes empty or zero. */
 
 export function addTo<Key, Value>(map: Map<Key, Set<Value>>, key: Key, value: Value): void {
   map.set(key, (map.get(key) ?? new Set<Value>()).add(value));
@@ -13,7 +13,7 @@ export function removeFrom<Key, Value>(map: Map<Key, Set<Value>>, key: Key, valu
   if (values?.delete(value) && values.size === 0) map.delete(key);
 }
 
-/** @param change may be negative */
+/** Adds `change`, which may be negative, to a key's count. Deletes the key if the count is no longer positive. */
 export function addCount<Key>(map: Map<Key, number>, key: Key, change: number): void {
   const count = (map.get(key) ?? 0) + change;
   if (count > 0) map.set(key, count);

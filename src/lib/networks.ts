@@ -8,7 +8,7 @@ export function isNetwork(text: string): boolean {
   return isIP(address) !== 0 && Number(bits) <= bitsOf(address);
 }
 
-/** @returns tells whether an address is in one of the networks. An IPv4 address also counts in its IPv6 form */
+/** @returns a predicate for whether an address is in one of the networks. IPv4-mapped IPv6 addresses match IPv4 networks */
 export function inNetworks(networks: readonly string[]): (address: string) => boolean {
   const list = new BlockList();
   for (const network of networks) {

@@ -1,19 +1,19 @@
 /**
- * Whether other processes run, and where they belong.
+ * Inspects other processes: whether they still run, their parents and their process groups.
  *
- * A process leaves a mark in its files, so that others can tell later whether it still runs. Hosts and containers may
- * share a home folder, and a process id is unique only within one boot and one namespace of a host, so the mark names
- * these, too. It does not name the host, which may be renamed at any time.
+ * A process writes a mark (an identifier) into its files, so that others can check later whether it still runs. Hosts and
+ * containers may share a home folder, and a PID is unique only within one boot and one PID namespace, so the mark includes both.
+ * It omits the host name, which may change at any time.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 
-/** `unknown`: it may run on another host or in another container. */
+/** `unknown` means that the process may be running on another host or in another container, where it cannot be checked. */
 export type ProcessState = 'runs' | 'gone' | 'unknown';
 
-/** The mark of a process that runs here. */
+/** A string that identifies a local process even if its PID is reused: a hash of boot and namespace, the PID, the start time. */
 export function processMark(pid: number): string {
   return `${pidSpace()}-${pid}-${startOf(pid)}`;
 }
@@ -37,18 +37,18 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/** The parent and the process group of a process; 0 if the system does not tell. */
+/** The parent and the process group of a process; both 0 if /proc does not provide them. */
 export function groupOf(pid: number): {
   readonly parent: number;
   readonly group: number;
-  /** It has a terminal, and another process group is in the foreground there. */
+  /** True if the process has a terminal on which another process group is in the foreground. */
   readonly isInBackground: boolean;
 } {
   const [, parent = 0, group = 0, , terminal = 0, foreground = 0] = statOf(pid).map(Number);
   return { parent, group, isInBackground: terminal !== 0 && foreground !== group };
 }
 
-/** All processes that run, with their parents. `start` tells a process from a later one with its id. */
+/** All running processes, with their parents. `start` distinguishes a process from a later one that reuses its PID. */
 export function allProcesses(): readonly { readonly pid: number; readonly parent: number; readonly start: number }[] {
   const rows =
     startOf(process.pid) > 0
@@ -63,14 +63,14 @@ export function allProcesses(): readonly { readonly pid: number; readonly parent
     .map((row) => ({ pid: Number(row[0]), parent: Number(row[2]), start: Number(row[20] ?? 0) }));
 }
 
-/** Whether a process was started with this environment variable; false if the system does not tell. */
+/** Whether a process was started with this environment variable; false if /proc does not provide its environment. */
 export function hasVariable(pid: number, name: string): boolean {
   return `\0${readOrEmpty(() => readFileSync(`/proc/${pid}/environ`, 'latin1'))}`.includes(`\0${name}=`);
 }
 
 let ownSpace: string | undefined;
 
-/** Identifies the boot and the namespace; the same everywhere if the system does not tell. */
+/** A hash of the boot ID and the PID namespace. On systems without /proc it is a constant. */
 function pidSpace(): string {
   ownSpace ??= createHash('sha256')
     .update(readOrEmpty(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1')))
@@ -80,7 +80,7 @@ function pidSpace(): string {
   return ownSpace;
 }
 
-/** When a process started, in clock ticks since boot; 0 if the system does not tell. */
+/** When a process started, in clock ticks since boot; 0 if /proc does not provide it. */
 function startOf(pid: number): number {
   return Number(statOf(pid)[19] ?? 0);
 }
@@ -100,7 +100,7 @@ function readOrEmpty(read: () => string): string {
   }
 }
 
-/** How the user calls this program. Outside of a checkout or a project, npx would fetch somebody else's package of this name. */
+/** The command to show in hints. A global install gets `synod`, because there npx would fetch an unrelated package. */
 export function ownName(): string {
   return path.basename(process.argv[1] ?? '') === 'synod' && !process.env.npm_command ? 'synod' : 'npx synod';
 }

@@ -1,4 +1,4 @@
-/** Limits on how often something may happen. The caller passes the time, from any monotonic clock. */
+/** Rate limiters. The caller passes the time, from any monotonic clock. */
 
 /** Allows `perSecond` tokens in the long run, and `burst` tokens at once after a quiet time. It starts full. */
 export class TokenBucket {
@@ -16,9 +16,8 @@ export class TokenBucket {
   }
 
   /**
-   * Takes `count` tokens if there are that many. To take more than a burst, the bucket must be full; it then owes the
-   * rest.
-   * @returns whether they were taken
+   * Takes `count` tokens if available. A count above `burst` needs a full bucket, and leaves it with a negative balance.
+   * @returns whether the tokens were taken
    */
   take(count: number, nowMs: number): boolean {
     this.fill(nowMs);
@@ -27,7 +26,7 @@ export class TokenBucket {
     return true;
   }
 
-  /** Takes `count` tokens, whether there are that many or not. It never owes more than a burst for that. */
+  /** Takes `count` tokens even if the balance becomes negative, but does not lower it below minus `burst`. */
   owe(count: number, nowMs: number): void {
     this.fill(nowMs);
     this.tokens = Math.min(this.tokens, Math.max(this.tokens - count * 1000, -this.burst * 1000));
@@ -43,7 +42,7 @@ export class TokenBucket {
     return Math.max(0, Math.ceil((Math.min(count, this.burst) * 1000 - this.tokens) / this.perSecond));
   }
 
-  /** A full bucket can be thrown away: a new one behaves the same. */
+  /** Whether the bucket is full. The caller can then evict it, because a new bucket behaves the same. */
   isFull(nowMs: number): boolean {
     this.fill(nowMs);
     return this.tokens >= this.burst * 1000;
@@ -62,7 +61,7 @@ export class Throttle {
 
   constructor(private readonly intervalMs: number) {}
 
-  /** @returns how many events were held back since the last one that passed; undefined if this one is held back too */
+  /** @returns how many events were suppressed since the last one that passed; undefined if this one is suppressed too */
   pass(nowMs: number): number | undefined {
     if (nowMs < this.openAtMs) {
       this.heldBack += 1;

@@ -1,4 +1,4 @@
-/** A pure function that does not work again if it gets the same arguments as last time. */
+/** Memoizes the last call of a pure function. Arguments are compared by identity. */
 export function rememberingLast<First, Result, Second = void>(
   work: (first: First, second: Second) => Result,
 ): (first: First, second: Second) => Result {

@@ -1,37 +1,37 @@
 /**
- * Describes the data in messages, in the log and in snapshots. Each description gives a type, a writer, a checked reader and,
- * in tests, random values (test/lib/values.ts):
+ * Schemas for the data in messages, in the log and in snapshots. Each schema gives a type, a writer, a validating reader and, in
+ * tests, random values (test/lib/values.ts):
  *
  *   const Mark = record({ room: text, index: count });
  *   type Mark = Of<typeof Mark>;                         // { readonly room: string; readonly index: number }
  *   toRow(Mark, { room: 'lobby', index: 7 });            // ['lobby', 7]
  *   fromRow(Mark, ['lobby', -7], 'mark');                // throws SchemaError: "index: not a whole number …"
  *
- * A **row** is an array with the values of all fields in order, without their names. The fields of a nested record stand in the
- * same row. A list is one value of the row: an array with the fields of all its items, one item after the other. Rows are short
- * and quick to check.
+ * A **row** is an array with the values of all fields in order, without their names. The fields of a nested record are flattened
+ * into the same row. A list is one value of the row: an array with the fields of all its items, one item after the other. Rows
+ * are compact and quick to validate.
  *
- * `fromJson` reads the same fields by their names. Files that people write are described with zod (config/schema.ts).
+ * `fromJson` reads the same fields by their names. Hand-written files are validated with zod instead (config/schema.ts).
  */
 
-/** The most items in a list whose description sets no limit. */
+/** The default maximum length of a list. */
 const MAX_ITEMS = 256 * 1024;
-/** ZeroMQ keeps short messages together in pieces of 8 KiB. */
+/** Shorter byte fields are copied, because ZeroMQ packs short messages into 8 KiB buffers that a view would keep alive. */
 const LEAST_VIEWED = 4096;
 
-/** A row does not match its description. The message names the field and is safe to print. */
+/** A row or JSON object does not match its schema. The message names the field and is safe to print. */
 export class SchemaError extends Error {
   override readonly name = 'SchemaError';
 }
 
 export interface Schema<Value> {
-  /** How many values of a row this takes up. */
+  /** How many elements of a row a value of this schema occupies. */
   readonly width: number;
   readonly holds: Holds;
   write(value: Value, row: unknown[]): void;
-  /** @param at where in the row the value begins @param name of the field, for messages @throws SchemaError */
+  /** Reads and validates the value that starts at index `at`. @param name the field's name, for errors @throws SchemaError */
   read(row: readonly unknown[], at: number, name: string): Value;
-  /** Only if JSON has the value in another form than a row. @param value undefined: it is left out @throws SchemaError */
+  /** Defined only if the JSON form differs from the row form. `value` is undefined for an absent field. @throws SchemaError */
   readJson?(value: unknown, name: string): Value;
 }
 
@@ -40,10 +40,10 @@ export interface TypedSchema<Value> extends Schema<Value> {
   readonly type: string;
 }
 
-/** The type that a description gives. */
+/** The TypeScript type of a schema's values. */
 export type Of<Described> = Described extends Schema<infer Value> ? Value : never;
 
-/** What a description says, for tests and documents. */
+/** A schema's structure as data, from which tests and documentation are generated. */
 export type Holds =
   | { readonly kind: 'count'; readonly least: number; readonly most: number }
   | { readonly kind: 'text'; readonly pattern?: RegExp; readonly most?: number }
@@ -69,7 +69,7 @@ export type ValuesOf<Described extends Fields> = Flat<
 type WithDefault<Described> = {
   [Name in keyof Described]: Described[Name] extends { fallback: unknown } ? Name : never;
 }[keyof Described];
-/** What `fromJson` takes. */
+/** The JSON shape that `fromJson` accepts for these fields. Fields with a default are optional. */
 export type JsonOf<Described> = Described extends Fields
   ? Flat<ValuesOf<Omit<Described, WithDefault<Described>>> & Partial<Pick<All<Described>, WithDefault<Described>>>>
   : never;
@@ -89,7 +89,7 @@ export function fromRow<Value>(schema: Schema<Value>, row: unknown, name: string
   return schema.read(row, 0, name);
 }
 
-/** The described fields of a JSON object; others are ignored. Each must be a single value. @throws SchemaError */
+/** Reads and validates the given fields of a JSON object, and ignores others. Each must have width 1. @throws SchemaError */
 export function fromJson<Described extends Fields>(fields: Described, object: object): ValuesOf<Described> {
   const values = Object.entries(fields).map(([name, schema]) => {
     return [name, jsonValue(schema, (object as Record<string, unknown>)[name], name)] as const;
@@ -138,7 +138,7 @@ export const text: Schema<string> = leaf({ kind: 'text' }, (value, name) => {
   throw new SchemaError(`${name}: not a text`);
 });
 
-/** @param most UTF-16 units */
+/** A string of limited length, counted in UTF-16 code units. */
 export function textTo(most: number): Schema<string> {
   return leaf({ kind: 'text', most }, (value, name) => {
     if (typeof value === 'string' && value.length <= most) return value;
@@ -146,7 +146,7 @@ export function textTo(most: number): Schema<string> {
   });
 }
 
-/** @param what such a text is, for error messages: "a session id" */
+/** A string that matches `pattern`. @param what describes such a string in error messages, such as "a session id" */
 export function textLike(pattern: RegExp, what: string): Schema<string> {
   return leaf({ kind: 'text', pattern }, (value, name) => {
     if (typeof value === 'string' && pattern.test(value)) return value;
@@ -170,8 +170,8 @@ export function bytesOf(length: number): Schema<Uint8Array> {
 }
 
 /**
- * Bytes of a row, which may be a view of a received message. Few bytes are copied, as a view of them could keep far more in memory;
- * many are most of their message.
+ * Reads a byte field, which may be a view into a received message. A short field is copied, because the view could keep a much
+ * larger buffer alive. A long field is most of its message anyway, so it stays a view.
  */
 function readBytes(value: unknown, name: string): Uint8Array {
   if (!(value instanceof Uint8Array)) throw new SchemaError(`${name}: not bytes`);
@@ -230,7 +230,7 @@ export function record<const Described extends Fields>(fields: Described): Schem
   return recordWith(fields) as Schema<ValuesOf<Described>>;
 }
 
-/** A record that JSON has as an object of its own. */
+/** A record that is a nested object in JSON. In a row it is flattened like any record. */
 export function nested<const Described extends Fields>(fields: Described): Schema<ValuesOf<Described>> {
   return { ...record(fields), readJson: (value) => fromJson(fields, Object(value)) };
 }
@@ -276,7 +276,7 @@ export function union<const Members extends readonly TypedSchema<{ readonly type
   return { ...numberedUnion<Members[number]>(new Map(members.entries())), members };
 }
 
-/** Like `union`, with a number of its own for each member. */
+/** Like `union`, but with an explicit tag number for each member instead of its index. */
 export function numberedUnion<Member extends TypedSchema<{ readonly type: string }>>(
   numbered: ReadonlyMap<number, Member>,
 ): Schema<Of<Member>> & { readonly members: readonly Member[] } {
@@ -316,7 +316,7 @@ export function optional<Value>(schema: Schema<Value>): Schema<Value | undefined
   return { ...inList, readJson: (value, name) => (value === undefined ? undefined : jsonValue(schema, value, name)) };
 }
 
-/** A value that JSON may leave out. A row always has it. */
+/** A field that takes `fallback` if it is absent in JSON. In a row it is always present. */
 export function withDefault<Value>(
   schema: Schema<Value>,
   fallback: Value,
@@ -340,7 +340,7 @@ export function converted<Inner, Value>(
   };
 }
 
-/** A value that must also pass a check when it is read. @param problem for error messages: "ends before it begins" */
+/** Adds a validation that runs on reading. @param problem the error text if it fails, such as "ends before it begins" */
 export function checked<Described extends Schema<unknown>>(
   inner: Described,
   passes: (value: Of<Described>) => boolean,
@@ -358,8 +358,8 @@ export function checked<Described extends Schema<unknown>>(
 }
 
 /**
- * A description with a writer and a reader of its own, for data that must be fast.
- * @param name what it describes, for tests and documents
+ * A schema with a hand-written writer and reader, for performance-critical data.
+ * @param name what it describes, for tests and documentation
  */
 export function custom<Value>(name: string, schema: Omit<Schema<Value>, 'holds'>): Schema<Value> {
   return { ...schema, holds: { kind: 'custom', name } };

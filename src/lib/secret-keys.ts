@@ -1,17 +1,17 @@
-/** Secret keys of devices that are kept in no file: those of passwords, tokens and guests. */
+/** Device secret keys that are not stored in a key file: those for passwords, tokens and anonymous users. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type JsonWebKey, sign } from 'node:crypto';
 import { keyText, type Signer, signerOf } from './signer';
 
-/** An Ed25519 private key in PKCS#8 is its seed behind these bytes (RFC 8410). */
+/** The PKCS#8 encoding of an Ed25519 private key is this prefix followed by the seed (RFC 8410). */
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');
 
-/** A secret key as text: its seed and its public key in base64url, with a dot between them. */
+/** Derives a secret key from a seed. The result is the seed and the public key in base64url, joined by a dot. */
 export function keyOfSeed(seed: Uint8Array): string {
   const secret = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, seed]), format: 'der', type: 'pkcs8' });
   return `${keyText(seed)}.${keyText(signerOf(secret, createPublicKey(secret)).key)}`;
 }
 
-/** A random one, ten times as fast as from a seed. */
+/** Generates a random secret key in the format of `keyOfSeed`, ten times as fast as deriving one from a seed. */
 export function newKey(): string {
   // Node's types lack this format.
   const generate = generateKeyPairSync as unknown as (type: string, how: object) => { privateKey: JsonWebKey };
@@ -22,7 +22,7 @@ export function newKey(): string {
   return `${d}.${x}`;
 }
 
-/** Ten times as fast as from the seed alone. A gateway needs thousands at once when a crowd reconnects. */
+/** A signer for a secret key. Using its public half is ten times as fast as deriving it; mass reconnects need thousands. */
 export function signerOfKey(key: string): Signer {
   const [d = '', x = ''] = key.split('.');
   const secret = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });

@@ -27,7 +27,7 @@ export function isSignature(key: Uint8Array, bytes: Uint8Array, signature: Uint8
   return verify(null, bytes, publicKey, signature);
 }
 
-/** A public key as text, as the log has it and people see it. */
+/** Encodes a public key as unpadded base64url, the form in which the log stores it and users see it. */
 export function keyText(key: Uint8Array): string {
   return btoa(String.fromCharCode(...key))
     .replaceAll('+', '-')

@@ -1,4 +1,4 @@
-/** The errors of the file system that an operator can foresee, in words and with what to do. */
+/** Turns common file system errors into messages that explain the cause and what the operator should do. */
 import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import path from 'node:path';
@@ -26,9 +26,9 @@ export function isOfDisk(error: unknown): boolean {
 }
 
 /**
- * Why a call failed, and what to do. Looks at the disk to name the part of the path that is in the way.
+ * Explains why a file system call failed, and what to do. Inspects the disk to name the path component at fault.
  * @param file used if the error has no path
- * @returns undefined if the error is not one to foresee
+ * @returns undefined if there is no advice for this error code
  */
 export function systemTrouble(error: unknown, file: string): string | undefined {
   const { code = '', path: failed = file, dest } = error as NodeJS.ErrnoException & { dest?: string };
@@ -41,12 +41,12 @@ export function systemTrouble(error: unknown, file: string): string | undefined 
   return `the user ${userName() || process.getuid?.()} has no permission, as ${found}; check its owner and mode, or run this as another user`;
 }
 
-/** A whole line. @param what such as `cannot be read` */
+/** A complete error message with file, error code and advice. @param what the failure, such as `cannot be read` */
 export function fileProblem(file: string, what: string, error: unknown): string {
   return `${file}: ${what} (${errorCode(error)}): ${systemTrouble(error, file) ?? 'check the path'}`;
 }
 
-/** The longest part of a path that can be examined. */
+/** The path itself or its nearest ancestor for which `stat` succeeds, with its owner and mode. */
 function nearest(file: string): { place: string; uid: number; mode: number } {
   try {
     const { uid, mode } = statSync(file);

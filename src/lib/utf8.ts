@@ -1,9 +1,9 @@
-/** `#utf8` in Node. `imports` in package.json gives a browser web/utf8.ts. */
+/** Node's version of `#utf8`. Browsers get web/utf8.ts (`imports` in package.json). */
 import { isAscii, isUtf8 } from 'node:buffer';
 
 export { isUtf8 };
 
-/** Whether each of several texts is valid UTF-8. Their bytes follow each other. @param ends where each text ends, ascending */
+/** Whether each of the texts concatenated in `bytes` is valid UTF-8. @param ends the end offset of each text, ascending */
 export function areUtf8(bytes: Uint8Array, ends: readonly number[]): boolean {
   if (isAscii(bytes)) return true;
   let start = 0;
