@@ -12,7 +12,7 @@ export interface JsonProblem {
 
 export type ParsedJson = { readonly value: unknown } | { readonly problem: JsonProblem };
 
-/** Far more than a configuration needs, which has four levels. */
+/** The nesting limit. A real configuration has four levels. */
 const MAX_DEPTH = 32;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON allows none within a string
 const STRING = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;

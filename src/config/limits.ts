@@ -1,5 +1,5 @@
 /**
- * All limits and intervals of a cluster. A configuration sets a few of them, and the others follow from these.
+ * All limits and intervals of a cluster. A configuration sets a few of them, and the others are derived from those.
  * `checkRelations` asserts what must hold between the limits. relations.ts checks the values that a user sets.
  */
 
@@ -20,12 +20,12 @@ import type { Intake } from '../protocol/transport/transport';
 import { MAX_FAN_OUT, MAX_REQUEST_BYTES } from '../protocol/wire/limits';
 import type { ServerLimits } from '../server/limits';
 
-/** A number that a configuration may set: its lowest, its highest and its default value. */
+/** A numeric setting: its minimum, maximum and default value. */
 export type Setting = readonly [least: number, most: number, fallback: number];
 
 /** What a configuration may set under `timeouts`, in milliseconds. */
 export const TIMEOUT_SETTINGS = {
-  /** A server that hears nothing of the leader for this long tries to lead. The other timeouts are multiples of it. */
+  /** A server starts an election after this long without a message from the leader. The other timeouts are derived from it. */
   electionTimeoutMs: [200, 600_000, DEFAULT_PAXOS_LIMITS.electionTimeoutMs],
 } as const satisfies Readonly<Record<string, Setting>>;
 
@@ -33,31 +33,31 @@ export const TIMEOUT_SETTINGS = {
 export const LIMIT_SETTINGS = {
   /** The longest message, in bytes of UTF-8. */
   textBytes: [64, 65_536, 65_536],
-  /** The largest file, in bytes. With 0, nobody can send one. */
+  /** The maximum size of an uploaded file, in bytes. 0 disables uploads. */
   fileBytes: [...CHAT_BOUNDS.fileBytes, FIRST_LIMITS.fileBytes],
-  /** The most bytes of all files of one person and their bots. All guests together count as one. */
+  /** The file storage quota of one person and their bots, in bytes. All anonymous users share one quota. */
   fileQuotaPerPerson: [...CHAT_BOUNDS.fileQuotaPerPerson, FIRST_LIMITS.fileQuotaPerPerson],
-  /** The most bytes of all files. Each server has all of them. */
+  /** The file storage quota of the whole cluster, in bytes. Every server stores every file. */
   fileQuota: [...CHAT_BOUNDS.fileQuota, FIRST_LIMITS.fileQuota],
-  /** The most clients of a balancer, which has all of them when the others fail. */
+  /** The maximum number of clients per balancer. One balancer must be able to take all clients if the others fail. */
   clients: [1, 200_000, 20_000],
-  /** The most rooms and conversations. One person may found a fiftieth of them. */
+  /** The maximum number of rooms and direct conversations. One person may create a fiftieth of them. */
   rooms: [1000, 10_000_000, FIRST_LIMITS.rooms],
-  /** The most rooms in which one person may be. */
+  /** The maximum number of rooms that one person may be in. */
   roomsPerPerson: [1, 4096, 256],
-  /** The most sessions of one person. */
+  /** The maximum number of sessions per person. */
   sessionsPerPerson: [1, 200_000, FIRST_LIMITS.sessionsPerPerson],
-  /** The most people that one member may invite, also through others. With 0, only operators invite. */
+  /** How many people one member may invite, including those whom the invitees invite. With 0, only admins can invite. */
   invitedPerPerson: [0, 200_000, FIRST_LIMITS.invitedPerPerson],
   /** The longest room name or nick, in characters. */
   nameChars: [16, 128, FIRST_LIMITS.nameChars],
-  /** How many posts and other commands a session may send per second in the long run. */
+  /** The sustained rate limit on one session's posts and other commands. */
   postsPerSecond: [1, 1_000_000, 100],
-  /** How many it may send at once after a quiet time. */
+  /** The burst size of that rate limit: how many commands a session may send at once after being idle. */
   postBurst: [1, 1_000_000, 200],
-  /** The most bytes of one round; never more than `snapshotBytes`. */
+  /** The maximum size of the batch of commands in one Paxos round. Capped at `snapshotBytes`. */
   batchBytes: [8192, DEFAULT_PAXOS_LIMITS.batchBytes, DEFAULT_PAXOS_LIMITS.batchBytes],
-  /** A snapshot is taken after this many bytes of values or work. The log in memory and on disk gets up to twice as large. */
+  /** A snapshot is taken after this many bytes of log values, or equivalent work. The log can grow to twice this size. */
   snapshotBytes: [64 * 1024, 1024 * 1024 * 1024, 8 * 1024 * 1024],
 } as const satisfies Readonly<Record<string, Setting>>;
 
@@ -87,36 +87,33 @@ export interface Limits {
 /** The limits of a server or balancer process. */
 export interface ProcessLimits {
   /**
-   * The process ends, to be started again, if it uses more memory than this outside of JavaScript. This is needed
-   * because ZeroMQ does not limit everything that it keeps for a peer.
+   * The process exits, to be restarted, if its native (non-JavaScript) memory exceeds this. This is needed because ZeroMQ does
+   * not bound everything that it buffers for a peer.
    */
   readonly nativeBytes: number;
-  /** Allowed in addition for each connected client. Measured: 55 to 70 KB. */
+  /** Extra native memory allowed per connected client. Measured use is 55 to 70 KB. */
   readonly clientBytes: number;
   /** How often the memory is checked, milliseconds. */
   readonly memoryCheckMs: number;
 }
 
-/** What a message needs besides a text, a value or a page: names, numbers, the envelope. */
+/** An allowance for everything in a network message besides its text, value or page: names, numbers and the envelope. */
 export const OVERHEAD_BYTES = 4096;
-/** The most commands of one session that may be without an outcome. */
+/** The maximum number of commands per session that may be awaiting their outcome. */
 const SESSION_WINDOW = FIRST_LIMITS.sessionWindow;
 const MIB = 1024 * 1024;
-/**
- * The most bytes of commands in one frame of a client. Small, because the balancer also has to read the frames that it
- * drops.
- */
+/** The maximum bytes of commands in one client frame. Kept small, because the balancer must receive even frames that it drops. */
 const GROUP_BYTES = MIB / 32;
 const FRAME_BYTES = 4096;
 const MAX_MESSAGE_BYTES = 8 * MIB;
 /**
- * The most bytes in all queues of a server together, with the default settings: pending commands, writes that wait for
- * the disk, and what is being read. With the 80 MiB of any Node process, a server needs at most 200 MB. A server that
- * is getting its data from others has no clients and no pending commands.
+ * The memory budget for all queues of a server with default settings: pending commands, writes waiting for the disk, and reads in
+ * progress. With the 80 MiB of any Node process, a server needs at most 200 MB. A server that is restoring its data from its
+ * peers has no clients and no pending commands.
  */
 export const QUEUES_BYTES = 120 * MIB;
 
-/** All limits, from the few that a configuration sets. */
+/** Derives all limits from the few that a configuration sets. */
 export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSettings): Limits {
   const times = (factor: number) => Math.round(factor * electionTimeoutMs);
   const [questionTimeoutMs, deadAfterMs] = [times(1.25), times(2.5)];
@@ -235,7 +232,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
   return limits;
 }
 
-/** Asserts relations that hold for every valid configuration, such as: what one part sends fits into the next one. */
+/** Asserts that the limits are consistent, for example that what one component sends fits into the one that receives it. */
 function checkRelations({ paxos, chat, server, balancer, clientIntake, client, transport, process }: Limits): void {
   const largest = transport.maxMessageBytes - OVERHEAD_BYTES;
   for (const [name, [least, most]] of Object.entries(CHAT_BOUNDS)) {
@@ -266,7 +263,7 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   invariant(2 * inFlight <= server.waitingBytes, 'a slow disk can take everything in flight');
   invariant(server.readingsAtOnce <= server.readings, 'not more readings run than may wait');
   invariant(server.questionsOfClient < server.readings, 'one client cannot use all readings');
-  // A question is repeated while the first one may still be waiting, and pages are read at the same time.
+  // Each query may be outstanding twice, because a retry can overlap the first attempt. The + 2 is for history pages.
   invariant(2 * client.questionsAtOnce + 2 <= server.questionsOfClient, 'a server accepts all questions of a client');
   invariant(server.pageBytes <= server.answerBytesAtOnce, 'a server can answer with a whole page at once');
   invariant(server.restoreShare < 1, 'a server has time left while a peer gets its data from it');
@@ -303,7 +300,7 @@ export function defaultLimits(): Limits {
   return limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 }
 
-/** The limits of a client without a configuration. The servers tell it how long texts may be. */
+/** The limits for a client that has no configuration file. It learns the maximum text length from the servers. */
 export function limitsWithoutConfig(): Limits {
   const limits = defaultLimits();
   return { ...limits, client: { ...limits.client, textBytes: MAX_STRING_BYTES } };

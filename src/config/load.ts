@@ -10,7 +10,7 @@ import { ConfigError, type KeyPath, showPath, showProblem, suggest } from './pro
 import { brokenRelations } from './relations';
 import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, keysAt } from './schema';
 
-/** Far more than any configuration needs. */
+/** The size limit for a configuration file, far above any real one. */
 const MAX_FILE_BYTES = 1024 * 1024;
 
 /** @throws ConfigError with a line for each problem: file, key, what was found, what is allowed */
@@ -18,7 +18,7 @@ export function loadConfig(file: string): ClusterConfig {
   return checkConfig(file, readJson(file));
 }
 
-/** Like `loadConfig`, for content that is not in the file yet. */
+/** Validates and resolves parsed content like `loadConfig`, without reading `file`. @throws ConfigError */
 export function checkConfig(file: string, written: unknown): ClusterConfig {
   const checked = clusterSchema.safeParse(written);
   if (!checked.success) throw new ConfigError(checked.error.issues.flatMap((one) => showIssue(file, written, one)));
@@ -33,7 +33,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
   if (broken.length > 0) {
     throw new ConfigError(broken.map(({ path, found, allowed }) => showProblem(placeOf(file, path), found, allowed)));
   }
-  // Running processes follow the file, so this mistake would cut a member off at once.
+  // Running processes reload this file, so omitting a current member from `servers` would disconnect it at once.
   const missing = written.founders && written.members?.find((id) => !servers.some((server) => server.id === id));
   if (missing) {
     throw new ConfigError([

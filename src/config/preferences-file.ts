@@ -21,22 +21,22 @@ import { showProblem, suggest } from './problems';
 /** Far more than any preferences need. */
 const MAX_FILE_BYTES = 256 * 1024;
 const FILE_MODE = 0o600;
-/** The most that a client can ask for at once. The limits of the cluster are not known here. */
+/** The maximum for the `history` preference: one page of history. A constant, since the cluster's limits are unknown here. */
 const MAX_HISTORY = 500;
 const MAX_NAME_CHARS = 64;
 const MAX_IGNORED = 200;
 const MAX_HIGHLIGHTS = 20;
-/** The most problems that are reported for one file. */
+/** The maximum number of problems reported for one file. */
 const MAX_PROBLEMS = 8;
 /** Typed instead of a value, this restores the default. */
 const RESET = '-';
 
-/** How one preference is checked and typed. */
+/** How one preference is validated, and parsed from user input. */
 interface Preference {
   readonly schema: z.ZodType;
-  /** The allowed values, in words. */
+  /** A description of the allowed values, for error messages. */
   readonly allowed: string;
-  /** Turns what the person typed into a value of the file. */
+  /** Parses what the user typed into the JSON value to store. */
   readonly read: (text: string) => unknown;
 }
 
@@ -84,7 +84,7 @@ export interface ReadPreferences {
   readonly problems: readonly string[];
 }
 
-/** Without a file, all preferences have their defaults. */
+/** Reads the preferences file. A missing file or an invalid value gives the defaults. */
 export function readPreferences(file: string): ReadPreferences {
   const written = contentOf(file);
   if ('problem' in written) return { preferences: DEFAULT_PREFERENCES, problems: [written.problem] };
@@ -102,9 +102,9 @@ export function readPreferences(file: string): ReadPreferences {
 }
 
 /**
- * Changes one preference, and writes the file. Reads the file again before, because another window may have changed it.
+ * Changes one preference, and writes the file. Rereads the file first, because another window may have changed it.
  * @param text what the person typed; '-' restores the default
- * @returns the new preferences, or one line that says what is wrong
+ * @returns the new preferences, or a one-line error message
  */
 export function changePreference(
   file: string,
@@ -131,7 +131,7 @@ function isKnown(key: string): key is PreferenceName {
   return Object.hasOwn(KNOWN, key);
 }
 
-/** What is wrong with a key or its value; undefined: nothing. */
+/** The error message for an unknown key or an invalid value; undefined if both are valid. */
 function problemOf(key: string, value: unknown): string | undefined {
   if (!isKnown(key))
     return `${key}: unknown key, allowed: ${PREFERENCE_NAMES.join(', ')}${suggest(key, PREFERENCE_NAMES)}`;
@@ -161,9 +161,9 @@ function contentOf(file: string): Content {
   return { problem: `${file}: ${showProblem('the whole file', value, 'an object')}` };
 }
 
-/** Readers of the file see the old or the new content, never a part of it. */
+/** Replaces the file atomically, so that readers never see partial content. */
 function write(named: string, content: Readonly<Record<string, unknown>>): void {
-  // People keep such files in one folder and link to them. The link stays.
+  // If the file is a symlink, as in a dotfiles repository, replace its target and keep the symlink.
   const file = existsSync(named) ? realpathSync(named) : named;
   makeFolder(path.dirname(file));
   const next = `${file}.${randomBytes(4).toString('hex')}`;

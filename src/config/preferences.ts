@@ -4,25 +4,25 @@ export type ThemeName = 'dark' | 'light' | '16' | 'none';
 
 export interface Preferences {
   readonly theme: ThemeName;
-  /** What is shown before each line. */
+  /** What is shown before each message. */
   readonly timestamps: 'off' | 'time' | 'seconds' | 'position';
-  /** Whether there are lists beside the conversation, where there is space: of rooms and of people, or only of rooms. */
+  /** Which sidebars are shown if there is space: rooms and people (`on`), only rooms, or none. */
   readonly panes: 'on' | 'rooms' | 'off';
-  /** Whether lines say who joins and leaves a room. */
+  /** Whether to show notices of people joining and leaving a room. */
   readonly joins: 'on' | 'off';
-  /** Whether the window uses the mouse. */
+  /** Whether the terminal UI handles the mouse. */
   readonly mouse: 'on' | 'off';
-  /** What happens if somebody mentions the person while they are not looking. */
+  /** How the user is notified of a mention while they are not looking at it. */
   readonly notify: 'off' | 'bell' | 'desktop';
-  /** Words that count as the person's nick does: a line with one of them mentions the person. */
+  /** Keywords that make a message count as a mention of the user, as their nick does. */
   readonly highlights: readonly string[];
-  /** Nicks whose lines are hidden. */
+  /** Nicks whose messages are hidden. */
   readonly ignored: readonly string[];
-  /** Used if there is no flag `--nick`. */
+  /** The default for `--nick`. */
   readonly nick?: string;
-  /** The first room, if there is no flag `--room`. */
+  /** The default for `--room`: the room to open first. */
   readonly room?: string;
-  /** How many earlier lines to show when joining a room, if there is no flag `--history`. */
+  /** The default for `--history`: how many earlier messages to show on joining a room. */
   readonly history?: number;
 }
 

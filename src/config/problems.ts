@@ -20,7 +20,7 @@ export function showPath(path: KeyPath): string {
   return text.replace(/^\./, '') || 'the whole file';
 }
 
-/** One line. @param where for example `cluster.json: servers[1].pub` */
+/** Formats one configuration error as a line. @param where for example `cluster.json: servers[1].pub` */
 export function showProblem(where: string, found: unknown, allowed: string): string {
   return `${where}: found ${showValue(found)}, allowed: ${allowed}`;
 }
@@ -43,7 +43,7 @@ export function suggest(unknown: string, known: readonly string[]): string {
   return isNear ? `; did you mean ${nearest.key}?` : '';
 }
 
-/** The weight of a missing character. People forget characters more often than they invent them. */
+/** The edit-distance cost of an omitted character. It is below 1 because typos omit characters more often than they add them. */
 const MISSING = 0.5;
 
 /**

@@ -1,4 +1,4 @@
-/** Checks values of a configuration against each other. Each of them may be valid by itself. */
+/** Finds conflicts between configuration values that are each valid alone, such as duplicate ids, addresses or folders. */
 import path from 'node:path';
 import { type KeyPath, showPath } from './problems';
 import type { BalancerConfig, ServerConfig } from './schema';
@@ -15,7 +15,7 @@ export interface Settings {
   /** In the order in which the file has them. */
   readonly servers: readonly ServerConfig[];
   readonly balancers: readonly BalancerConfig[];
-  /** Whether the file has `balancer` in place of the list. */
+  /** Whether the file uses the single `balancer` shorthand instead of the `balancers` list. */
   readonly isShort?: boolean;
 }
 
@@ -67,7 +67,7 @@ function repeats(what: string, entries: readonly Entry[]): readonly BrokenRelati
   });
 }
 
-/** Finds processes whose two ports are the same. Processes on different hosts may use the same port. */
+/** Finds processes that would listen on the same port twice. Different processes are not compared: their hosts may differ. */
 function sharedPorts(settings: Settings): readonly BrokenRelation[] {
   const { servers } = settings;
   const listening = listeningAddresses(settings);

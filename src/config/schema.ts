@@ -13,12 +13,12 @@ export const MAX_BALANCERS = 7;
 
 const MAX_ID = 65_535;
 const MAX_PORT = 65_535;
-/** A name, an IPv4 address, or an IPv6 address in brackets. Not `*`, because others connect to it. */
+/** An address to connect to: a host name, an IPv4 address, or an IPv6 address in brackets. The wildcard `*` is not allowed. */
 const ADDRESS = /^tcp:\/\/(?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9_.-]+):([1-9]\d{0,4})$/;
 
 /**
- * Where to listen on this host: an IP address, or `*` for all interfaces. Not a name: on its own host it may mean
- * another address.
+ * An address to listen on: an IP address, or `*` for all interfaces. Host names are not allowed, because a host may resolve its
+ * own name to a different address than other hosts do.
  */
 const LISTEN_ADDRESS = /^tcp:\/\/(?:\*|\[[0-9a-fA-F:.]+\]|\d{1,3}(?:\.\d{1,3}){3}):([1-9]\d{0,4})$/;
 const ALL_INTERFACES = /^tcp:\/\/(?:\*|0\.0\.0\.0|\[[0:]*\]):/;
@@ -41,13 +41,13 @@ export function isAddress(text: string): boolean {
   return Number(ADDRESS.exec(text)?.[1]) <= MAX_PORT && !ALL_INTERFACES.test(text) && !hasMistypedIp(text);
 }
 
-/** Whether the page can work at this address. Browsers make keys only with TLS, or on their own machine. */
+/** Whether the web app can work at this URL. Browsers allow key generation only over HTTPS or on localhost. */
 export function isPageUrl(text: string): boolean {
   const secure = /^(?:https:\/\/[^#\s]+|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?(?:\/[^#\s]*)?)$/;
   return secure.test(text) && URL.canParse(text);
 }
 
-/** Such as 10.0.0.256, 10.0.1 or [fe80:1], which would otherwise pass for names. */
+/** Detects malformed IP addresses such as 10.0.0.256, 10.0.1 or [fe80:1], which the address patterns would accept. */
 function hasMistypedIp(address: string): boolean {
   const [, v6, v4] = /^tcp:\/\/(?:\[(.*)\]|([\d.]+)):/.exec(address) ?? [];
   return (v6 !== undefined && !isIPv6(v6)) || (v4 !== undefined && !isIPv4(v4));
@@ -79,7 +79,7 @@ const KEYS = { error: `a list of at most ${MAX_KEYS} public keys` };
 const key = z.string(A_KEY).refine(isKeyText, A_KEY);
 const keys = z.array(key, KEYS).max(MAX_KEYS, KEYS).default([]);
 
-/** chat/access.ts explains these, but for `firstNick`. */
+/** The `people` section. All keys except `firstNick` are explained in chat/access.ts. */
 const people = z.strictObject(
   {
     firstOperator: key.optional(),
@@ -101,10 +101,10 @@ const file = z
   .optional();
 const port = wholeNumber(1, MAX_PORT).optional();
 
-/** The options of `synod gateway`, for `synod run`. */
+/** The gateway that `synod run` starts. The keys correspond to the options of `synod gateway`. */
 const door = z.strictObject(
   {
-    /** Has no effect. It is accepted so that files of 0.2.0 load. */
+    /** Ignored. Accepted so that configuration files from version 0.2.0 still load. */
     shared: flag,
     host: z
       .string(AN_INTERFACE)
@@ -153,7 +153,7 @@ const listedBalancer = z.strictObject(
 
 export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
 
-/** A section with numbers. @param table their names and values */
+/** The schema of a section of numeric settings. @param table each setting's minimum, maximum and default */
 function section<Table extends Readonly<Record<string, Setting>>>(table: Table) {
   const numbers = Object.entries(table).map(([name, [least, most, fallback]]) => {
     return [name, wholeNumber(least, most, name.endsWith('Ms') ? ' of milliseconds' : '').default(fallback)];
@@ -167,7 +167,7 @@ const limits = section(LIMIT_SETTINGS);
 
 const SIZES = { error: `a list of ${CLUSTER_SIZES.slice(0, -1).join(', ')} or ${CLUSTER_SIZES.at(-1)} servers` };
 
-/** While members change, the old ones and the new ones are in the file. */
+/** Twice the largest cluster size, because during a membership change the file lists both the old and the new servers. */
 const MOST_SERVERS = 14;
 
 function areMembers(ids: readonly number[]): boolean {
@@ -180,12 +180,12 @@ export const clusterSchema = z
     {
       cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
       servers: z.array(server, SIZES).max(MOST_SERVERS, SIZES),
-      // `synod members` writes these three. The other two count only with `founders`.
+      // `synod members` writes `founders`, `generation` and `members`. The last two are ignored without `founders`.
       founders: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
       generation: wholeNumber(0, MAX_ID).default(0),
       members: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
       balancers: z.array(listedBalancer, BALANCERS).min(1, BALANCERS).max(MAX_BALANCERS, BALANCERS).optional(),
-      /** Short for a list of one, with the id 1. */
+      /** Shorthand for a `balancers` list with one entry, whose id is 1. */
       balancer: balancer.optional(),
       storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
       keys: folder.default('keys'),
@@ -228,16 +228,16 @@ export type ClusterFile = z.output<typeof clusterSchema>;
 /** One server. `listen` says where it listens, if that differs from the addresses that others connect to. */
 export interface ServerConfig {
   readonly id: number;
-  /** The address where peers receive its broadcasts. */
+  /** The address at which peers subscribe to this server's broadcasts. */
   readonly pub: string;
-  /** The address where it answers its peers' questions. */
+  /** The address at which this server answers its peers' requests. */
   readonly rep: string;
   /** An absolute path. */
   readonly dataDir: string;
   readonly listen?: { readonly pub?: string | undefined; readonly rep?: string | undefined } | undefined;
 }
 
-/** One balancer. `listen` is the same as for a server. */
+/** One balancer. `listen` says where it listens, if that differs from the addresses that others connect to. */
 export interface BalancerConfig {
   readonly id: number;
   /** The addresses where clients and servers connect. */
@@ -248,16 +248,16 @@ export interface BalancerConfig {
 
 /** A checked configuration. */
 export interface ClusterConfig {
-  /** The file that it comes from. */
+  /** The path of the file from which the configuration was loaded. */
   readonly file: string;
   readonly cluster: string;
   /** The servers that may connect, in the order of their ids. The log says which of them vote. */
   readonly servers: readonly ServerConfig[];
   /** The ids that the cluster began with, ascending. */
   readonly founders: readonly number[];
-  /** How many changes of members are complete; undefined: none was ever begun. */
+  /** The number of completed membership changes; undefined if none was ever started. */
   readonly generation?: number | undefined;
-  /** The members after the last complete change; undefined: none was ever begun. Other servers in the file are newcomers. */
+  /** The members after the last completed membership change; undefined if none was started. Other `servers` are joining. */
   readonly members?: readonly number[] | undefined;
   /** In the order of the file. */
   readonly balancers: readonly [BalancerConfig, ...BalancerConfig[]];
@@ -265,11 +265,11 @@ export interface ClusterConfig {
   /** The folder with the list of public keys and the secret keys of this host. An absolute path. */
   readonly keys: string;
   readonly access: AccessRules;
-  /** Where browsers reach the page. Links begin with it. */
+  /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
-  /** What `synod run` opens. Its files have absolute paths. */
+  /** The options of the gateway that `synod run` starts. Its file paths are absolute. */
   readonly door?: ClusterFile['door'];
-  /** Whom `synod run` invites while there is no operator. */
+  /** The nick for which `synod run` creates an invitation while the chat has no admin yet. */
   readonly firstNick?: string | undefined;
   readonly limits: Limits;
 }
@@ -279,7 +279,7 @@ export function endpointsOf({ balancers }: Pick<ClusterConfig, 'balancers'>): re
   return balancers.map(({ clients }) => clients);
 }
 
-/** Whether the host of an address is the same for nobody else. */
+/** Whether a host name or IP address is a loopback one, and so unusable from other hosts. */
 export function isThisHost(host: string): boolean {
   return /^(localhost|127\..*|\[::1\])$/.test(host);
 }
@@ -288,7 +288,7 @@ export function hostOf(address: string): string {
   return new URL(address).hostname.toLowerCase();
 }
 
-/** The addresses that links name. If the balancer beside the gateway listens on all interfaces, the name of the page leads to it, too. */
+/** The balancer addresses for invitation links. Adds the web app's host name if the local balancer listens on all interfaces. */
 export function linkedEndpointsOf(config: Pick<ClusterConfig, 'balancers' | 'door' | 'url'>): readonly string[] {
   const { balancers, door, url } = config;
   const listened = balancers[0].listen?.clients;
@@ -299,8 +299,8 @@ export function linkedEndpointsOf(config: Pick<ClusterConfig, 'balancers' | 'doo
 const IP_OR_LOCALHOST = /^tcp:\/\/(?:\[.*\]|\d+\.\d+\.\d+\.\d+|localhost):\d+$/;
 
 /**
- * Where each process listens, by the address that others connect to. `listen` in the configuration comes first.
- * Otherwise an IP address is used as it is. A name stands for all interfaces, because on its own host it often means
+ * Maps each address that others connect to, to the address on which its process listens. An explicit `listen` takes precedence.
+ * Otherwise an IP address is used as it is, and a host name becomes all interfaces, because a host often resolves its own name to
  * another address, such as 127.0.1.1 on Debian or that of a container.
  */
 export function listeningAddresses(config: {

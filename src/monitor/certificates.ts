@@ -1,4 +1,4 @@
-/** Keeps an eye on the certificates that the clients of a gateway see: its own, and that of its proxy. */
+/** Monitors the expiry of the TLS certificates that a gateway's clients see: the gateway's own, and its reverse proxy's. */
 import { X509Certificate } from 'node:crypto';
 import type { Logger } from '../lib/log';
 import { Alarm, type Machine } from '../lib/machine';
@@ -7,7 +7,7 @@ import { runsOut, type Validity, validityInWords, validityOf } from './validity'
 import { visit } from './visit';
 
 const LOOK_MS = 3_600_000;
-/** A proxy may start later than the gateway, and then has to get its certificate. */
+/** The retry delay if the proxy presented no certificate. It may start after the gateway, and must first obtain one. */
 const RETRY_MS = 60_000;
 const REPEAT_MS = 86_400_000;
 
@@ -33,7 +33,7 @@ export class Certificates {
     this.warn();
   }
 
-  /** @param url where the page is reached through the proxy */
+  /** Starts to check the reverse proxy's certificate periodically. @param url the web app's public URL; ignored unless HTTPS */
   watchProxy(url: string): void {
     if (url !== this.url) this.known.delete('proxy');
     this.url = url.startsWith('https:') ? url : undefined;

@@ -1,4 +1,4 @@
-/** Examines this host for `synod doctor`. The command does that where it runs, and each server does it when it is asked. */
+/** The checks of one host for `synod doctor`. They run on the host of the command, and on each server on request. */
 import { createHash } from 'node:crypto';
 import { readPublicKeys } from '../config/keys/public-keys';
 import type { ClusterConfig } from '../config/schema';
@@ -12,7 +12,7 @@ import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Checkup, Reach } from '../protocol/wire/peer';
 import type { DiskProbe } from './disk';
 
-/** How long a connection may take, and then its handshake, milliseconds. */
+/** The timeout for a TCP connection, and again for its handshake. */
 const CONNECT_MS = 2500;
 
 const REACH_OF_REFUSAL: Readonly<Record<RefusalReason, Reach>> = {
@@ -25,7 +25,7 @@ const REACH_OF_REFUSAL: Readonly<Record<RefusalReason, Reach>> = {
 };
 
 export interface Port {
-  /** Who listens there: `server 2`. */
+  /** The name of the process that listens on the port, such as `server 2`. */
   readonly owner: string;
   readonly address: string;
   readonly domain: Domain;
@@ -55,9 +55,9 @@ export function portsUsedBy(id: number, config: ClusterConfig): readonly Port[] 
 }
 
 /**
- * Never rejects.
- * @param ports those to try. The transport needs keys for them
- * @param disk that of a server's data, if there are any
+ * Collects this host's version, digests of keys and settings, port reachability and disk health. Never rejects.
+ * @param ports the ports to try. The transport needs keys for them
+ * @param disk the probe of a server's data disk, if it has one
  */
 export async function checkHost(
   config: ClusterConfig,
@@ -76,7 +76,7 @@ export async function checkHost(
   };
 }
 
-/** First the name and TCP alone, because ZeroMQ does not say why it cannot connect. */
+/** Tests a port. Tries DNS and plain TCP before the handshake, because ZeroMQ does not report why it cannot connect. */
 async function tryPort(port: Port, transport: Transport): Promise<Reach> {
   const { host, port: number } = partsOf(port.address) as HostAndPort;
   const { answer, slow } = isName(host) ? lookUp(host) : answered({ addresses: [host] });

@@ -1,13 +1,13 @@
-/** What `synod doctor` concludes from what the hosts found, and what it advises. */
+/** Turns the results of the hosts' checks into the findings and advice that `synod doctor` prints. */
 import { counted, formatDuration } from '../lib/format';
 import type { Checkup, DiskCheck, Reach } from '../protocol/wire/peer';
 import type { Port } from './checkup';
 import { runsOut, type Validity, validityInWords } from './validity';
 import type { Visit } from './visit';
 
-/** A clock that is further from the others is not kept right by anything, milliseconds. */
+/** The tolerated clock skew. A clock that is further off is evidently not synchronized. */
 const CLOCK_MS = 1000;
-/** People notice a slower sync, milliseconds. */
+/** An fsync slower than this is reported, because users notice the delay. */
 const SLOW_SYNC_MS = 50;
 const GIB = 1024 ** 3;
 const LOW_SHARE = 0.1;
@@ -17,20 +17,20 @@ export interface Host {
   readonly name: string;
   readonly isServer: boolean;
   readonly checkup: Checkup | 'silent';
-  /** Against the clock of the command; true within `errorMs`. */
+  /** How far this host's clock is ahead of the clock where the command runs, accurate to within `errorMs`. */
   readonly clock?: { readonly aheadMs: number; readonly errorMs: number };
 }
 
 export interface Examination {
   readonly hosts: readonly Host[];
   readonly ports: readonly Port[];
-  /** What `synod status` finds. */
+  /** The problems that `synod status` reports. */
   readonly problems: readonly string[];
   readonly electionTimeoutMs: number;
   readonly gateway?: GatewayCheck;
 }
 
-/** What people meet who come through a gateway. */
+/** The results of checking a gateway as its users see it: the web app and the TLS certificates. */
 export interface GatewayCheck {
   readonly nowMs: number;
   readonly page?: (Visit & { readonly url: string }) | undefined;
@@ -41,7 +41,7 @@ export interface GatewayCheck {
 interface Verdict {
   readonly level: 'ok' | 'warning' | 'problem';
   readonly text: string;
-  /** What to do. */
+  /** What the operator should do about it. */
   readonly advice?: string;
 }
 
@@ -49,7 +49,7 @@ export type Finding = Verdict & { readonly subject: string };
 
 type Checked = Checkup & Pick<Host, 'name' | 'isServer'>;
 
-/** Causes come before their effects. A subject of which nothing is known is left out. */
+/** All findings, ordered so that causes come before their effects. Subjects without data are omitted. */
 export function diagnose({ hosts, ports, problems, electionTimeoutMs, gateway }: Examination): readonly Finding[] {
   const checked = hosts.flatMap(({ name, isServer, checkup }) =>
     typeof checkup === 'string' ? [] : [{ name, isServer, ...checkup }],
@@ -70,7 +70,7 @@ export function diagnose({ hosts, ports, problems, electionTimeoutMs, gateway }:
   return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ subject, ...one })));
 }
 
-/** For people. */
+/** Formats findings as lines for a terminal. */
 export function showFindings(findings: readonly Finding[]): readonly string[] {
   return findings.flatMap(({ level, subject, text, advice }) => {
     const head = `${level.padEnd(9)}${subject.padEnd(10)}`;
@@ -80,7 +80,7 @@ export function showFindings(findings: readonly Finding[]): readonly string[] {
 
 const SAME_KEYS = 'copy the newest keys/public.json to all hosts';
 
-/** What happened, and what to do. */
+/** For each kind of connection failure: its description, and the advice for the operator. */
 const REACH_WORDS: Readonly<Record<Exclude<Reach, 'open'>, readonly [string, string]>> = {
   closed: ['the connection is refused', 'start it. If it runs, check its address, its "listen" and the firewall'],
   silent: ['no answer', 'check that its host is up, and that firewalls and routes let TCP through in this direction'],
@@ -101,7 +101,7 @@ function ofPorts(hosts: readonly Checked[], ports: readonly Port[]): readonly Ve
   const tries = hosts.flatMap(({ name, ports: tried }) => tried.map((one) => ({ name, ...one })));
   const ownerOf = (address: string) => ports.find((port) => port.address === address)?.owner ?? 'a process';
   const failures = tries.flatMap(({ reach, ...one }) => (reach === 'open' ? [] : [{ reach, ...one }]));
-  // One line for all ports of an owner at which the same hosts fail in the same way.
+  // Merge a process's ports into one finding if the same hosts fail to reach them in the same way.
   const byPort = grouped(failures, ({ address, reach }) => `${address} ${reach}`).map((same) => {
     return { ...same[0], who: `${names(same)} cannot reach ${ownerOf(same[0].address)}` };
   });
@@ -133,7 +133,7 @@ function ofVersions(checked: readonly Checked[]): readonly Verdict[] {
   return [versions.length > 1 ? warning(versions.join('; '), advice) : ok(versions.join())];
 }
 
-/** Compares within each version, because another one has other defaults. */
+/** Compares settings only between hosts with the same version, because defaults differ between versions. */
 function ofSettings(hosts: readonly Checked[]): readonly Verdict[] {
   const advice = 'give all the same cluster.json, and restart those that started with another one';
   return grouped(hosts, versionOf)
@@ -149,7 +149,7 @@ function ofClocks(hosts: readonly Host[]): readonly Verdict[] {
   const clocks = hosts
     .flatMap(({ name, isServer, clock }) => (clock ? [{ name, isServer, ...clock }] : []))
     .sort((one, other) => one.aheadMs - other.aheadMs);
-  // The servers decide, as they do for the log. The clock of the command only breaks a tie.
+  // The reference is the servers' median clock, as for the log. The command's clock counts only if their number is even.
   const servers = clocks.filter(({ isServer }) => isServer);
   const deciding = servers.length % 2 === 1 ? servers : clocks;
   const middle = deciding[deciding.length >> 1];

@@ -1,4 +1,4 @@
-/** The disk below a data folder: how much room it has, and how long a sync takes. Nothing here waits long for a stuck one. */
+/** Measures the free space and fsync latency of a data folder's disk. All calls time out, in case the disk hangs. */
 import { open, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCode } from '../lib/files';
@@ -7,7 +7,7 @@ import type { DiskCheck } from '../protocol/wire/peer';
 import type { DiskSpace } from './metrics';
 
 const SPACE_MS = 1000;
-/** The test ends after so many syncs, or after this time. */
+/** The latency test ends after this many fsyncs, or after SYNCS_MS. */
 const SYNCS = 15;
 const SYNCS_MS = 3000;
 const TEST_FILE = 'sync-test';
@@ -16,7 +16,7 @@ const BLOCK = new Uint8Array(4096).fill(1);
 const IN_MEMORY = [0x01021994, 0x858458f6];
 
 export class DiskProbe {
-  // Each is under way at most once: on a stuck disk, more would take all threads that Node has for files.
+  // At most one of each operation is in progress, so that a hung disk cannot occupy Node's whole thread pool.
   private asking: Promise<void> | undefined;
   private syncing: Promise<void> | undefined;
   private known: (DiskSpace & { readonly isMemory: boolean }) | undefined;
@@ -25,7 +25,7 @@ export class DiskProbe {
 
   constructor(private readonly folder: string) {}
 
-  /** @returns undefined if the system does not say */
+  /** The disk's free and total space; undefined if statfs fails or has not returned yet. */
   async space(): Promise<DiskSpace | undefined> {
     this.asking ??= this.askSpace();
     await settledWithin(SPACE_MS, this.asking);
@@ -42,7 +42,7 @@ export class DiskProbe {
 
   private async askSpace(): Promise<void> {
     const found = await statfs(this.folder).catch(() => undefined);
-    // Some file systems on the network claim exabytes.
+    // Cap the size, because some network file systems report exabytes.
     const bytes = (blocks: number) => Math.min(blocks * (found?.bsize ?? 0), Number.MAX_SAFE_INTEGER);
     this.known = found && {
       freeBytes: bytes(found.bavail),

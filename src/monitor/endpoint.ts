@@ -7,10 +7,10 @@ import { type Metric as Collector, collectDefaultMetrics, type OpenMetricsConten
 import { EXIT, ExitError } from '../lib/exit';
 import type { Metric, Watched } from './metrics';
 
-/** More connections close the oldest one, so idle strangers can neither use up the files nor keep probes out. */
+/** Beyond this, the oldest connection is closed, so idle ones can neither exhaust file descriptors nor block health probes. */
 const MAX_CONNECTIONS = 64;
 const ADDRESS = /^(?:(\[[\da-f:.]+\]|[\w.-]+):)?([1-9]\d{0,4})$/i;
-/** Gauges of prom-client with names that OpenMetrics keeps for counters. */
+/** prom-client's default gauges whose names end in `_total`, which OpenMetrics reserves for counters. They are removed. */
 const MISNAMED = ['handles', 'requests', 'resources'].map((what) => `nodejs_active_${what}_total`);
 
 interface Answer {
@@ -21,7 +21,7 @@ interface Answer {
 
 /**
  * @param address `PORT` for the loopback interface, or `HOST:PORT`
- * @param token what `/metrics` asks for. The other two tell a word at most, and are open to probes that cannot send one
+ * @param token the bearer token for `/metrics`. The health paths reveal only a state, and stay open for probes that send none
  * @throws ExitError
  */
 export async function openEndpoint(address: string, token: string | undefined, watched: Watched): Promise<Server> {
@@ -81,7 +81,7 @@ async function answerTo(
 
 function refusalOf({ headers }: IncomingMessage, token: string | undefined): Answer | undefined {
   if (token === undefined) {
-    // A web page can point its own name at 127.0.0.1.
+    // Check the Host header against DNS rebinding: a website can point its own name at 127.0.0.1.
     const isLocal = isLoopback(headers.host?.replace(/:\d+$/, '') ?? 'localhost');
     return isLocal ? undefined : line(403, 'ask for localhost, or start this process with --metrics-token-file');
   }
@@ -106,7 +106,7 @@ function nodeMetrics(): Registry<OpenMetricsContentType> {
 
 async function exposition(ofNode: Registry<OpenMetricsContentType>, metrics: readonly Metric[]): Promise<Answer> {
   const all = Registry.merge([ofNode as unknown as Registry]);
-  // prom-client's own histograms have to be told each observation. A registry needs only `get`.
+  // Register plain objects, since the registry needs only `get`. prom-client's own histograms would need every observation.
   for (const metric of metrics) all.registerMetric({ name: metric.name, get: () => metric } as unknown as Collector);
   return { status: 200, text: await all.metrics(), headers: { 'content-type': all.contentType } };
 }

@@ -1,4 +1,4 @@
-/** The metrics and the health of each kind of process, from figures that it has anyway. */
+/** Builds the metrics and health status of servers, balancers and gateways from statistics that they already keep. */
 import type { BalancerFigures } from '../balancer/core';
 import { votes } from '../client/text/cluster';
 import type { Durations } from '../lib/durations';
@@ -6,13 +6,13 @@ import { SERVER_STATES } from '../protocol/wire/client';
 import type { ServerFigures } from '../server/reports/metrics';
 
 export interface Sample {
-  /** If it differs from the name of the metric. */
+  /** The sample's own name, if it differs from the metric's, such as a histogram's `_bucket`. */
   readonly metricName?: string;
   readonly labels?: Readonly<Record<string, string | number>>;
   readonly value: number;
 }
 
-/** The name of a counter lacks `_total`, as in OpenMetrics. */
+/** One metric with its samples. A counter's `name` omits the `_total` suffix, as in OpenMetrics. */
 export interface Metric {
   readonly type: 'counter' | 'gauge' | 'histogram';
   readonly name: string;
@@ -21,15 +21,15 @@ export interface Metric {
 }
 
 export interface Health {
-  /** False only if a restart would help. It does not help against a lost majority. */
+  /** Liveness: false only if a restart would help. It stays true when the cluster has lost its majority. */
   readonly isAlive: boolean;
-  /** Whether it can serve clients now. */
+  /** Readiness: whether the process can serve clients now. */
   readonly isReady: boolean;
-  /** In a word or two. */
+  /** The process's state in a word or two, such as `starting` or `no leader`. */
   readonly state: string;
 }
 
-/** A process as those see it who watch it. */
+/** What a process exposes to monitoring. */
 export interface Watched {
   health(): Health;
   metrics(): Promise<readonly Metric[]>;
@@ -42,7 +42,7 @@ export const STARTING: Watched = {
 
 export type Part = 'server' | 'balancer' | 'gateway';
 
-/** Those of every process. */
+/** The metrics that every kind of process exports. */
 export function commonMetrics(part: Part, version: string, protocol: number, { isReady }: Health): readonly Metric[] {
   return [
     gauge('build_info', 'What this process is. Always 1', [{ labels: { part, version, protocol }, value: 1 }]),

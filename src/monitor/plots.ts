@@ -1,24 +1,24 @@
-/** The small plots of `synod status --watch`: posts a second, time to agree, and the lag of each server. */
+/** The sparklines of `synod status --watch`: posts per second, commit latency, and the lag of each server. */
 import type { Traffic } from '../protocol/wire/peer';
 
 const BARS = '▁▂▃▄▅▆▇█';
-/** How many looks are kept. */
+/** How many samples are kept. */
 const KEPT = 240;
 const NAME_COLUMNS = 16;
 const FIGURES_COLUMNS = 30;
 
-/** One look at a cluster. */
+/** One sample of the cluster's status. */
 export interface Look {
-  /** What the leader has counted. Undefined if there is none, or it did not say. */
+  /** The leader's traffic counters; undefined if there is no leader, or it did not report them. */
   readonly traffic: (Traffic & { readonly server: number }) | undefined;
   /** How many rounds each server is behind; undefined if it did not answer. */
   readonly lags: ReadonlyMap<number, number | undefined>;
 }
 
-/** What happened between two looks. What is not known is left out. */
+/** The rates between two consecutive samples. Unknown ones are omitted. */
 export interface Rates {
   readonly postsPerSec?: number;
-  /** The mean of all rounds. */
+  /** The mean time from proposal to commit of the rounds in the interval. */
   readonly agreeMs?: number;
 }
 
@@ -31,7 +31,7 @@ export class Plots {
     return rates;
   }
 
-  /** The newest look is at the right. Each plot goes from 0 to its highest value, and has a gap where nothing is known. */
+  /** Renders the plots, newest sample at the right. Each is scaled from 0 to its maximum, with gaps for unknown values. */
   lines(columns: number): readonly string[] {
     const width = Math.max(1, Math.min(KEPT, columns - NAME_COLUMNS - FIGURES_COLUMNS));
     const points = this.points.slice(-width);
@@ -50,7 +50,7 @@ export class Plots {
   }
 }
 
-/** Counters can be compared only within one start of one server. */
+/** The rates between two samples. Empty if the leader changed or restarted, since its counters are then not comparable. */
 function ratesBetween(before: Look['traffic'], now: Look['traffic']): Rates {
   if (!before || now?.server !== before.server || now.uptimeMs <= before.uptimeMs) return {};
   const [posts, rounds] = [now.posts - before.posts, now.rounds - before.rounds];
@@ -61,7 +61,7 @@ function ratesBetween(before: Look['traffic'], now: Look['traffic']): Rates {
   };
 }
 
-/** Only 0 gets the lowest bar. */
+/** The bar character for a value. Rounds up, so that the lowest bar always means exactly 0. */
 function barOf(value: number, most: number): string {
   return BARS.charAt(Math.ceil((BARS.length - 1) * (value / (most || 1))));
 }

@@ -1,27 +1,28 @@
 /**
- * Tells systemd that this process has started and how it is, and feeds its watchdog: sd_notify(3). The signs of life come from
- * the event loop, so they end when that is stuck.
+ * Reports readiness and status to systemd, and pings its watchdog: sd_notify(3). The pings come from the event loop, so they stop
+ * when it is stuck.
  */
 import { spawn } from 'node:child_process';
 import type { Logger } from '../lib/log';
 import type { Timers } from '../lib/machine';
 import type { Health } from './metrics';
 
-/** How often the state is told if there is no watchdog, milliseconds. */
+/** The interval of status updates without a watchdog, and the longest interval with one. */
 const STATUS_MS = 10_000;
-/** Signs of life within the time of the watchdog. */
+/** How many pings are sent per watchdog timeout. */
 const SIGNS = 4;
 /**
- * Node has no datagram sockets for files, so systemd-notify sends. One small shell starts it each time, because forking a large
- * process would hold that up. The shell ends with its input, so with this process.
+ * A shell loop that runs systemd-notify for each input line, because Node has no Unix datagram sockets. Forking from a small
+ * shell avoids stalling this large process. The shell exits when this process does, since its input closes.
  */
 const RELAY = 'while read -r sign state; do systemd-notify "$sign" "STATUS=$state"; done';
 
 export type Notify = (sign: 'READY=1' | 'WATCHDOG=1', state: string) => void;
 
 /**
- * Call this when the process has started. It does not wait for a majority, or starting the first server would never finish.
- * @param watchdogUs WATCHDOG_USEC
+ * Reports readiness, then pings the watchdog. Call it at startup: if it waited for a majority, the first server's start would
+ * hang.
+ * @param watchdogUs the value of WATCHDOG_USEC
  */
 export function keepNotifying(notify: Notify, health: () => Health, timers: Timers, watchdogUs = ''): void {
   notify('READY=1', health().state);

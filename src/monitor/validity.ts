@@ -1,26 +1,26 @@
-/** When a certificate is a reason to act. */
+/** Decides when a TLS certificate is close enough to expiry for a warning. */
 import { formatDuration, toDate } from '../lib/format';
 
-/** Milliseconds since 1970. */
+/** A certificate's validity period, in milliseconds since 1970. */
 export interface Validity {
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
 const SOON_MS = 14 * 86_400_000;
-/** ACME clients renew when a third of the time is left, and some certificates last only hours. */
+/** Warn only in this last fraction of the lifetime: ACME clients renew with a third left, and some certificates last hours. */
 const SOON_SHARE = 1 / 5;
 
 export function validityOf({ validFrom, validTo }: { readonly validFrom: string; readonly validTo: string }): Validity {
   return { fromMs: toDate(validFrom).getTime(), untilMs: toDate(validTo).getTime() };
 }
 
-/** Whether it should have been renewed by now. */
+/** Whether a certificate is so close to expiry, or past it, that it should have been renewed by now. */
 export function runsOut({ fromMs, untilMs }: Validity, nowMs: number): boolean {
   return untilMs - nowMs <= Math.min(SOON_MS, SOON_SHARE * (untilMs - fromMs));
 }
 
-/** Follows "the certificate". */
+/** Describes a certificate's expiry, as the end of a sentence that begins with "the certificate". */
 export function validityInWords({ untilMs }: Validity, nowMs: number): string {
   return untilMs <= nowMs
     ? `has run out, ${formatDuration(nowMs - untilMs)} ago`

@@ -1,4 +1,4 @@
-/** Visits the page as a browser would, so through its proxy. */
+/** Probes the web app at its public URL as a browser would, and thus through any reverse proxy. */
 import { randomBytes } from 'node:crypto';
 import { request as overHttp } from 'node:http';
 import { request as overHttps } from 'node:https';
@@ -9,14 +9,14 @@ import { type Validity, validityOf } from './validity';
 const VISIT_MS = 5000;
 
 export interface Visit {
-  /** Of the answer to the request for a WebSocket, or why there was none. */
+  /** The HTTP status of the WebSocket upgrade request, or a text that says why there was no response. */
   readonly status: number | string;
   readonly certificate?: Validity | undefined;
   /** Why this host does not trust the certificate. */
   readonly distrust?: string | undefined;
 }
 
-/** Asks for the WebSocket of the page, and hangs up. Sends no secret, so it takes any certificate. Never rejects. */
+/** Requests a WebSocket upgrade, then disconnects. Sends no secret, so it accepts any certificate. Never rejects. */
 export function visit(url: string): Promise<Visit> {
   const headers = {
     connection: 'Upgrade',

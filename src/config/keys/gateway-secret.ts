@@ -1,4 +1,4 @@
-/** The secret that all gateways of a cluster share, and the keys that follow from it. Servers know only the public half of one. */
+/** The secret that all gateways of a cluster share, and the keys derived from it. Servers know only the public signing key. */
 import { createECDH, hkdfSync, randomBytes } from 'node:crypto';
 import { existsSync, linkSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -19,7 +19,7 @@ export function newGatewaySecret(): Uint8Array {
   return randomBytes(SECRET_BYTES);
 }
 
-/** Several processes may try this at once, and none may find half a file. @returns false: there is one already @throws ConfigError */
+/** Creates the secret file atomically, so concurrent calls are safe. @returns false if it exists already @throws ConfigError */
 export function makeGatewaySecret(file: string, secret = newGatewaySecret()): boolean {
   if (existsSync(file)) return false;
   const next = `${file}.${randomBytes(4).toString('hex')}`;
@@ -45,20 +45,20 @@ export function readGatewaySecret(file: string): Uint8Array {
   return Buffer.from(secret, 'hex');
 }
 
-/** With this a gateway proves that it may send pushes. */
+/** The signing key with which a gateway proves to the servers that it may send push notifications. */
 export function gatewaySigner(secret: Uint8Array): Signer {
   return signerOfKey(keyOfSeed(derived(secret, 'synod door')));
 }
 
-/** What the configuration has as `people.doorKey`. */
+/** The gateways' public key, as it appears in the configuration under `people.doorKey`. */
 export function gatewayKeyOf(secret: Uint8Array): string {
   return keyText(gatewaySigner(secret).key);
 }
 
-/** The pair on P-256 with which gateways sign pushes (RFC 8292), in base64url. */
+/** The VAPID key pair (P-256, RFC 8292) with which gateways sign Web Push requests, in base64url. */
 export function vapidKeysOf(secret: Uint8Array): { readonly publicKey: string; readonly privateKey: string } {
   const key = derived(secret, 'synod vapid');
-  // It has to be below the order of the curve.
+  // Clear the top bit, because the private key must be below the order of the curve.
   key[0] = (key[0] as number) & 0x7f;
   const curve = createECDH('prime256v1');
   curve.setPrivateKey(key);

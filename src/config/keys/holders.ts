@@ -1,6 +1,6 @@
 /**
- * The holders of keys: `balancer`, `server-2`, `client`. All clients share one key, which only lets them knock: who gets
- * in is in the log.
+ * Names of the holders of transport keys: `balancer`, `server-2`, `client`. All clients share one key, which allows connecting
+ * but not logging in. Who may log in is recorded in the replicated log.
  */
 import path from 'node:path';
 import type { Domain } from '../../protocol/transport/security';
@@ -8,14 +8,14 @@ import type { ClusterConfig } from '../schema';
 
 export type Role = 'balancer' | 'server' | 'client';
 
-/** All balancers share this key. */
+/** The holder name of the one key that all balancers share. */
 export const BALANCER = 'balancer';
 export const CLIENT = 'client';
 
 const HOLDER = /^(?:(balancer)|(server)-[1-9]\d{0,4}|(client))$/;
 export const HOLDERS = 'balancer, server-N or client';
 
-/** The role that may connect to the ports of each domain. */
+/** The role that may connect to each kind of port (domain): the ports for servers, and those for clients. */
 export const ADMITTED_ROLE: Readonly<Record<Domain, Role>> = { servers: 'server', clients: 'client' };
 
 export function serverHolder(id: number): string {
@@ -40,7 +40,7 @@ export function partsOf({ servers }: ClusterConfig): readonly string[] {
   return [BALANCER, ...servers.map(({ id }) => serverHolder(id))];
 }
 
-/** The holders to whom this one connects. It needs their public keys. */
+/** The holders to which `holder` connects, and whose public keys it therefore needs. */
 export function neededBy(config: ClusterConfig, holder: string): readonly string[] {
   return roleOf(holder) === 'server' ? partsOf(config) : [BALANCER];
 }

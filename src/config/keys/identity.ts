@@ -11,12 +11,12 @@ import { type Signer, signerOf } from '../../lib/signer';
 import { ConfigError } from '../problems';
 import { OWNER_ONLY, requireOwnerOnly, textOf } from './text-file';
 
-/** Only the owner can open the folder that is created for the key. */
+/** The advice in error messages about an unusable identity file. */
 const REMEDY = 'choose another file with --identity or SYNOD_IDENTITY';
 
 /**
- * SYNOD_IDENTITY, or else `synod/identity.pem` in the data folder of the XDG Base Directory Specification.
- * @param nick for a second person on this device: `identity-NICK.pem` beside that file
+ * The path of the user's key file: SYNOD_IDENTITY, or else `synod/identity.pem` in the XDG data folder.
+ * @param nick for a second person on this device, whose key is `identity-NICK.pem` beside that file
  */
 export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process.env): string {
   const { SYNOD_IDENTITY: named } = environment;
@@ -37,17 +37,17 @@ export function readOrMakeIdentity(file: string): Signer {
   return signerOf(secret, createPublicKey(secret));
 }
 
-/** Gives the file of a key a second name, unless there is a file with that name. */
+/** Hard-links a key file to the path `other`. Does nothing if `other` exists or `file` does not. */
 export function shareIdentity(file: string, other: string): void {
   try {
     linkSync(file, other);
   } catch (error) {
-    // All clients of a person see a nick change at the same moment, so a check before the link would race.
+    // Ignore these errors instead of checking first: all of a person's clients do this at once after a nick change.
     if (errorCode(error) !== 'EEXIST' && errorCode(error) !== 'ENOENT') throw error;
   }
 }
 
-/** A key that is kept nowhere. */
+/** A signer with a new key that exists only in memory. */
 export function makeSigner(): Signer {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
   return signerOf(privateKey, publicKey);
@@ -61,7 +61,7 @@ function parse(text: string): KeyObject | undefined {
   }
 }
 
-/** If two processes do this at the same time, the first key stays. */
+/** Creates the key file atomically. If two processes race, the first one's key is kept. */
 function makeIdentity(file: string): void {
   const next = `${file}.${randomBytes(4).toString('hex')}`;
   try {
@@ -69,7 +69,7 @@ function makeIdentity(file: string): void {
     const { privateKey } = generateKeyPairSync('ed25519');
     try {
       const pem = privateKey.export({ format: 'pem', type: 'pkcs8' });
-      // The key must be durable before it is used, because everything that belongs to it would be lost with it.
+      // Sync the key before it is used: losing it in a crash would lose access to everything that it owns.
       writeFileSync(next, pem, { mode: OWNER_ONLY, flag: 'wx', flush: true });
       linkSync(next, file);
     } finally {

@@ -1,9 +1,9 @@
 /**
- * The link of an invitation. It leads a browser to the page, and has all that a terminal needs to reach the cluster:
+ * Invitation links. A link opens the web app in a browser, and contains all that a terminal client needs to reach the cluster:
  *
  *   https://chat.example.org/#join=CODE/nick=bob/cluster=team/at=node1:7400,node2:7408/key=KEYS
  *
- * KEYS are the balancers' public key and the clients' secret key, in base64url. A browser sends nothing after the `#` to anybody.
+ * KEYS are the balancers' public key and the clients' secret key, in base64url. Browsers never send the part after `#`.
  */
 
 import { createPrivateKey, createPublicKey } from 'node:crypto';
@@ -15,28 +15,28 @@ import { isAddress, isPageUrl, MAX_BALANCERS } from '../schema';
 import { CLIENT } from './holders';
 import type { KeyFile } from './key-file';
 
-/** Where `npm start` has its page. */
+/** The URL at which `npm start` serves the web app. */
 export const DEFAULT_URL = 'http://localhost:6680';
 const KEY_BYTES = 32;
-/** An X25519 private key in PKCS#8 is its bytes behind these (RFC 8410). */
+/** The PKCS#8 encoding of an X25519 private key is this prefix followed by the key's bytes (RFC 8410). */
 const PKCS8_HEAD = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 export interface Invitation {
   readonly code: string;
   readonly nick: string | undefined;
   readonly room: string | undefined;
-  /** Undefined: the link has no keys, as its cluster runs without. */
+  /** The client key and balancer addresses from the link; undefined if its cluster runs without keys. */
   readonly key: KeyFile | undefined;
 }
 
-/** With a slash at its end: below a path, a browser would otherwise look for the page's files beside it. */
+/** The web app's URL with a trailing slash, without which a browser would resolve relative URLs against the parent path. */
 export function pageAddress(url: string): string {
   const address = new URL(url);
   address.pathname = address.pathname.replace(/\/?$/, '/');
   return address.href;
 }
 
-/** All of a link but what is about one person. `linkOf` in client/session/invitations.ts adds that. */
+/** The part of an invitation link that is the same for all invitees. `linkOf` in client/session/invitations.ts adds the rest. */
 export function wayInOf(url: string, endpoints: readonly string[], key: KeyFile | undefined): string {
   if (!key?.balancer) return `${pageAddress(url)}#`;
   const keys = Buffer.concat([key.balancer.publicKey, key.secretKey].map((one) => z85Decoded(one) as Uint8Array));
@@ -44,7 +44,7 @@ export function wayInOf(url: string, endpoints: readonly string[], key: KeyFile 
   return `${pageAddress(url)}#cluster=${key.cluster}/at=${at.join(',')}/key=${keys.toString('base64url')}`;
 }
 
-/** @returns undefined: it is no such link, or a part of it is missing */
+/** @returns undefined if the text is not an invitation link, or is incomplete */
 export function parseInvitation(link: string): Invitation | undefined {
   const [url = '', fragment = ''] = link.trim().split('#');
   const parts = linkParts(fragment);
@@ -72,7 +72,7 @@ function publicKeyOf(secret: Uint8Array): string {
   return z85(createPublicKey(key).export({ format: 'der', type: 'spki' }).subarray(-KEY_BYTES));
 }
 
-/** Where the key of the last link that worked is kept. */
+/** The file that stores the client key from the last invitation link that was used successfully. */
 export function joinedKeyFile(): string {
   return path.join(xdgFolder(process.env, 'XDG_DATA_HOME', '.local/share'), 'synod', `${CLIENT}.key`);
 }

@@ -19,7 +19,7 @@ const schema = z.strictObject({
   secretKey: key,
   /** Only for clients: the address of the first balancer, those of the others if there are any, and their public key. */
   balancer: z.strictObject({ address: z.string(), others: others.optional(), publicKey: key }).optional(),
-  /** Only for clients: where browsers reach the page. */
+  /** Only for clients: the public URL of the web app. */
   url: z.string().refine(isPageUrl).optional(),
 });
 

@@ -1,4 +1,4 @@
-/** The keys of one process. Its sockets ask here for each connection. */
+/** The transport keys of one process. Its sockets get their keys here, and check here whether to admit each connection. */
 import { type BigIntStats, stat } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { invariant } from '../../lib/assert';
@@ -12,7 +12,7 @@ import { type PublicKeys, publicKeysFile, readPublicKeys } from './public-keys';
 /** How often to check whether the list of public keys has changed, milliseconds. */
 const CHECK_MS = 1000;
 
-/** The process that listens at an address, and the domain of those that connect to it. */
+/** A listening port: the key holder that listens there, and whether it is for servers or for clients. */
 interface Port {
   readonly holder: string;
   readonly domain: Domain;
@@ -28,7 +28,7 @@ export class Keyring implements Security {
   /**
    * @param known the public keys of all holders
    * @param own this process's key pairs, for the domains in which it listens or connects
-   * @param needed holders that must be in each later version of the list as well
+   * @param needed holders that a reloaded list of public keys must contain; a list without one of them is rejected
    */
   constructor(
     private config: ClusterConfig,
@@ -39,24 +39,24 @@ export class Keyring implements Security {
     this.ports = portsOf(config);
   }
 
-  /** @returns undefined if nobody has this key */
+  /** The holder of a public key, such as `server-2`; undefined if the key is unknown. */
   holderOf(publicKey: string): string | undefined {
     for (const [holder, key] of this.known) if (key === publicKey) return holder;
     return undefined;
   }
 
   /**
-   * The configuration has other servers. One that is gone cannot connect again. Its open connections end when its key is removed.
-   * @throws ConfigError if one has no key; then nothing has changed
+   * Applies a changed list of servers. A removed server cannot reconnect; its open connections end when its key is removed.
+   * @throws ConfigError if a server has no key; then nothing has changed
    */
   setServers(config: ClusterConfig): void {
     const fresh = readPublicKeys(config);
-    // Only adds keys. `follow` sees to those that are gone or replaced.
+    // Only add keys here. The periodic reload in `follow` handles removed and replaced keys.
     this.known = new Map([...fresh, ...this.known]);
     this.lastRead = '';
     this.needed = partsOf(config);
     this.config = config;
-    // A server that is just starting may still connect to one that is gone.
+    // Keep the old ports too: a server that is just starting may still connect to one that was removed.
     this.ports = new Map([...this.ports, ...portsOf(config)]);
   }
 
@@ -93,7 +93,7 @@ export class Keyring implements Security {
     clearInterval(this.checking);
   }
 
-  /** The first check always reads the file, because it may have changed since the constructor got its keys. */
+  /** Reloads the public keys if their file changed. The first check always does, in case it changed since construction. */
   private check(log: Pick<Logger, 'info' | 'warn'>): void {
     stat(publicKeysFile(this.config), { bigint: true }, (_, found: BigIntStats | undefined) => {
       const now = found ? `${found.dev} ${found.ino} ${found.size} ${found.mtimeNs} ${found.ctimeNs}` : 'none';

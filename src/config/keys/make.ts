@@ -18,9 +18,8 @@ import {
 } from './public-keys';
 
 /**
- * Creates the keys of a new cluster. The folder appears complete or not at all, so that several processes which start
- * together may all call this.
- * @returns false: the cluster already has its keys
+ * Creates the keys of a new cluster. The folder is created atomically, so several processes may call this concurrently.
+ * @returns false if the cluster already has its keys
  */
 export async function makeKeys(config: ClusterConfig): Promise<boolean> {
   const held = statSync(config.keys, { throwIfNoEntry: false }) ? await readdir(config.keys) : [];
@@ -39,7 +38,7 @@ export async function makeKeys(config: ClusterConfig): Promise<boolean> {
     return true;
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
-    // Another process was faster.
+    // Another process created the keys first.
     if (existsSync(publicKeysFile(config))) return false;
     throw error;
   }
@@ -59,7 +58,7 @@ async function replaceKey(config: ClusterConfig, holder: string): Promise<void> 
   if (roleOf(holder) === undefined || (isServer && !holdersOf(config).includes(holder))) {
     throw new ConfigError([`${holder}: not in ${config.file}, allowed: ${HOLDERS}`]);
   }
-  // Other holders may not have a key yet. They get theirs after this one.
+  // Do not require keys for the other holders: they may be created after this one. Only a client needs the balancer's.
   const known = readPublicKeys(config, roleOf(holder) === 'client' ? [BALANCER] : []);
   const [[, file] = []] = newKeyFiles(config, [holder], known);
   if (!file) return;
@@ -89,7 +88,7 @@ async function removeKey(config: ClusterConfig, holder: string): Promise<void> {
   await rm(keyFileOf(config, holder), { force: true });
 }
 
-/** Makes a change while nobody else changes the keys. @throws ConfigError if somebody does */
+/** Runs `change` while holding the lock file of the keys folder. @throws ConfigError if another process holds it */
 async function locked(config: ClusterConfig, change: () => Promise<void>): Promise<void> {
   const lock = changeLock(config);
   try {
@@ -121,12 +120,12 @@ function newKeyFiles(
   });
 }
 
-/** What a client's key file says about the balancers. */
+/** The balancers' addresses and public key, as stored in a client's key file. */
 function wayIn({ balancers: [first, ...rest] }: ClusterConfig, publicKey: string): KeyFile['balancer'] {
   return { address: first.clients, ...(rest.length > 0 && { others: rest.map(({ clients }) => clients) }), publicKey };
 }
 
-/** Brings the clients' key file on this host up to date after the balancers or the page have moved. @throws ConfigError */
+/** Updates this host's client key file after the balancer addresses or the web app's URL changed. @throws ConfigError */
 export function updateAddresses(config: ClusterConfig): Promise<void> {
   return locked(config, () => tellClients(config, readPublicKeys(config, [BALANCER])));
 }

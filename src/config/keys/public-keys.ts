@@ -26,14 +26,12 @@ export function publicKeysFile({ keys }: ClusterConfig): string {
   return path.join(keys, 'public.json');
 }
 
-/**
- * This file exists while somebody changes the keys, so that two changes at the same time do not overwrite each other.
- */
+/** The path of the lock file that is held while the keys are changed, so that concurrent changes do not overwrite each other. */
 export function changeLock({ keys }: ClusterConfig): string {
   return path.join(keys, 'changing');
 }
 
-/** Whether somebody is changing the keys, so that the list may not match a key file. */
+/** Whether a change of keys is in progress. Until it ends, public.json may not match the key files. */
 export function keysAreChanging(config: ClusterConfig): boolean {
   return existsSync(changeLock(config));
 }
@@ -45,7 +43,7 @@ export function keysAreChanging(config: ClusterConfig): boolean {
 export function readPublicKeys(config: ClusterConfig, needed: readonly string[] = partsOf(config)): PublicKeys {
   const file = publicKeysFile(config);
   const text = textOf(file, `create the keys with: ${keygenCommand(config)}`);
-  // Whoever can change or replace the list can let anybody in.
+  // Anyone who can write or replace this list could admit their own key to the cluster.
   refuseWriters(file);
   const wrong = 'not a list of public keys written by synod keygen';
   const { cluster, keys } = parsed(file, text, schema, wrong, withoutList(config));
@@ -60,7 +58,7 @@ export function readPublicKeys(config: ClusterConfig, needed: readonly string[] 
   return known;
 }
 
-/** What to do if there are keys, but their list is lost. */
+/** The advice in error messages for a keys folder whose public.json is missing or unreadable. */
 export function withoutList(config: ClusterConfig): string {
   const anew = `move ${shellWord(config.keys)} away and give everybody new keys with: ${keygenCommand(config)}`;
   return `copy it from another host of the cluster, or ${anew}`;

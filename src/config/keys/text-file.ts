@@ -15,7 +15,7 @@ export const OWNER_ONLY = 0o600;
 /** In a folder with this mode bit, only the owner of a file can delete or rename it. */
 const STICKY = 0o1000;
 
-/** @param remedy what to do if the file is missing @throws ConfigError instead of the system's error */
+/** Reads a text file. @param remedy the advice to give if it is missing @throws ConfigError instead of the system's error */
 export function textOf(file: string, remedy: string): string {
   try {
     return readFileSync(file, 'utf8');
@@ -27,9 +27,9 @@ export function textOf(file: string, remedy: string): string {
 }
 
 /**
- * Does nothing if the file does not exist.
+ * Throws if a file has any of the forbidden mode bits. Does nothing if the file does not exist.
  * @param bits the mode bits that must not be set
- * @param what the problem if they are
+ * @param what the error text if they are
  * @param fix the argument of chmod that removes them
  * @throws ConfigError with the chmod command to run
  */
@@ -60,8 +60,8 @@ export function forbiddenFor(owner: number | undefined, reader: number | undefin
 /** @throws ConfigError if anybody but its owner may change or replace a file */
 export function refuseWriters(file: string): void {
   const folder = path.dirname(file);
-  // In a folder with the sticky bit, everybody may create files, but nobody can replace those of others. Kubernetes mounts
-  // secrets that way.
+  // A sticky folder may be world-writable, since nobody can replace another user's file in it. Kubernetes mounts secrets that
+  // way.
   const isSticky = ((statSync(folder, { throwIfNoEntry: false })?.mode ?? 0) & STICKY) !== 0;
   for (const each of isSticky ? [file] : [folder, file]) {
     refuseMode(each, 0o022, 'other users may write to it', 'go-w');
@@ -108,12 +108,12 @@ export async function writeWhole(file: string, content: unknown, mode: number): 
   await syncDirectory(path.dirname(file));
 }
 
-/** What root writes must stay readable for the user of the servers: it gets the owner of the file before, or of the folder. */
+/** When root writes a file, gives it the owner of the file it replaces, or of the folder, so the servers can still read it. */
 async function keepOwner(opened: FileHandle, file: string): Promise<void> {
   const folder = statSync(path.dirname(file));
-  // Anybody may have put a file there.
+  // Any user can create a file in a sticky folder, so the existing file's owner cannot be trusted.
   if ((folder.mode & STICKY) !== 0) return;
   const { uid, gid } = statSync(file, { throwIfNoEntry: false }) ?? folder;
-  // In containers and on network disks even root may lack this right.
+  // In containers and on network file systems, even root may be unable to chown.
   await opened.chown(uid, gid).catch(() => {});
 }

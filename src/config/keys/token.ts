@@ -1,10 +1,10 @@
 /**
- * Tokens of bots, hooks and people's own programs (ADR 43). All that a program needs is in one word:
+ * Tokens for bots, webhooks and users' own programs (ADR 43). One string contains all that a program needs:
  *
  *   synod_SECRET.WAY
  *
- * SECRET is a code that lets a device in, and the key of that device follows from it. WAY is how to reach the cluster: a link
- * (invitation-link.ts) in base64url. HTTP needs no WAY, and the address of a hook has only the SECRET.
+ * SECRET is a code that admits a device, and that device's key is derived from it. WAY says how to reach the cluster: a link
+ * (invitation-link.ts) in base64url. The HTTP API needs no WAY, and a webhook's URL contains only the SECRET.
  */
 import { createHash } from 'node:crypto';
 import { keyOfSeed, signerOfKey } from '../../lib/secret-keys';
@@ -14,11 +14,11 @@ import type { KeyFile } from './key-file';
 
 export interface Token {
   readonly secret: string;
-  /** undefined: it has none, or its cluster runs without keys. */
+  /** The client key and balancer addresses in the token; undefined if it has no WAY part, or its cluster runs without keys. */
   readonly way: KeyFile | undefined;
 }
 
-/** @returns undefined: it has not the form of a token */
+/** @returns undefined if the text is not a well-formed token */
 export function parseToken(token: string): Token | undefined {
   const [, secret, way] = /^(?:synod_)?([2-9a-z]{24})(?:\.([\w-]{1,2000}))?$/.exec(token) ?? [];
   if (!secret) return undefined;
@@ -26,12 +26,12 @@ export function parseToken(token: string): Token | undefined {
   return { secret, way: link ? parseInvitation(link)?.key : undefined };
 }
 
-/** The secret key of a token's device (lib/secret-keys.ts). The secret is random and long, so one hash is enough. */
+/** Derives the device's secret key from a token's secret. That is long and random, so a single hash is enough. */
 export function keyOfToken(secret: string): string {
   return keyOfSeed(createHash('sha256').update(`synod token ${secret}`).digest());
 }
 
-/** The options of a client that has this token. The servers tell it its nick. */
+/** The client options for logging in with a token. The nick is empty because the servers supply it. */
 export function identityOfToken(secret: string): { readonly signer: Signer; readonly code: string; readonly nick: '' } {
   return { signer: signerOfKey(keyOfToken(secret)), code: secret, nick: '' };
 }
