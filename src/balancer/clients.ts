@@ -55,7 +55,7 @@ export class Clients {
     return this.byAttachment.get(attachment);
   }
 
-  /** The number of clients attached to a server. */
+  /** The number of clients assigned to a server. */
   occupancy(server: number): number {
     return this.byServer.get(server)?.size ?? 0;
   }

@@ -14,7 +14,7 @@ import { Quorum } from './quorum';
 
 /**
  * Asks whether a majority would vote for this server if it raised its ballot. Asking raises no ballot, so a server that
- * was paused or cut off finds out that there is a leader without deposing it. (Ongaro, Consensus: Bridging Theory and
+ * was paused or isolated finds out that there is a leader without deposing it. (Ongaro, Consensus: Bridging Theory and
  * Practice, 2014, 9.6.)
  */
 export class PreVotes {

@@ -94,7 +94,7 @@ export type Alive = Of<typeof Alive>;
 
 export type BroadcastMessage = Accept | Accepted | Heartbeat | Alive;
 
-// ---- questions ------------------------------------------------------------------------------------------------------
+// ---- requests -------------------------------------------------------------------------------------------------------
 
 /** Asks whether a peer would vote in this ballot. Sent before a candidate raises its ballot, so as not to depose a live leader. */
 export const PreVote = typed('PreVote', { ballot: Ballot, committed: count });
@@ -129,7 +129,7 @@ export type Recover = Of<typeof Recover>;
 
 export type Question = PreVote | Prepare | RequestValue | Forward | Recover;
 
-// ---- answers --------------------------------------------------------------------------------------------------------
+// ---- replies --------------------------------------------------------------------------------------------------------
 
 export const PreVoteReply = typed('PreVoteReply', {
   /** The ballot of the PreVote request. */
