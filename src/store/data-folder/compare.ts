@@ -1,4 +1,4 @@
-/** Checks whether the stores of several servers agree: one birth, one value for each round, one state at each round. */
+/** Checks that the stores of several servers agree on the log ID, and on the value and the snapshot of each round. */
 import { areOtherLogs } from '../../chat/log-id';
 import { compareBallots } from '../../paxos/ballot';
 import type { Examined, HeldValue } from './examine';
@@ -7,14 +7,14 @@ export interface ExaminedServer extends Examined {
   readonly id: number;
 }
 
-/** @returns the differences, one per line */
+/** @returns one line of text per difference */
 export function disagreements(servers: readonly ExaminedServer[]): readonly string[] {
   return servers.flatMap((one, at) => servers.slice(at + 1).flatMap((other) => between(one, other)));
 }
 
 /**
- * How far `disagreements` could compare: for each server the last round that it has in common with another one. A
- * server is missing if it has nothing in common with any.
+ * Reports how far `disagreements` could compare: maps each server ID to the last round that it shares with another server. A
+ * server that shares no round with any other is omitted.
  */
 export function comparedThrough(servers: readonly ExaminedServer[]): ReadonlyMap<number, number> {
   const through = new Map<number, number>();
@@ -25,7 +25,7 @@ export function comparedThrough(servers: readonly ExaminedServer[]): ReadonlyMap
   return through;
 }
 
-/** A snapshot counts for all rounds before it. Returns −1 if the two have nothing in common. */
+/** The last committed round that both servers have, or −1. A shared snapshot stands for all rounds before it. */
 function lastInCommon(one: ExaminedServer, other: ExaminedServer): number {
   let last = -1;
   for (const [round, { committed }] of one.values) {
@@ -55,7 +55,7 @@ function between(one: ExaminedServer, other: ExaminedServer): readonly string[] 
   return problems;
 }
 
-/** A ballot has only one value for a round. Once a value is chosen, all higher ballots have it too. */
+/** Whether Paxos requires equal values: a ballot has one value per round, and higher ballots repeat a chosen value. */
 function mustAgree(one: HeldValue, other: HeldValue): boolean {
   const order = compareBallots(one.ballot, other.ballot);
   if (order === 0 || (one.committed && other.committed)) return true;

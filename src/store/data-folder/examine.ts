@@ -1,6 +1,6 @@
 /**
- * Checks a store while no server uses it: whether it is complete and undamaged. Also collects what can be compared with
- * the stores of other servers.
+ * Checks offline that a store is complete and undamaged. Also collects the data that compare.ts needs to compare it with the
+ * stores of other servers.
  */
 import { keyOfFile } from '../../chat/attachments';
 import { Digest } from '../../chat/digest';
@@ -19,32 +19,32 @@ import { openStored } from './stored';
 export interface HeldValue {
   readonly ballot: Ballot;
   readonly digest: string;
-  /** Whether the store says that this value was chosen. */
+  /** Whether the store records this value as chosen. */
   readonly committed: boolean;
 }
 
-/** Lines that cannot be read. */
+/** A range of unreadable messages. */
 export interface LostLines extends Pick<Hole, 'from' | 'to'> {
   /** The room's name. */
   readonly room: string;
-  /** When something happened before and after them that is still there, milliseconds since the epoch; 0: nothing did. */
+  /** The times of the nearest readable events before and after the range, in epoch milliseconds. 0 if there is none. */
   readonly sinceMs: number;
   readonly untilMs: number;
-  /** The line is there, and a part of its file is lost. */
+  /** Set if the message itself is intact, but part of its attached file is lost. */
   readonly isFile?: true;
 }
 
 export interface Examined {
   readonly summary: string;
-  /** What is wrong, one problem per line. */
+  /** The problems found, as one line of text each. */
   readonly problems: readonly string[];
-  /** What is missing because of that. */
+  /** The messages that are lost because of these problems. */
   readonly lost: readonly LostLines[];
-  /** By round. */
+  /** The values in the journal, by round. */
   readonly values: ReadonlyMap<number, HeldValue>;
   /** The names of the snapshots that must be equal on all servers, by round. */
   readonly snapshots: ReadonlyMap<number, string>;
-  /** '' if the store has no snapshot. */
+  /** The log ID, or '' if the store has no snapshot. */
   readonly birth: string;
 }
 
@@ -80,7 +80,7 @@ export async function examine(storage: Storage): Promise<Examined> {
   problems.push(...(history?.problems ?? []));
   const { committed: end } = log.state;
   const committed = end > log.first ? `rounds ${log.first} to ${end - 1}` : 'no rounds';
-  // The name of a snapshot is the same on all servers, so people can compare them by eye.
+  // Print the snapshot's name: it is the same on all servers, so operators can compare them by eye.
   const last = latest ? `, the last is ${latest.file.name}` : '';
   return {
     summary: `${committed}; ${files.length} snapshots${last}; ${history?.summary ?? 'no snapshot yet'}`,
@@ -92,7 +92,7 @@ export async function examine(storage: Storage): Promise<Examined> {
   };
 }
 
-/** What a server without peers has before it promises anything. */
+/** The Paxos state of a single-server cluster before its first promise. */
 const NO_LOG: StoredState = {
   state: {
     promised: NO_BALLOT,
@@ -106,7 +106,7 @@ const NO_LOG: StoredState = {
   accepted: [],
 };
 
-/** What the store has of the log; undefined: nothing was written yet. If the journal is damaged, all that can be read. */
+/** Loads the journal, or its readable remainder if it is damaged. `log` is undefined if nothing was ever written. */
 export async function loadLog(storage: Storage): Promise<{ log: StoredState | undefined; damage: string | undefined }> {
   try {
     return { log: await storage.load(), damage: undefined };
@@ -124,7 +124,7 @@ function heldIn({ accepted, state }: StoredState): ReadonlyMap<number, HeldValue
   );
 }
 
-/** Checks that each committed round that was not cut off has its value. */
+/** Reports each committed round that has not been truncated but has no value. */
 function holesIn({ first, accepted, state }: StoredState): readonly string[] {
   const rounds = new Set(accepted.map(({ round }) => round));
   const problems: string[] = [];
@@ -151,7 +151,7 @@ async function historyOf(
   }
 }
 
-/** Checks the volumes that a snapshot names. @throws HistoryError */
+/** Checks the segments that a snapshot lists. @throws HistoryError */
 export function checkVolumes({ chat, volumes }: Snapshot, storage: Storage): Promise<HistoryCheck> {
   const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
   const stored = chat.table(Files).rows();

@@ -1,9 +1,9 @@
 /**
- * Makes the store of a cluster's only server whole again, without what is damaged. In larger clusters, servers get damaged
- * files from each other.
+ * Repairs the store of a single-server cluster by dropping the damaged data. In larger clusters, a server fetches intact copies
+ * of damaged files from its peers instead.
  *
- * The server continues from the snapshot with which most is left. If the log still has everything after an older one, the
- * server writes all later files again, and nothing of them is lost.
+ * The server resumes from the snapshot that preserves the most data. If the log still has all rounds after an older snapshot, the
+ * server regenerates all later files from it, and loses none of their content.
  */
 
 import type { StoredState } from '../../paxos/effects';
@@ -18,27 +18,27 @@ import { type Snapshot, snapshotChunks } from './snapshot-file';
 import { openStored } from './stored';
 
 export interface Repair {
-  /** Lines that are lost. */
+  /** The messages that cannot be recovered. */
   readonly lost: readonly LostLines[];
-  /** With a damaged journal, everything after this time may be lost, milliseconds since the epoch; undefined: it is whole. */
+  /** If the journal is damaged, everything after this time (epoch milliseconds) may be lost. Undefined if it is intact. */
   readonly keptUntilMs: number | undefined;
   /**
-   * Writes what takes the place of damaged files. If this is interrupted, the store can be repaired again.
-   * @returns the names of files that have to go now: damaged ones, and snapshots that must not count any more
+   * Writes replacements for the damaged files. If this is interrupted, the repair can be run again.
+   * @returns the files that the caller must now remove: damaged ones, and snapshots that must no longer be used
    */
   apply(): Promise<readonly string[]>;
 }
 
-/** Where the server may continue. */
+/** A candidate point from which the server can resume. */
 interface Start {
-  /** undefined: at the beginning of the log. */
+  /** Undefined to replay the log from its beginning. */
   readonly snapshot: Snapshot | undefined;
   readonly check: HistoryCheck | undefined;
-  /** The log has all rounds from there to before this one. */
+  /** The log has every round from the snapshot's up to, but not including, this one. */
   readonly end: number;
 }
 
-/** Changes nothing yet. @returns undefined if nothing is damaged @throws StorageError if too much is */
+/** Plans a repair without writing. @returns undefined if nothing is damaged @throws StorageError if it is beyond repair */
 export async function planRepair(storage: Storage): Promise<Repair | undefined> {
   const { log, damage } = await loadLog(storage);
   if (!log) return undefined;
@@ -56,7 +56,7 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
     const check = snapshot && (await checkVolumes(snapshot, storage));
     for (const { name } of check?.damaged ?? []) damaged.add(name);
     starts.push({ snapshot, check, end: endOf(log, snapshot?.round ?? 0) });
-    // No other one has more.
+    // With this snapshot nothing is lost, so an older one cannot be better.
     if (damage === undefined && lostIn(check) === 0 && check?.damaged.length === 0) break;
   }
   const [latest, ...others] = starts;
@@ -66,7 +66,7 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
   const start = others.reduce((best, other) => (isBetter(other, best) ? other : best), latest);
   const { snapshot, check } = start;
   const isWhole = check?.damaged.length === 0;
-  // Those after it would count more.
+  // Remove the other snapshots, because the server would prefer a newer one to the chosen one.
   if (start !== latest || !isWhole) {
     for (const { name } of files) if (!isWhole || name !== snapshot?.file.name) damaged.add(name);
   }
@@ -76,7 +76,7 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
     apply: async () => {
       const written = snapshot && check && !isWhole ? await replace(snapshot, check, storage) : [];
       if (damage !== undefined) await writeLog(log, start, storage);
-      // If everything in a damaged file could be read, the new one has the same name.
+      // Keep rewritten files: if a damaged file was fully readable, its replacement has the same name.
       return [...damaged].filter((name) => !written.includes(name));
     },
   };
@@ -103,7 +103,7 @@ function endOf({ accepted }: StoredState, from: number): number {
   return end;
 }
 
-/** Writes damaged volumes again, and the snapshot with the new list. @returns the names of all files that count */
+/** Rewrites the damaged segments and the snapshot that lists them. @returns the names of all files now in use */
 async function replace(
   snapshot: Snapshot,
   { damaged, ...check }: HistoryCheck,
@@ -126,7 +126,7 @@ async function replace(
   return [file, ...volumes].map(({ name }) => name);
 }
 
-/** Begins a new journal with all rounds that are still of use. */
+/** Starts a new journal with the rounds that can be replayed on top of the snapshot. */
 async function writeLog({ state, accepted }: StoredState, { snapshot, end }: Start, storage: Storage): Promise<void> {
   const first = snapshot?.round ?? 0;
   const kept = accepted.filter(({ round }) => round >= first && round < end);

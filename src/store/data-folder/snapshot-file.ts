@@ -1,8 +1,8 @@
 /**
- * The file of a snapshot: the chat as it was at a round, and the list of all volumes of history before it. The list has
- * the hash of each volume, so two servers with the same snapshot have the same history.
+ * A snapshot file holds the chat state at a round, and the list of all history segments before that round. The list includes each
+ * segment's hash, so two servers with the same snapshot have the same history.
  *
- *   chunks of the chat (chat/snapshot.ts) · the head
+ *   chunks of the chat state (chat/snapshot.ts) · the head
  */
 import { StoredErasure } from '../../chat/erasure';
 import { ChatMachine } from '../../chat/machine';
@@ -15,26 +15,26 @@ import { CHUNK_EXTRA_BYTES, type KeptFile } from '../journal/storage';
 import { call, type Work } from '../journal/work';
 
 const VERSION = 1;
-/** The most sessions and rooms in one chunk. If they have much data, there are fewer. */
+/** The maximum number of sessions and rooms in one chunk. A chunk holds fewer if they are large. */
 const CHUNK_ITEMS = 1000;
-/** Whatever was written can be read. Only servers write snapshots, and the hash in a file's name guards it on its way. */
+/** Decoding needs no size limits: only servers write snapshots, and the hash in the file name protects them in transit. */
 const ANY_SIZE = Number.POSITIVE_INFINITY;
 const UNBOUNDED = { bytes: ANY_SIZE, values: ANY_SIZE };
 
 const Head = record({
-  /** The chat has all rounds below this one. */
+  /** The snapshot includes all rounds below this one. */
   round: count,
   /** The position of the last event before the snapshot. */
   position: count,
-  /** The total size of all rounds below (checkpoints.ts). */
+  /** The total size of all rounds below `round` (see checkpoints.ts). */
   size: count,
-  /** All volumes, in the order of their events. Together they have every event that is kept. */
+  /** All segments, ordered by position. Together they hold every retained event. */
   volumes: listOf(VolumeInfo, ANY_SIZE),
-  /** The volume after this position is not full: the next checkpoint adds to it. */
+  /** The segment after this position is not full, so the next checkpoint extends it. */
   since: count,
-  /** Erasures that need a damaged volume. Mostly none. */
+  /** Erasures that are still pending because they need a damaged segment. Usually empty. */
   owed: listOf(StoredErasure, ANY_SIZE),
-  /** The bytes of each chunk of the chat. */
+  /** The size in bytes of each chunk of the chat state. */
   chunks: listOf(count, ANY_SIZE),
 });
 type Head = Of<typeof Head>;
@@ -44,15 +44,15 @@ export interface Snapshot extends Omit<Head, 'chunks'> {
   readonly chat: ChatMachine;
 }
 
-/** By default the last volume is full, and all erasures are done. */
+/** The head of a new snapshot. By default the last segment counts as full, and no erasure is pending. */
 type NewHead = Omit<Head, 'chunks' | 'since' | 'owed'> & Partial<Pick<Head, 'since' | 'owed'>>;
 
-/** The history that a snapshot names; without one, an empty one. */
+/** The history that a snapshot lists, or an empty history if there is no snapshot. */
 export function historyOf(snapshot: Pick<Head, 'volumes' | 'position' | 'owed'> | undefined): History {
   return new History(snapshot?.volumes ?? [], snapshot?.position ?? 0, snapshot?.owed);
 }
 
-/** The content of the file, made while it is written. */
+/** Generates the chunks of a snapshot file lazily, as the file is written. */
 export function* snapshotChunks(head: NewHead, walk: SnapshotWalk): Generator<Uint8Array, void> {
   const chunks: number[] = [];
   for (let chunk = walk.next(CHUNK_ITEMS); chunk !== undefined; chunk = walk.next(CHUNK_ITEMS)) {
@@ -69,7 +69,7 @@ export function* openSnapshot(file: KeptFile): Work<Snapshot | Bad> {
   return 'bad' in read ? read : { ...read.head, file, chat: new ChatMachine(read.image) };
 }
 
-/** Reads a snapshot as `openSnapshot` does, but keeps nothing of it. @returns undefined: it can be used */
+/** Validates a snapshot like `openSnapshot`, without keeping its content. @returns undefined if it is usable */
 export function* checkSnapshot(file: KeptFile): Work<Bad | undefined> {
   const read = yield* readChunks(file, new SnapshotReader(false));
   return 'bad' in read ? read : undefined;

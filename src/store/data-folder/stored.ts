@@ -1,4 +1,4 @@
-/** Loads and checks what a server has in its store when it starts. */
+/** Loads and checks a server's stored data at startup. */
 import type { StoredState } from '../../paxos/effects';
 import type { Bad } from '../../protocol/wire/msgpack';
 import { type KeptFile, type Storage, StorageError } from '../journal/storage';
@@ -6,20 +6,20 @@ import { finish } from '../journal/work';
 import { openSnapshot, type Snapshot } from './snapshot-file';
 
 export interface StoredServer {
-  /** What Paxos must not forget; undefined if nothing was stored. */
+  /** The durable Paxos state, or undefined if nothing was stored. */
   readonly log: StoredState | undefined;
   /** The latest snapshot that can be used. */
   readonly snapshot: Snapshot | undefined;
-  /** The volumes in its list that are not there. */
+  /** The segments that the snapshot lists but that are not on disk. */
   readonly missing: readonly KeptFile[];
   /** The mark of the last erasure that the store has finished (`Storage.erase`). */
   readonly erased?: string;
 }
 
-/** The store of a server that starts for the first time, or that lost its memory. */
+/** The store of a server that starts for the first time, or that has lost its data. */
 export const NOTHING_STORED: StoredServer = { log: undefined, snapshot: undefined, missing: [] };
 
-/** @throws StorageError if something is damaged that the server cannot do without */
+/** @throws StorageError if data that the server needs to start is damaged */
 export async function loadStored(storage: Storage): Promise<StoredServer> {
   const log = await storage.load();
   if (!log) return NOTHING_STORED;
@@ -39,8 +39,8 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
     lacking.push({ log, snapshot, missing, erased });
   }
   if (log.first === 0) return { log, snapshot: undefined, missing: [] };
-  // A newer snapshot may have come from a peer, without all of its segments yet. So it counts only if it lacks nothing that
-  // the older one has. The log leads from the older one to the same state.
+  // A newer snapshot may have come from a peer before all its segments did. Use it only if it lacks no segment beyond those that
+  // the older one lacks. Replaying the log from the older snapshot reaches the same state.
   if (lacking.length > 0) return lacking.reduceRight((older, newer) => (lacksMore(newer, older) ? older : newer));
   const what = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${damage}`;
   throw new StorageError('corrupt', what);
@@ -51,7 +51,7 @@ function lacksMore(one: StoredServer, other: StoredServer): boolean {
   return one.missing.some(({ name }) => !lacked.has(name));
 }
 
-/** Opens a snapshot in the store. */
+/** Opens a stored snapshot. A damaged file is returned as `Bad`, not thrown. */
 export async function openStored(storage: Storage, file: KeptFile): Promise<Snapshot | Bad> {
   try {
     return await finish(openSnapshot(file), storage);

@@ -1,11 +1,11 @@
 /**
- * A block: events of one room, one after the other.
+ * A block is a sequence of consecutive events of one room.
  *
- *   block: room text · lines before · lines · position · reach · length · run …
+ *   block: room text · messages before · messages · position · reach · length · run …
  *   run:   author · [session id, nick, person] · kind · [target, details] · skipped · rounds · time · sequence · count · length … · texts
  *
- * `reach` leads from the block's first position to its last. A run has its author in full where that is new in the block, and
- * its numbers as the difference to what would come next. `kind` is twice the kind's number, and one more if target and details follow.
+ * `reach` is the block's last position minus its first. An author is written in full only on first use in the block. A run's
+ * numbers are deltas from their expected values. `kind` is twice the kind's number, plus one if target and details follow.
  */
 
 import { areUtf8 } from '#utf8';
@@ -15,31 +15,31 @@ import { Texts } from '../../chat/text';
 import { invariant } from '../../lib/assert';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
 
-/** A page is read in whole blocks: larger ones take less space, smaller ones less time to read. */
+/** The event count at which a block is full. Larger blocks take less space, but slow down pages, which read whole blocks. */
 export const BLOCK_EVENTS = 128;
-/** A block with so many bytes is full, too. */
+/** A block is also full once it reaches this size. */
 export const BLOCK_BYTES = 32 * 1024;
-/** What the numbers of a run take at most, besides a length for each text; and those of a block. */
+/** An upper bound on the encoded numbers of a block or a run, not counting the length of each text. */
 const NUMBERS_BYTES = 80;
-/** What a length takes at most, and a UTF-16 unit. */
+/** An upper bound on the encoded size of a text's length, and on the UTF-8 size of one UTF-16 unit. */
 const UNIT_BYTES = 3;
 const FIRST_BYTES = 256;
-/** Texts of at least this size are not copied: the log keeps them in memory until their volume is written. */
+/** Texts of at least this size are referenced, not copied: the log keeps them in memory until their segment is written. */
 const MIN_VIEW_BYTES = 4096;
 
 export interface Block {
   readonly room: string;
-  /** How many lines the room has before the block, … */
+  /** The room's message count before this block. */
   readonly linesBefore: number;
-  /** … and with it. */
+  /** The room's message count including this block. */
   readonly lines: number;
-  /** Of the first event. */
+  /** The position of the first event. */
   readonly position: number;
-  /** Of the last event. */
+  /** The position of the last event. */
   readonly last: number;
-  /** Its runs, in one or more pieces. */
+  /** The encoded runs, in one or more buffers. */
   readonly pieces: readonly Uint8Array[];
-  /** The total size of the pieces. */
+  /** The total size of the encoded runs. */
   readonly bytes: number;
 }
 
@@ -48,17 +48,17 @@ interface Author {
   readonly session: string;
   readonly nick: string;
   readonly person: number;
-  /** The sequence that comes next. */
+  /** The sequence number expected in this author's next run. */
   seq: number;
 }
 
 // ---- Writing -------------------------------------------------------------------------------------------------------
 
-/** Puts the events of a room together in blocks while they happen, which is faster than to do it for many at once later. */
+/** Encodes a room's events into blocks as they arrive, which is faster than encoding them in bulk later. */
 export class BlockWriter {
   private readonly writer = new ByteWriter(FIRST_BYTES);
   private readonly authors = new Map<string, Author>();
-  /** The finished pieces of this block, and their size. The writer has the rest. */
+  /** The finished buffers of the current block; `bytes` is their total size. `writer` holds the rest. */
   private pieces: Uint8Array[] = [];
   private bytes = 0;
   private room = '';
@@ -71,12 +71,12 @@ export class BlockWriter {
   private round = 0;
   private time = 0;
 
-  /** What was added since the last full block; undefined: nothing. */
+  /** The unfinished block with the events since the last full one, or undefined if there are none. */
   get block(): Block | undefined {
     return this.events > 0 ? this.blockOf(this.writer.view()) : undefined;
   }
 
-  /** @returns the block, if it is full now; what comes is in another one */
+  /** Appends a run. @returns the block if it is now full; the next run then starts a new block */
   add(run: EventRun): Block | undefined {
     const { kind, room, texts, position, index, round, time } = run;
     const isLine = LINES.has(kind);
@@ -129,7 +129,7 @@ export class BlockWriter {
     return { room, linesBefore, lines, position: start, last: position - 1, pieces, bytes };
   }
 
-  /** Writes who the author is. */
+  /** Encodes the run's author: a number, followed by session, nick and person on first use in the block. */
   private authorOf({ session, nick, author: person }: EventRun): Author {
     const { writer, authors } = this;
     const known = authors.get(session);
@@ -148,7 +148,7 @@ export class BlockWriter {
   }
 }
 
-/** @param runs of one room, in order */
+/** Encodes runs as blocks. @param runs the runs of one room, in order */
 export function blocksOfRuns(runs: readonly EventRun[]): Block[] {
   const writer = new BlockWriter();
   const full = runs.flatMap((run) => writer.add(run) ?? []);
@@ -156,7 +156,7 @@ export function blocksOfRuns(runs: readonly EventRun[]): Block[] {
   return block ? [...full, block] : full;
 }
 
-/** Blocks as `blocksIn` reads them, in a buffer that is allocated once. */
+/** Encodes blocks in the format that `blocksIn` reads, with a single allocation. */
 export function encodeBlocks(blocks: readonly Block[]): Uint8Array {
   const writer = new ByteWriter(blocks.reduce((sum, block) => sum + maxBytesOf(block), 0));
   for (const block of blocks) writeBlock(block, writer);
@@ -181,7 +181,7 @@ export function writeBlock(block: Block, writer: ByteWriter): void {
 
 // ---- Reading -------------------------------------------------------------------------------------------------------
 
-/** The blocks of a chunk. @throws HistoryError */
+/** Decodes the blocks of a chunk. @throws HistoryError */
 export function blocksIn(chunk: Uint8Array): readonly Block[] {
   const blocks: Block[] = [];
   for (const reader = new ByteReader(chunk); !reader.isAtEnd; ) blocks.push(readBlock(reader));
@@ -199,7 +199,7 @@ export function readBlock(reader: ByteReader): Block {
   return { room, linesBefore, lines, position, last, pieces: [reader.raw(bytes)], bytes };
 }
 
-/** What happened in a block. Its texts are views of it. @throws HistoryError */
+/** Decodes a block's runs. Their texts are views of the block's bytes. @throws HistoryError */
 export function runsOf(block: Block): readonly EventRun[] {
   const { room, pieces } = block;
   const content = pieces.length === 1 ? (pieces[0] as Uint8Array) : Buffer.concat(pieces);

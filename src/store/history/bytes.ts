@@ -1,29 +1,29 @@
 /**
- * Numbers, texts and bytes one after the other, as volumes have them. A number takes seven bits of each byte, the lowest first;
- * the highest bit says that there is more.
+ * The binary encoding of numbers, strings and bytes in segments. Numbers are varints: seven bits per byte, least significant
+ * first, with the high bit set if another byte follows.
  */
 
-/** What a volume says cannot be. Its bytes are what was written, so another server or another version wrote them. */
+/** A segment's content is invalid although its checksums are right, so another server or version must have written it. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
 }
 
 const MORE = 0x80;
-/** In the first byte of a signed number. */
+/** The sign bit in the first byte of a signed number. */
 const NEGATIVE = 0x40;
 const ID_BYTES = 8;
 
 export class ByteWriter {
   length = 0;
   private bytes: Buffer;
-  /** Whether `view` has given out a part of `bytes`, which then must not be overwritten. */
+  /** Whether `view` has returned a part of `bytes`, which then must not be overwritten. */
   private isShared = false;
 
   constructor(size: number) {
     this.bytes = Buffer.allocUnsafe(size);
   }
 
-  /** Makes room for so many more bytes. Call it before they are written. */
+  /** Ensures capacity for `more` bytes. Call it before writing: the write methods do not grow the buffer. */
   reserve(more: number): void {
     if (this.length + more <= this.bytes.length) return;
     const larger = Buffer.allocUnsafe(Math.max(this.length + more, 2 * this.bytes.length));
@@ -44,12 +44,12 @@ export class ByteWriter {
     if (size >= NEGATIVE) this.number(Math.floor(size / NEGATIVE));
   }
 
-  /** The lower 32 bits. */
+  /** Writes the low 32 bits, little-endian. */
   word(value: number): void {
     this.length = this.bytes.writeUInt32LE(value >>> 0, this.length);
   }
 
-  /** 16 hexadecimal digits. */
+  /** Writes an ID of 16 hexadecimal digits as 8 bytes. */
   id(id: string): void {
     this.length += this.bytes.write(id, this.length, ID_BYTES, 'hex');
   }
@@ -65,23 +65,23 @@ export class ByteWriter {
     this.length += bytes.length;
   }
 
-  /** What was written so far, without a copy. It stays valid while more is written, and after `take`. */
+  /** The bytes written so far, without copying. The view stays valid after further writes and after `take`. */
   view(): Uint8Array {
     this.isShared = true;
     return this.bytes.subarray(0, this.length);
   }
 
-  /** A view of what was written. It is only valid until something else is written, which begins anew. */
+  /** Returns a view of the written bytes and resets the writer. The next write overwrites the view. */
   flush(): Uint8Array {
     const view = this.bytes.subarray(0, this.length);
     this.length = 0;
     return view;
   }
 
-  /** What was written. What comes begins anew, with about as much room. */
+  /** Returns the written bytes for the caller to keep, and resets the writer with the same capacity. */
   take(): Uint8Array {
     const { bytes, length } = this;
-    // A view keeps all of the memory.
+    // A view would retain the whole buffer, so copy the bytes unless the buffer is at least three quarters full.
     const isFull = 4 * length >= 3 * bytes.length;
     const taken = isFull ? bytes.subarray(0, length) : new Uint8Array(bytes.subarray(0, length));
     if (isFull || this.isShared) this.bytes = Buffer.allocUnsafe(bytes.length);
@@ -91,7 +91,7 @@ export class ByteWriter {
   }
 }
 
-/** Its functions throw HistoryError where the bytes end too early, or are not what is asked for. */
+/** Decodes the output of `ByteWriter`. Methods throw `HistoryError` if the input is truncated or malformed. */
 export class ByteReader {
   private readonly bytes: Buffer;
 
@@ -143,13 +143,13 @@ export class ByteReader {
     return this.bytes.toString('utf8', at, this.at);
   }
 
-  /** A view, not a copy. */
+  /** Returns the next `length` bytes as a view, not a copy. */
   raw(length: number): Uint8Array {
     const at = this.skip(length);
     return this.bytes.subarray(at, this.at);
   }
 
-  /** @returns where the next so many bytes begin, and goes on behind them */
+  /** Advances by `length` bytes. @returns the offset before advancing */
   private skip(length: number): number {
     const { at } = this;
     if (at + length > this.bytes.length) throw new HistoryError('something ends too early');

@@ -1,6 +1,6 @@
 /**
- * Whether a history is whole: each volume has the hash in its name, and each room's lines have no gap. All of it is read, in the
- * order in which it lies there.
+ * Verifies a history: each segment must match the hash in its name, and no room may have a gap in its messages. Reads all
+ * segments sequentially.
  */
 import type { Floor } from '../../chat/erasure';
 import { call, type Work } from '../journal/work';
@@ -13,35 +13,35 @@ const NO_FLOOR = { position: 0, index: 0, time: 0 };
 export interface HistoryCheck {
   readonly blocks: number;
   readonly bytes: number;
-  /** Those that are kept. */
+  /** The number of retained events. */
   readonly events: number;
-  /** Lines among them that were lost before, and have another one in their place. */
+  /** How many of these events are placeholders for messages lost to earlier damage. */
   readonly lost: number;
   readonly damaged: readonly VolumeInfo[];
-  /** Lines that are missing. */
+  /** The ranges of missing messages. */
   readonly holes: readonly Hole[];
-  /** What is wrong besides, a line each. */
+  /** Any other problems, as one line of text each. */
   readonly problems: readonly string[];
 }
 
-/** A room of the state, and how far its lines go. */
+/** What the chat state records about a room, to check the history against. */
 export interface RoomLines {
   readonly room: string;
-  /** The index of its last line. */
+  /** The index of the room's last message. */
   readonly lines: number;
-  /** Of its last event. */
+  /** The position of the room's last event. */
   readonly lastPosition: number;
   readonly lastTime: number;
-  /** Nothing up to here has to be there. */
+  /** The retention floor: events up to here may be absent. */
   readonly floor: Floor & Moment;
 }
 
-/** Where the blocks of a room have come to. */
+/** The message count, position and time at the end of a room's last checked block. */
 interface Reached extends Moment {
   readonly lines: number;
 }
 
-/** @param volumes those that a snapshot names, and `rooms` are as they were there */
+/** @param volumes the segments that a snapshot lists @param rooms the rooms as of the same snapshot */
 export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly RoomLines[]): Work<HistoryCheck> {
   const [holes, problems, damaged]: [Hole[], string[], VolumeInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
@@ -51,7 +51,7 @@ export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly Ro
     const { index: lines, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { lines, position, time };
   };
-  /** What comes next in a room has so many lines before it. */
+  /** Records a hole if more messages precede the room's next event than have been seen so far. */
   const onNext = (room: string, linesBefore: number, next: Moment) => {
     const after = reachedIn(room);
     if (linesBefore > after.lines) holes.push({ room, from: after.lines + 1, to: linesBefore, after, before: next });
@@ -60,7 +60,7 @@ export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly Ro
     const { room, position, last } = block;
     blocks += 1;
     bytes += block.bytes;
-    // Of what is gone, some may be left: deleted lines, and rooms that have ended.
+    // Skip leftover blocks of expired messages and of rooms that no longer exist.
     if (last <= (floors.get(room)?.position ?? last)) return;
     const known = reached.get(room)?.lines ?? 0;
     if (block.linesBefore < known) problems.push(`${room}: line ${known} is there twice`);
@@ -74,13 +74,13 @@ export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly Ro
   };
   for (const info of volumes) {
     if (!(yield* readBlocks(info, onBlock))) damaged.push(info);
-    // With the right checksums and the wrong hash, nothing tells which of its lines can be trusted.
+    // If the checksums are right but the hash is wrong, there is no way to tell which messages can be trusted.
     else if (!(yield* call('hasItsHash', info.name))) {
       problems.push(`${info.name} does not have the hash in its name`);
     }
   }
   for (const { room, lines, lastPosition, lastTime, floor } of rooms) {
-    // Where retention let go of everything, nothing is left to be counted.
+    // If retention has removed all of a room's events, there are no messages to count.
     if (!reached.has(room) && lastPosition <= floor.position) continue;
     onNext(room, lines, { position: lastPosition + 1, time: lastTime });
     if (reachedIn(room).lines > lines) {

@@ -1,10 +1,10 @@
-/** Reads the bytes of a file from its pieces. */
+/** Reads the chunks of uploaded files, which are stored as events in the history. */
 import { keyOfFile } from '../../chat/attachments';
 import type { Work } from '../journal/work';
 import type { History } from './history';
 import { lineAt } from './reading';
 
-/** @param file its number @param index from 1 @returns undefined: the piece is erased, or was lost with a damaged disk */
+/** @param file the file's number @param index 1-based @returns undefined if the chunk was erased or lost to disk damage */
 export function* readPiece(history: History, file: number, index: number): Work<Uint8Array | undefined> {
   const run = yield* lineAt(history, keyOfFile(file), index);
   return run?.kind === 'piece' ? run.texts.bytes : undefined;

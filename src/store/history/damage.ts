@@ -1,6 +1,6 @@
 /**
- * What is left of a history with damaged files. All that can be read is kept. Each line that cannot gets one of the kind `lost`
- * in its place, so that no other line ever has its index.
+ * Salvages a history with damaged files. Everything readable is kept. Each unreadable message is replaced by a placeholder of
+ * kind `lost`, so that its index is never reused.
  */
 import type { EventRun } from '../../chat/events';
 import { Texts } from '../../chat/text';
@@ -10,32 +10,32 @@ import { type Block, blocksIn, readBlock } from './block';
 import { ByteReader, HistoryError } from './bytes';
 import { CHUNK_BYTES, Events, inOrder, keepVolume, openVolume, type Volume, type VolumeInfo } from './segment';
 
-/** No chunk has more. */
+/** An upper bound on the size of a chunk. */
 const MOST_CHUNK_BYTES = 1024 * 1024;
-/** Each read waits for the event loop. With fewer chunks in it, a busy server would erase more slowly than its log grows. */
+/** Chunks per read. Each read waits for the event loop, so with fewer, a busy server would erase slower than its log grows. */
 const CHUNKS_AT_ONCE = 64;
 const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
 const TEXT = 'this line is lost, because a disk was damaged';
 
-/** Lines of a room that cannot be read. */
+/** A range of unreadable messages in a room. */
 export interface Hole {
   readonly room: string;
-  /** The indexes of the first and the last one. */
+  /** The indexes of the first and the last missing message. */
   readonly from: number;
   readonly to: number;
-  /** The last event that is there before them, and the first one after them. */
+  /** The last readable event before the hole, and the first one after it. */
   readonly after: Moment;
   readonly before: Moment;
 }
 
 export interface Moment {
-  /** 0: there is no such event. */
+  /** 0 if there is no such event. */
   readonly position: number;
   /** Milliseconds since the epoch. */
   readonly time: number;
 }
 
-/** Passes on all blocks of a volume that can be read. @returns whether these are all */
+/** Calls `onBlock` for every readable block of a segment. @returns whether the whole segment was readable */
 export function* readBlocks(info: VolumeInfo, onBlock: (block: Block) => void): Work<boolean> {
   const volume = yield* unlessDamaged(openVolume(info));
   if (volume) return yield* readInSteps(volume, 0, volume.chunks, CHUNKS_AT_ONCE, onBlock);
@@ -43,7 +43,7 @@ export function* readBlocks(info: VolumeInfo, onBlock: (block: Block) => void): 
   return false;
 }
 
-/** Reads `step` chunks at a time, and one by one where any of them is damaged. @returns whether all could be read */
+/** Reads `step` chunks at a time, and retries a damaged batch chunk by chunk. @returns whether all were readable */
 function* readInSteps(
   volume: Volume,
   from: number,
@@ -61,7 +61,7 @@ function* readInSteps(
   return isWhole;
 }
 
-/** Up to the next chunk that is damaged: each ends with one of its blocks, and then has the right checksum. */
+/** Reads up to the first damaged chunk. A chunk's length is found by trying block boundaries until the checksum matches. */
 function* readWithoutDirectory({ name }: VolumeInfo, onBlock: (block: Block) => void): Work<void> {
   for (let offset = 0, chunk: Uint8Array | undefined; ; offset += CHUNK_EXTRA_BYTES + chunk.length) {
     const bytes = yield* unlessDamaged(call('readPiece', name, offset + CHUNK_EXTRA_BYTES, MOST_CHUNK_BYTES));
@@ -75,7 +75,7 @@ function* readWithoutDirectory({ name }: VolumeInfo, onBlock: (block: Block) => 
   }
 }
 
-/** How long the chunk may be that begins there, the likeliest first. */
+/** The candidate lengths of the chunk at the start of `bytes`, most likely first. */
 function lengthsIn(bytes: Uint8Array): readonly number[] {
   const lengths: number[] = [];
   const reader = new ByteReader(bytes);
@@ -91,9 +91,9 @@ function lengthsIn(bytes: Uint8Array): readonly number[] {
 }
 
 /**
- * Writes a damaged volume again with all that can be read, and with a line of the kind `lost` for each that cannot.
- * @param holes those of the whole history, each in the volumes that are damaged
- * @returns the volume, if anything is in it, and what is left of the holes for the damaged volumes after it
+ * Rewrites a damaged segment with all readable blocks, and a placeholder of kind `lost` for each unreadable message.
+ * @param holes the holes of the whole history, all of which lie in damaged segments
+ * @returns the new segment, unless it would be empty, and the holes that remain for later damaged segments
  */
 export function* withoutDamage(
   info: VolumeInfo,
@@ -102,7 +102,7 @@ export function* withoutDamage(
   const blocks: Block[] = [];
   yield* readBlocks(info, (block) => blocks.push(block));
   const others = holes.flatMap((hole) => {
-    // Where exactly the lines were is lost as well. There is room for all of them, because they were there.
+    // The original positions are unknown, so use the earliest free ones. The messages fit, because they were there before.
     const position = Math.max(hole.after.position, info.after) + 1;
     const end = Math.min(hole.before.position, info.through + 1);
     const lines = Math.min(hole.to - hole.from + 1, end - position);

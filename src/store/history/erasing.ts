@@ -1,6 +1,4 @@
-/**
- * Writes volumes again without what was deleted (ADR 37). The result follows from the log alone, so all servers get the same files.
- */
+/** Rewrites segments without deleted data (ADR 37). The result depends only on the log, so all servers get identical files. */
 import { isOfFile, keyOfFile } from '../../chat/attachments';
 import type { Erasure, MovedFloor } from '../../chat/erasure';
 import { scrub } from '../../chat/scrub';
@@ -11,7 +9,7 @@ import type { History } from './history';
 import { hashOf, inOrder, keepVolume, lowest, Volume, type VolumeInfo } from './segment';
 import { INDEXED_LINES, indexKey, roomOfIndex } from './targets';
 
-/** Volumes in a row, and the one that takes their place; undefined: nothing is left of them. */
+/** Consecutive segments and the segment that replaces them. `by` is undefined if nothing is left of them. */
 export interface Replacement {
   readonly old: readonly VolumeInfo[];
   readonly by: Volume | undefined;
@@ -19,14 +17,14 @@ export interface Replacement {
 
 export interface Rewritten {
   readonly replacements: readonly Replacement[];
-  /** The erasures that are done. The others need a volume that is damaged. */
+  /** The completed erasures. Any other erasure stays pending because it needs a damaged segment. */
   readonly done: readonly Erasure[];
 }
 
 /**
- * Writes the new volumes. `History.onRewritten` makes them count.
- * @param through only volumes up to this position
- * @param since the volumes after this position become one. So erasures leave no small volumes behind
+ * Writes the replacement segments. They take effect when the result is passed to `History.onRewritten`.
+ * @param through only segments up to this position are considered
+ * @param since the segments after this position are merged into one, so that erasures leave no small segments behind
  */
 export function* rewrite(
   history: History,
@@ -68,7 +66,7 @@ function* writeAgain(
   return blocks.length === 0 ? undefined : yield* keepVolume(span, old.length > 1 ? inOrder(blocks) : blocks);
 }
 
-/** What is left of a block: the block itself, if nothing changes. */
+/** Applies an erasure to a block and returns the remaining blocks. An unaffected block is returned as the same object. */
 function scrubbed(block: Block, erasure: Erasure): Block[] {
   if (isOfFile(block.room)) return erasure.hasFile(block.room) ? [] : [block];
   const room = roomOfIndex(block.room);
@@ -80,12 +78,12 @@ function scrubbed(block: Block, erasure: Erasure): Block[] {
   return blocksOfRuns(left);
 }
 
-/** The volumes that may have something to erase: lines, later events about them, or pieces of files. */
+/** The segments that an erasure may affect: those with its messages, later events about them, or chunks of its files. */
 function* touchedBy(erasure: Erasure, history: History, volumes: readonly VolumeInfo[]): Work<ReadonlySet<VolumeInfo>> {
   if (erasure.hasAuthors) return new Set(volumes);
   const touched = new Set<VolumeInfo>();
   const firstWith = (position: number) => lowest(volumes.length, (at) => (volumes[at]?.through ?? 0) >= position);
-  /** The hashes of indexes and files. */
+  /** The key hashes of the affected target indexes (targets.ts) and uploaded files. */
   const keys = new Set<number>();
   let oldest = volumes.length;
   for (const { room, index, position } of erasure.lines) {
@@ -113,7 +111,7 @@ function* touchedBy(erasure: Erasure, history: History, volumes: readonly Volume
   return touched;
 }
 
-/** The volumes that have events of a room at or below its floor, or are damaged. */
+/** The segments that are damaged, or have events of the room at or below its retention floor. */
 function* belowFloor({ room, to }: MovedFloor, history: History, volumes: readonly VolumeInfo[]): Work<VolumeInfo[]> {
   const found: VolumeInfo[] = [];
   for (const info of volumes) {

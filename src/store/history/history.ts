@@ -1,6 +1,6 @@
 /**
- * The record of everything that happened, by position and by room: volumes up to a boundary, and what is in none yet in memory. All
- * of it is read in the same way (reading.ts).
+ * All chat events, by position and by room. Events up to the last segment boundary are in segment files, and newer ones are in
+ * memory. Both are read through the same interface (reading.ts).
  */
 import { Erasure, type StoredErasure } from '../../chat/erasure';
 import type { Applied, EventRun } from '../../chat/events';
@@ -10,20 +10,20 @@ import type { Rewritten } from './erasing';
 import { Events, openVolume, type Volume, type VolumeInfo } from './segment';
 
 export class History {
-  /** Volumes whose directories are in memory, by name. After a start, the first reading that needs one reads it. */
+  /** A cache of the segments whose directories are loaded, by name. A directory is loaded by the first read that needs it. */
   private readonly opened = new Map<string, Volume>();
-  /** Taken and not kept yet, and at the end what comes in now. */
+  /** Events in memory: the batches waiting to be written as segments, and last the batch that receives new events. */
   private unwritten: readonly Events[];
-  /** Erasures of which volumes may still have something, the oldest first. Replaced, never changed in place. */
+  /** Pending erasures, whose data may still be in segments, oldest first. The array is replaced, never mutated. */
   owed: readonly Erasure[];
-  /** How often erasures were done. A reading that began before may have found what they erased. */
+  /** Incremented when erasures complete. A read that began under an older value may have returned erased data. */
   edition = 0;
 
   /**
-   * @param list of the volumes, by position. Like `unwritten` it is replaced, never changed in place: a reading goes on with
-   * what it began with
-   * @param position of the snapshot that the state starts from: what comes next is the event after it
-   * @param owed as that snapshot has them
+   * @param list the segments, by position. Like `unwritten`, the array is replaced and never mutated, so that a read in progress
+   * keeps a consistent view
+   * @param position the position of the snapshot that the state starts from; the next event follows it
+   * @param owed the pending erasures recorded in that snapshot
    */
   constructor(
     private list: readonly VolumeInfo[],
@@ -38,17 +38,17 @@ export class History {
     return this.list;
   }
 
-  /** Of the last event. */
+  /** The position of the last event. */
   get position(): number {
     return this.current.through;
   }
 
-  /** Everything that there is, by position. */
+  /** All segments and in-memory batches, ordered by position. */
   get sources(): readonly (VolumeInfo | Events)[] {
     return [...this.list, ...this.unwritten];
   }
 
-  /** What a round brought about. */
+  /** Records the events and the erasure, if any, that applying a round produced. */
   onApplied({ runs, erasure }: Pick<Applied, 'runs' | 'erasure'>): void {
     this.append(runs);
     if (erasure) this.owed = [...this.owed, erasure];
@@ -63,8 +63,8 @@ export class History {
   }
 
   /**
-   * All events since the boundary before, for `writeVolume`. Several may wait to be written, while more come.
-   * @returns undefined if there were none
+   * Seals the events since the previous boundary, to be written as a segment. Several sealed batches may be waiting.
+   * @returns undefined if there are no such events
    */
   takeVolume(): Events | undefined {
     const { current } = this;
@@ -73,7 +73,7 @@ export class History {
     return current;
   }
 
-  /** The volume of what was taken is durable. They come in their order. */
+  /** Replaces the oldest sealed batch with its segment, which is now durable. Must be called in the order of sealing. */
   onKept(volume: Volume): void {
     const [first, ...others] = this.unwritten;
     invariant(first?.through === volume.info.through && others.length > 0, `${volume.info.name} comes out of turn`);
@@ -82,7 +82,7 @@ export class History {
     this.unwritten = others;
   }
 
-  /** Volumes were written again, and are durable. */
+  /** Switches to the segments that an erasure rewrote, once they are durable. */
   onRewritten({ replacements, done }: Rewritten): void {
     const gone = new Set(replacements.flatMap(({ old }) => old.map(({ after }) => after)));
     const added = replacements.flatMap(({ by }) => by ?? []);
@@ -95,8 +95,8 @@ export class History {
   }
 
   /**
-   * These volumes have all events up to a boundary: another server wrote them.
-   * @param owed all erasures that they, or later volumes, still need
+   * Replaces the history up to `position`, a segment boundary, with segments that another server wrote.
+   * @param owed all erasures that are still pending for these segments or later ones
    */
   adopt(volumes: readonly VolumeInfo[], position: number, owed: readonly Erasure[]): void {
     this.list = [...volumes, ...this.list.filter(({ after }) => after >= position)];
@@ -108,7 +108,7 @@ export class History {
   *open(source: VolumeInfo | Events): Work<Volume | Events> {
     if (source instanceof Events) return source;
     const volume = this.opened.get(source.name) ?? (yield* openVolume(source));
-    // It may have been replaced meanwhile.
+    // Cache the segment only if it was not replaced while its directory was being read.
     if (this.list.includes(source)) this.opened.set(source.name, volume);
     return volume;
   }

@@ -1,33 +1,33 @@
-/** Finding lines of a room by something that only grows along it, by halves. */
+/** Binary search over a room's messages by an increasing property, such as position or time. */
 import { type ChatEvent, eventsOf } from '../../chat/events';
 import type { Work } from '../journal/work';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
 import { blocksTo, isLine } from './reading';
 
-/** A room as the chat knows it. */
+/** The range of a room's messages, according to the chat state. */
 export interface RoomSpan {
   readonly room: string;
-  /** The index of its last line. */
+  /** The index of the room's last message. */
   readonly lines: number;
-  /** What is at or below it is gone. */
+  /** The retention floor: everything at or below this index and position is deleted. */
   readonly floor: { readonly index: number; readonly position: number };
 }
 
 type Reached = (line: Pick<ChatEvent, 'position' | 'time'>) => boolean;
 
 /**
- * The index of the first line that is kept and of which that is true, as it is of all lines after it. The log's time may go back
- * (server/log-clock.ts): then it is one of several lines at which that becomes true.
- * @returns one more than the last line has when there is none
+ * Finds the index of the first retained message that satisfies `isReached`, which must also hold for all later messages. Log time
+ * can go backwards (server/log-clock.ts); the result is then any of the messages at which the predicate turns true.
+ * @returns the last message's index plus one if no message matches
  */
 export function* firstLine({ room, lines, floor }: RoomSpan, history: History, isReached: Reached): Work<number> {
-  // Those at or below `low` are not it, that at `high` would be.
+  // Invariant: the result is greater than `low` and at most `high`.
   let [low, high] = [floor.index, lines + 1];
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     const block = yield* blockWith(history, room, middle);
-    // It was let go meanwhile.
+    // Retention removed this message during the search.
     if (!block) low = middle;
     else {
       const first = linesIn(block).find(isReached)?.index ?? block.lines + 1;
@@ -38,14 +38,14 @@ export function* firstLine({ room, lines, floor }: RoomSpan, history: History, i
   return high;
 }
 
-/** The position of a line that is kept, or of the floor for the last one that is not; undefined: it is gone, or not there yet. */
+/** The position of a message, or the floor's position for the floor's index. Undefined if expired or not yet posted. */
 export function* positionOf({ room, floor }: RoomSpan, history: History, index: number): Work<number | undefined> {
   if (index <= floor.index) return index === floor.index ? floor.position : undefined;
   const block = yield* blockWith(history, room, index);
   return block && linesIn(block)[index - block.linesBefore - 1]?.position;
 }
 
-/** The block with a line; undefined if the room does not keep it, or has no such line yet. */
+/** The block that holds a message, or undefined if the message is no longer retained or does not exist yet. */
 function* blockWith(history: History, room: string, line: number): Work<Block | undefined> {
   return (yield* blocksTo(history, room, line))?.at(-1);
 }

@@ -1,4 +1,4 @@
-/** Pages of the history, wherever its events lie. What is in memory takes no task. */
+/** Reads pages of the history, from segments and from memory. Reading events in memory yields no file task. */
 
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/events';
 import { LINES } from '../../chat/kinds';
@@ -9,14 +9,14 @@ import type { History } from './history';
 import { hashOf, lowest, type RoomPart } from './segment';
 import { INDEXED_LINES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './targets';
 
-/** Comings and goings in a page for each line asked for, at most: there may be many of them between two lines. */
+/** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */
 const OTHERS_A_LINE = 3;
-/** Later events in a page, at most. */
+/** The maximum number of later events (such as reactions to its messages) returned with a page. */
 export const MAX_LATER = 2048;
-/** Blocks read for one page of what a session missed, of all its rooms together, about. */
+/** The approximate number of blocks read for one page of a session's missed events, over all its rooms. */
 const MISSED_BLOCKS = 64;
 
-/** Whether it is counted by its room's index. */
+/** Whether the event is a message, that is, whether it takes up an index in its room. */
 export function isLine({ kind }: Pick<ChatEvent, 'kind'>): boolean {
   return LINES.has(kind);
 }
@@ -24,9 +24,9 @@ export function isLine({ kind }: Pick<ChatEvent, 'kind'>): boolean {
 // ---- Blocks of a room ----------------------------------------------------------------------------------------------
 
 /**
- * The blocks of a room that begin at or below `top`, downwards.
- * @param enough whether no more are needed after this one
- * @returns whether these were all
+ * Visits the blocks of a room that begin at or before position `top`, newest first.
+ * @param enough called with each block; returns true to stop
+ * @returns true if the blocks ran out before `enough` returned true
  */
 export function* readDown(
   history: History,
@@ -48,14 +48,14 @@ export function* readDown(
   return true;
 }
 
-/** Like `readDown`, for the blocks that have something below a line. */
+/** Like `readDown`, but starts at the block that holds the message with the given index. */
 export function* readBelow(
   history: History,
   room: string,
   line: number,
   enough: (block: Block) => boolean,
 ): Work<boolean> {
-  // No room has more lines than there were events.
+  // Skip the lookup for an index above the total number of events: no room has such a message.
   const blocks = line > history.position ? undefined : yield* blocksTo(history, room, line);
   if (!blocks) return yield* readDown(history, room, Number.POSITIVE_INFINITY, enough);
   if (blocks.toReversed().some(enough)) return false;
@@ -63,8 +63,8 @@ export function* readBelow(
 }
 
 /**
- * The block with a line of a room, and before it those that are read with it.
- * @returns none: the room does not keep the line; undefined: it has no such line yet
+ * Returns the block that holds a message, preceded by the room's earlier blocks in the same chunk.
+ * @returns an empty array if the message is no longer retained, or undefined if it does not exist yet
  */
 export function* blocksTo(history: History, room: string, line: number): Work<readonly Block[] | undefined> {
   const hash = hashOf(room);
@@ -74,7 +74,7 @@ export function* blocksTo(history: History, room: string, line: number): Work<re
     try {
       parts = (yield* history.open(source)).partsOf(room, hash, line);
     } catch (error) {
-      // The line may be in a later one.
+      // Defer the error for a damaged segment: the message may be in a later one.
       if (!isDamagedFile(error)) throw error;
       damage = error;
     }
@@ -83,7 +83,7 @@ export function* blocksTo(history: History, room: string, line: number): Work<re
       const found = blocks.findIndex((block) => block.linesBefore < line && block.lines >= line);
       if (found >= 0) return blocks.slice(0, found + 1);
       if (damage) throw damage;
-      // Without any, it is another room with the same hash.
+      // The room has blocks here but not the message, so it has expired. No blocks would mean a hash collision.
       if (blocks.length > 0) return [];
     }
   }
@@ -91,7 +91,7 @@ export function* blocksTo(history: History, room: string, line: number): Work<re
   return undefined;
 }
 
-/** One line of a room as it was posted, as a run of one; undefined: the room does not keep it, or has no such line. */
+/** One message as originally posted, as a run of length one. Undefined if it is not retained or does not exist. */
 export function* lineAt(history: History, room: string, line: number): Work<EventRun | undefined> {
   const block = (yield* blocksTo(history, room, line))?.at(-1);
   const run = block && runsOf(block).findLast((one) => isLine(one) && one.index <= line);
@@ -105,25 +105,25 @@ function eventsIn(block: Block, from: number, to: number): readonly ChatEvent[] 
 
 // ---- A page of a room ----------------------------------------------------------------------------------------------
 
-/** Lines of a room, and what happened between them: the last of it, where that is much. */
+/** A room's messages and the other events between them. If those events are many, only the latest are included. */
 export interface Page {
   readonly runs: readonly EventRun[];
-  /** There are earlier ones. */
+  /** Whether there are earlier events than this page. */
   readonly more: boolean;
 }
 
 export interface PageQuery {
   readonly room: string;
-  /** Lines below this index; Infinity: up to the last. */
+  /** Only messages with an index below this one. Infinity for the latest page. */
   readonly before: number;
   readonly limit: number;
-  /** What is at or below this position is gone, by the room's retention. */
+  /** The retention floor: events at or below this position are deleted. */
   readonly floor: number;
-  /** So are the lines up to this index, and what happened before them. */
+  /** Messages up to this index, and the events before them, are also treated as deleted. */
   readonly floorLine?: number;
 }
 
-/** What these runs, the last ones of the room in their order, have for the page. */
+/** Selects the page for a query from `runs`, which are the room's latest runs in order. */
 export function lastLines(runs: readonly EventRun[], { before, limit, floor, floorLine = 0 }: PageQuery): Page {
   const last = runs.findLast(({ index }) => index < before);
   const oldest = last ? Math.min(before, last.index + last.texts.count) - limit : 0;
@@ -131,14 +131,14 @@ export function lastLines(runs: readonly EventRun[], { before, limit, floor, flo
   let more = false;
   for (const run of runs) {
     const { position, index, texts } = run;
-    // Offsets of the first event above the floor, of the first one of the page, and after the last one.
+    // Offsets in the run: `kept` is the first event above the floor, and [from, to) is the part that is in the page.
     const kept = Math.max(0, floor + 1 - position, floorLine - index + (isLine(run) ? 1 : 0));
     const from = Math.max(kept, oldest - index);
     const to = Math.min(texts.count, before - index);
     if (from < to) found.push(sliceRun(run, from, to));
     more ||= kept < Math.min(from, texts.count);
   }
-  // Reactions are many, and must not push out a new topic.
+  // Limit events with and without a target separately, so that many reactions cannot push out a topic change.
   const most = OTHERS_A_LINE * limit;
   return {
     runs: thinned(
@@ -150,7 +150,7 @@ export function lastLines(runs: readonly EventRun[], { before, limit, floor, flo
   };
 }
 
-/** All lines, and of the other events the last ones. @param counts which of them this is about; the others stay */
+/** Keeps all messages and only the latest other events. @param counts selects the events to limit; the rest are kept */
 export function thinned(runs: readonly EventRun[], most: number, counts = (_: EventRun) => true): readonly EventRun[] {
   const others = runs.filter((run) => !isLine(run) && counts(run));
   if (others.length <= most) return runs;
@@ -163,12 +163,12 @@ export function* readPage(history: History, query: PageQuery): Work<Page> {
   let page: Page = { runs: [], more: false };
   try {
     yield* readBelow(history, room, before, (block) => {
-      // While there are no `more`, all that was read and is of use is in the page.
+      // Until `page.more` is set, the page holds every useful run read so far, so it can serve as the accumulator.
       page = lastLines([...runsOf(block), ...page.runs], query);
       return page.more || block.position <= floor || block.linesBefore < floorLine;
     });
   } catch (error) {
-    // What comes after the damage is a page as well.
+    // If an older segment is damaged, return the newer runs already read as a shorter page.
     if (!isDamagedFile(error) || page.runs.length === 0) throw error;
     return { ...page, more: true };
   }
@@ -177,13 +177,13 @@ export function* readPage(history: History, query: PageQuery): Work<Page> {
 
 // ---- Later events about the lines of a page ------------------------------------------------------------------------
 
-/** A page whose lines have their latest texts, and the other events that have one of them as their target. */
+/** A page with edits applied to its messages, plus the other events that target those messages. */
 export interface PageWithLater extends Page {
-  /** By position, up to the end of the history. */
+  /** The events that target the page's messages, up to the end of the history, ordered by position. */
   readonly later: readonly EventRun[];
 }
 
-/** If its lines have very many later events, the page has only the last ones of them. */
+/** Reads a page and the events that target its messages. Above `MAX_LATER` events, the oldest messages are dropped. */
 export function* readPageWithLater(history: History, query: PageQuery): Work<PageWithLater> {
   const page = yield* readPage(history, query);
   const lines = page.runs.filter(isLine);
@@ -192,7 +192,7 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   const to = last.index + last.texts.count - 1;
   let from = first.index;
   let [later, edits]: [EventRun[], EventRun[]] = [[], []];
-  // More may happen while this reads. The last turn finds all in memory, so nothing comes between it and the answer.
+  // Repeat until no new event arrived during the read. The last pass reads only memory, so the result is up to date.
   for (let after = first.position; after < history.position; ) {
     const through = history.position;
     for (let line = to; line >= from; line -= 1 + (line % INDEXED_LINES)) {
@@ -204,7 +204,7 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
     }
     after = through;
   }
-  // The line of the first event that is too much is left to the next page, unless it is the only one.
+  // Leave the message whose events exceed the limit, and older ones, to the next page. Always keep the newest message.
   const excess = later.sort((a, b) => (b.target ?? 0) - (a.target ?? 0) || b.position - a.position)[MAX_LATER];
   from = Math.max(from, Math.min(to, (excess?.target ?? 0) + 1));
   const kept = later.slice(0, MAX_LATER).filter(({ target = 0 }) => target >= from);
@@ -216,13 +216,13 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   };
 }
 
-/** Like `lineAt`, with the latest text of the line. */
+/** Reads one message with its latest edit applied. Undefined if it is not retained or does not exist. */
 export function* editedLine(history: History, room: string, line: number): Work<EventRun | undefined> {
   const run = yield* lineAt(history, room, line);
   return run && withEdits([run], yield* readIndex(history, indexKey(room, line), run.position, history.position))[0];
 }
 
-/** The events of an index between two positions; if they are very many, the latest. What is damaged is left out. */
+/** Reads a target index's events in (after, through], only the latest if there are too many. Skips damaged data. */
 function* readIndex(history: History, key: string, after: number, through: number): Work<readonly EventRun[]> {
   const hash = hashOf(key);
   const runs: EventRun[] = [];
@@ -242,15 +242,15 @@ function* readIndex(history: History, key: string, after: number, through: numbe
 
 // ---- One event -----------------------------------------------------------------------------------------------------
 
-/** Index 0: what is at the position. Both 0: the room's last line. */
+/** Selects an event: by message index, or by position if `index` is 0, or the room's last message if both are 0. */
 export interface Sought {
   readonly index: number;
   readonly position: number;
 }
 
 /**
- * @param floor what is at or below this position is gone, by the room's retention
- * @returns undefined: nothing of this room is there
+ * @param floor the retention floor: events at or below this position are deleted
+ * @returns undefined if the room has no such event
  */
 export function* eventOfRoom(
   history: History,
@@ -274,14 +274,14 @@ export function* eventOfRoom(
 
 // ---- What a session missed -----------------------------------------------------------------------------------------
 
-/** When a session was in a room: it may have missed what happened there from the one position to the other. */
+/** The range of positions (inclusive) during which a session was in a room, and may have missed its events. */
 export interface Interval {
   readonly room: string;
   readonly from: number;
   readonly to: number;
 }
 
-/** What a page may have; of bytes, about. */
+/** The limits of a page. The byte limit is approximate. */
 export interface PageSize {
   readonly events: number;
   readonly bytes: number;
@@ -289,14 +289,14 @@ export interface PageSize {
 
 export interface Missed {
   readonly events: readonly ChatEvent[];
-  /** All that the session missed up to this position is among them. */
+  /** `events` includes everything that the session missed up to this position. */
   readonly through: number;
 }
 
 /**
- * What a session missed after a position, up to now: of each of its rooms some blocks, put together as far as all of them reach.
- * Lines that are lost are left out, so that the session can go on. It notices that, and asks for them as a page of the room.
- * @param intervals as of when this begins
+ * Reads a page of the events that a session missed after a position. It reads a few blocks per room, and merges them up to the
+ * position that all rooms have reached. Lost messages are skipped; the session sees the gap and queries that page.
+ * @param intervals the session's room memberships when the read begins
  */
 export function* readMissed(
   history: History,
@@ -319,13 +319,13 @@ export function* readMissed(
   return { events, through: events.length < reached.length ? (events.at(-1) as ChatEvent).position : through };
 }
 
-/** What happened in an interval, from its beginning on, until there is enough for a page or so many blocks were read. */
+/** Reads an interval's events from its start, until the page is full or the block limit is reached. */
 function* readUp(history: History, { room, from, to }: Interval, most: number, page: PageSize): Work<Missed> {
   const hash = hashOf(room);
   const { sources } = history;
   const events: ChatEvent[] = [];
   let [blocks, bytes, isFull] = [0, 0, false];
-  // Up to where the room goes on, which may be far above: so each page has something of all rooms.
+  // Report progress up to the room's next event, which may be far ahead, so that other rooms are not cut short.
   const endBefore = (position: number) => ({ events, through: Math.min(to, position - 1) });
   for (const source of sources.slice(lowest(sources.length, (at) => (sources[at]?.through ?? 0) >= from))) {
     if (source.after >= to) break;
@@ -344,7 +344,7 @@ function* readUp(history: History, { room, from, to }: Interval, most: number, p
           isFull = blocks >= most || events.length >= page.events || bytes >= page.bytes;
         }
       }
-      // The others are rooms with the same hash.
+      // The room was found, so the remaining parts belong to other rooms with the same hash.
       if (isHere) break;
     }
   }

@@ -1,16 +1,16 @@
 /**
- * A volume: a file that never changes, with all events between two boundaries. Blocks of a room lie side by side, in chunks; the
- * rooms are in the order of a hash of their keys, and of the keys where that is the same. The last chunk is the directory. All of
- * it follows from the log alone, so a volume has the same bytes on every server.
+ * A segment is an immutable file with all events between two boundaries in the log. The blocks of a room are adjacent, and are
+ * packed into chunks. Rooms are sorted by the hash of their key, then by key. The last chunk is the directory. The content
+ * depends only on the log, so a segment is byte-identical on every server.
  *
  *   directory: version · number of rooms · room … · chunk … · end
- *   room:      hash and lines (8 bytes)
- *   chunk:     start and lines (8 bytes) · position u32 · offset u32
+ *   room:      hash and messages (8 bytes)
+ *   chunk:     start and messages (8 bytes) · position u32 · offset u32
  *
- * Rooms are numbered in their order. `start` is twice the number of the room that the chunk begins with, and one more
- * if that room has blocks in the chunk before. `position` is that of its first event, above the volume's `after`.
- * `lines` is how many lines the room has with this volume, or before the chunk: 40 bits, the upper ones in the first
- * u32. `end` is like a chunk after the last one.
+ * Rooms are numbered in sort order. `start` is twice the number of the chunk's first room, plus one if that room also has blocks
+ * in the previous chunk. `position` is that of the chunk's first event, relative to the segment's `after`. `messages` is the
+ * room's message count at the end of this segment, or before the chunk: 40 bits, with the upper 8 in the first u32. `end` is a
+ * sentinel entry in the format of a chunk.
  */
 
 import { Digest } from '../../chat/digest';
@@ -23,38 +23,38 @@ import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, blocksOfR
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
 import { indexKey, isIndex, TargetIndex } from './targets';
 
-/** A chunk with so many bytes is full. What is read of a volume is whole chunks. */
+/** A chunk is closed once it reaches this size. Segments are always read in whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;
 const VERSION = 2;
 const HEADER_WORDS = 2;
 const ROOM_WORDS = 2;
 const CHUNK_WORDS = 4;
 const HASH_BITS = 24;
-/** Rooms are collected in so many heaps, each of which is put in order when its turn comes. */
+/** Rooms are bucketed by hash into this many lists. Each is sorted only when it is written, which spreads the work. */
 const HEAPS = 256;
 
-/** A volume as a snapshot names it. */
+/** A segment's entry in a snapshot. */
 export const VolumeInfo = record({
   name: text,
-  /** Of the whole file. */
+  /** The size of the whole file. */
   bytes: count,
-  /** It has the events above this position, … */
+  /** The segment holds the events after this position (exclusive). */
   after: count,
-  /** … up to this one. */
+  /** The position at which the segment ends (inclusive). */
   through: count,
 });
 export type VolumeInfo = Of<typeof VolumeInfo>;
 
-/** What a volume, or what is in none yet, has of a room: pieces that are read at once, in order. */
+/** One room's share of a segment or of in-memory events, as a sequence of chunks that are each read at once. */
 export interface RoomPart {
   readonly pieces: number;
-  /** The last piece that begins at or below a position; 0: none does. */
+  /** The last chunk that begins at or before `position`, or 0 if there is none. */
   pieceAt(position: number): number;
-  /** The piece that has a line, if one does. */
+  /** The chunk that holds the message with this index, if any chunk does. */
   pieceWith(line: number): number;
-  /** The position at which a piece begins; for the first one, maybe a lower one. */
+  /** The position at which a chunk begins. For the first chunk, the result may be too low. */
   startOf(piece: number): number;
-  /** All blocks of the room in a piece, in order. @throws HistoryError */
+  /** Reads the room's blocks in a chunk, in order. @throws HistoryError */
   read(piece: number): Work<readonly Block[]>;
 }
 
@@ -62,7 +62,7 @@ export function hashOf(room: string): number {
   return new Digest().text(room).firstWord >>> (32 - HASH_BITS);
 }
 
-/** The lowest number below `end` of which that is true, as it is of all after it; `end` if of none. */
+/** Binary search: the lowest number below `end` for which the monotonic predicate holds, or `end` if there is none. */
 export function lowest(end: number, isTrue: (number: number) => boolean): number {
   let [low, high] = [0, end];
   while (low < high) {
@@ -75,12 +75,12 @@ export function lowest(end: number, isTrue: (number: number) => boolean): number
 
 // ---- Reading -------------------------------------------------------------------------------------------------------
 
-/** A volume that can be read: its directory is in memory, 8 bytes for each room and 16 for each chunk. */
+/** An open segment. Its directory is in memory, which costs 8 bytes per room and 16 per chunk. */
 export class Volume {
   private readonly rooms: Uint32Array;
   private readonly table: Uint32Array;
 
-  /** @param directory the last chunk @throws HistoryError */
+  /** @param directory the last chunk of the file @throws HistoryError */
   constructor(
     readonly info: VolumeInfo,
     directory: Uint8Array,
@@ -98,7 +98,7 @@ export class Volume {
     return this.table.length / CHUNK_WORDS - 1;
   }
 
-  /** One for each room with that hash, if it has so many lines: mostly one, or none. */
+  /** One part per room that has this hash and at least the given message count. Several only if hashes collide. */
   partsOf(room: string, hash: number, lines = 0): readonly RoomPart[] {
     const parts: RoomPart[] = [];
     const hashAt = (number: number) => (this.rooms[ROOM_WORDS * number] as number) >>> 8;
@@ -113,13 +113,13 @@ export class Volume {
     return parts;
   }
 
-  /** The blocks of some chunks in a row, with one read. @throws HistoryError */
+  /** Reads the blocks of `count` consecutive chunks with a single read. @throws HistoryError */
   *readChunks(first: number, count: number): Work<readonly Block[]> {
     const lengths = Array.from({ length: count }, (_, at) => this.lengthOf(first + at));
     return (yield* call('read', this.info.name, this.field(first, 3), lengths)).flatMap(blocksIn);
   }
 
-  /** Whether it has a room with one of these hashes. */
+  /** Whether the segment has a room with one of these hashes. */
   hasAnyOf(hashes: ReadonlySet<number>): boolean {
     return this.rooms.some((word, at) => at % ROOM_WORDS === 0 && hashes.has(word >>> 8));
   }
@@ -141,7 +141,7 @@ export class Volume {
         let at = start(piece);
         return blocks.filter((block, index) => {
           if (index > 0 && block.room !== blocks[index - 1]?.room) at += 1;
-          // Another room may have the same hash.
+          // Compare the key too, because another room may have the same hash.
           return at === number && block.room === room;
         });
       },
@@ -161,7 +161,7 @@ export class Volume {
   }
 }
 
-/** The number of lines in two words, of which the first one has something else in its upper bits. */
+/** Decodes a 40-bit message count from the low 8 bits of `words[at]` and all of the next word. */
 function linesAt(words: Uint32Array, at: number): number {
   return ((words[at] as number) & 0xff) * 2 ** 32 + (words[at + 1] as number);
 }
@@ -170,7 +170,7 @@ export function* openVolume(info: VolumeInfo): Work<Volume> {
   return new Volume(info, yield* call('readLast', info.name));
 }
 
-/** All of a volume, which is about as large as `limits.snapshotBytes`. */
+/** Reads a whole segment into memory. A segment is about as large as `limits.snapshotBytes`. */
 export function* readVolume(info: VolumeInfo): Work<readonly Block[]> {
   const volume = yield* openVolume(info);
   return yield* volume.readChunks(0, volume.chunks);
@@ -181,16 +181,16 @@ export function* readVolume(info: VolumeInfo): Work<readonly Block[]> {
 interface RoomEvents {
   readonly room: string;
   readonly hash: number;
-  /** Full ones. */
+  /** The full blocks. `writer` holds the unfinished one. */
   readonly blocks: Block[];
   readonly writer: BlockWriter;
-  /** Only if this is no room, but an index of one. Then it has the events. */
+  /** Set only if this entry is a target index (targets.ts) rather than a room. It then holds the events. */
   readonly index: TargetIndex | undefined;
-  /** The position of its last event that a search can find; 0 if there is none, and for an index. */
+  /** The position of the room's last searchable event. 0 if there is none, and for a target index. */
   lastSearched: number;
 }
 
-/** What happened since a boundary, by room. It can be read like a volume. */
+/** The events since a segment boundary, in memory and grouped by room. They are read like a segment. */
 export class Events {
   private readonly rooms = new Map<string, RoomEvents>();
   private readonly heaps: readonly RoomEvents[][] = Array.from({ length: HEAPS }, () => []);
@@ -238,7 +238,7 @@ export class Events {
     return [{ pieces: 1, pieceAt: () => 0, pieceWith: () => 0, startOf: () => this.after, read }];
   }
 
-  /** The blocks above a position, of those rooms that have something there that a search can find. In any order. */
+  /** The blocks with events after `position`, from the rooms that have a searchable event after it. Unordered. */
   searchedAfter(position: number): readonly Block[] {
     return [...this.rooms.values()]
       .filter(({ lastSearched }) => lastSearched > position)
@@ -259,7 +259,7 @@ function blocksOf({ index, blocks, writer }: RoomEvents): readonly Block[] {
   return block ? [...blocks, block] : blocks;
 }
 
-/** A run that is larger than a block, in parts. */
+/** Splits a run that exceeds the block limits into runs that fit. */
 function cut(run: EventRun): readonly EventRun[] {
   const { count: events, bytes } = run.texts;
   if (events === 1 || (events <= BLOCK_EVENTS && bytes.length <= BLOCK_BYTES)) return [run];
@@ -267,12 +267,12 @@ function cut(run: EventRun): readonly EventRun[] {
   return [...cut(sliceRun(run, 0, middle)), ...cut(sliceRun(run, middle, events))];
 }
 
-/** Makes a volume of what `History.takeVolume` gave. */
+/** Writes a sealed batch of events from `History` as a segment. */
 export function* writeVolume(events: Events): Work<Volume> {
   return yield* keepVolume(events, events.blocks());
 }
 
-/** Blocks in the order that a volume has. */
+/** Sorts blocks into segment order: by room hash, then room key, then position. */
 export function inOrder(blocks: readonly Block[]): readonly Block[] {
   const hashed = blocks.map((block) => ({ block, room: block.room, hash: hashOf(block.room) }));
   hashed.sort(
@@ -281,7 +281,7 @@ export function inOrder(blocks: readonly Block[]): readonly Block[] {
   return hashed.map(({ block }) => block);
 }
 
-/** Makes a volume of blocks in their order. */
+/** Writes blocks as a segment and opens it. The blocks must be in segment order (see `inOrder`). */
 export function* keepVolume(
   { after, through }: Pick<VolumeInfo, 'after' | 'through'>,
   blocks: Iterable<Block>,
@@ -290,7 +290,7 @@ export function* keepVolume(
   return yield* openVolume({ name, bytes, after, through });
 }
 
-/** A chunk is only valid until the next one is asked for. */
+/** Encodes a segment, directory last. The buffer is reused, so each chunk is valid only until the next is requested. */
 function* chunksOf(after: number, blocks: Iterable<Block>): Iterable<Uint8Array> {
   const writer = new ByteWriter(2 * CHUNK_BYTES);
   const [rooms, table]: [number[], number[]] = [[], []];

@@ -1,28 +1,28 @@
 /**
- * Finds the events that have old lines as their target, without reading what was said since. A volume has each such event a second
- * time, in an index: one for every `INDEXED_LINES` lines of a room. An index is stored like a room of its own, so the volume's
- * directory says whether it has one. No index has lines: an event `reply` stands for a line that answers another one.
- * Its events have the index 0.
+ * Target indexes find the events that refer to old messages (edits, reactions, replies) without scanning all later events. A
+ * segment stores a second copy of each such event in an index, with one index per fixed-size range of a room's messages. An index
+ * is stored like a room, so the segment's directory shows whether it is present. An index holds no messages: a reply is
+ * represented by a `reply` event, and all events have the message index 0.
  */
 import { changeLines, type EventRun } from '../../chat/events';
 import { encodeDetails, LINES } from '../../chat/kinds';
 import { Texts } from '../../chat/text';
 
-/** For how many lines of a room there is one index. */
+/** The number of consecutive messages of a room that one target index covers. */
 export const INDEXED_LINES = 64;
-/** How many events of one author an index keeps: the latest. So no one person can crowd out those of others. */
+/** A target index keeps only this many latest events per author, so that one person cannot evict those of others. */
 export const MAX_OF_AUTHOR = 256;
-/** How many it keeps of all together. */
+/** The maximum number of events in a target index, over all authors. */
 export const MAX_INDEXED = 16_384;
-/** No key of a room has this character. */
+/** Separates the room key from the range number in an index key. Room keys never contain it. */
 const SEPARATOR = ' ';
 
-/** The key of the index for a line. */
+/** The key of the target index that covers a message. */
 export function indexKey(room: string, line: number): string {
   return `${room}${SEPARATOR}${Math.floor(line / INDEXED_LINES)}`;
 }
 
-/** @param key of a room, or of one of its indexes */
+/** Returns the room key. @param key the key of a room, or of one of its target indexes */
 export function roomOfIndex(key: string): string {
   return key.split(SEPARATOR)[0] as string;
 }
@@ -31,15 +31,15 @@ export function isIndex(key: string): boolean {
   return key.includes(SEPARATOR);
 }
 
-/** An index in memory. */
+/** A target index in memory. */
 export class TargetIndex {
   private readonly byAuthor = new Map<number | string, EventRun[]>();
-  /** The latest edit of each line. Nothing crowds these out. */
+  /** The latest edit of each message. Edits are exempt from the limits, so they are never evicted. */
   private readonly edits = new Map<number | undefined, EventRun>();
 
   constructor(private readonly key: string) {}
 
-  /** By position. */
+  /** The retained events, ordered by position. */
   get runs(): readonly EventRun[] {
     const byPosition = (a: EventRun, b: EventRun) => a.position - b.position;
     const latest = [...this.byAuthor.values()].flat().sort(byPosition).slice(-MAX_INDEXED);
@@ -49,7 +49,7 @@ export class TargetIndex {
   add(run: EventRun): void {
     const entry = { ...run, ...(LINES.has(run.kind) && asReply(run)), room: this.key, index: 0 };
     if (run.kind === 'edit') return void this.edits.set(run.target, entry);
-    // Authors of an import may be no people.
+    // An imported author may have no person number, so fall back to the nick.
     const author = run.author || run.nick;
     const own = this.byAuthor.get(author) ?? [];
     own.push(entry);
@@ -62,7 +62,7 @@ function asReply({ index }: EventRun): Pick<EventRun, 'kind' | 'texts' | 'detail
   return { kind: 'reply', texts: Texts.of(['']), details: encodeDetails({ kind: 'reply', line: index }) };
 }
 
-/** Lines with their latest texts. @param later events that have them as their target, by position */
+/** Applies the latest edits to the messages in `runs`. @param later the events that target them, ordered by position */
 export function withEdits(runs: readonly EventRun[], later: readonly EventRun[]): readonly EventRun[] {
   const edits = new Map(later.filter(({ kind }) => kind === 'edit').map(({ target, texts }) => [target, texts]));
   if (edits.size === 0) return runs;

@@ -1,40 +1,40 @@
 /**
- * The few calls to the file system that the store makes. `FolderDisk` (folder-disk.ts) is a real folder. `MemoryDisk`
- * (memory-disk.ts) keeps files in memory. The simulator has one that loses what was not synced, and fails.
+ * The file system calls that the store uses. `FolderDisk` (folder-disk.ts) is a real folder, and `MemoryDisk` (memory-disk.ts)
+ * keeps files in memory. The simulator's implementation loses unsynced data and injects failures.
  *
- * Paths are relative to the data folder, with `/`. All functions throw the system's errors (`code: 'ENOSPC'`, …).
+ * Paths are relative to the data folder and use `/`. All methods throw system errors (`code: 'ENOSPC'`, …).
  */
 
 export interface Disk {
-  /** The names in a folder, ascending; none if there is no such folder. */
+  /** The names in a folder, sorted ascending. Empty if the folder does not exist. */
   list(folder: string): Promise<readonly string[]>;
-  /** Makes a folder that is durable. One that exists will do. */
+  /** Creates a folder durably. Succeeds if it already exists. */
   makeFolder(folder: string): Promise<void>;
-  /** Opens a file to read it and write to it. @param create true: makes a new, empty one; it must not exist */
+  /** Opens a file for reading and writing. @param create true to create an empty file, which must not exist yet */
   open(path: string, create: boolean): Promise<DiskFile>;
-  /** Replaces what is at `to`. Durable after `syncFolder`. */
+  /** Renames a file, replacing any file at `to`. The rename is durable only after `syncFolder`. */
   rename(from: string, to: string): Promise<void>;
-  /** A file, or a folder with all that is in it. One that does not exist will do. */
+  /** Removes a file, or a folder recursively. Succeeds if the path does not exist. */
   remove(path: string): Promise<void>;
-  /** What was made, renamed or removed in the folder is durable from here on. '': the data folder itself */
+  /** Makes earlier creations, renames and removals in the folder durable. Pass '' for the data folder itself. */
   syncFolder(folder: string): Promise<void>;
 }
 
 export interface DiskFile {
-  /** Bytes. */
+  /** The file's size in bytes. */
   size(): Promise<number>;
-  /** Fewer bytes than `length` only at the end of the file. */
+  /** Returns fewer than `length` bytes only at the end of the file. */
   read(offset: number, length: number): Promise<Buffer>;
-  /** Writes all pieces, one after the other, from `offset` on. Nothing of it is durable, in any order, before `sync`. */
+  /** Writes the buffers back to back at `offset`. Until `sync`, a crash may lose any part of the data, in any order. */
   write(offset: number, pieces: readonly Uint8Array[]): Promise<void>;
-  /** Writes pieces that are durable from here on. Says nothing of what was written before. */
+  /** Like `write`, but these buffers are durable when it resolves. Earlier writes may still be unsynced. */
   writeDurably(offset: number, pieces: readonly Uint8Array[]): Promise<void>;
-  /** All that was written before this call is durable from here on. */
+  /** Makes all earlier writes to this file durable. */
   sync(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Closes a file after its use. */
+/** Calls `use` with the file, then closes the file, even if `use` throws. */
 export async function using<Result>(file: DiskFile, use: (file: DiskFile) => Promise<Result>): Promise<Result> {
   try {
     return await use(file);

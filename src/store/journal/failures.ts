@@ -1,4 +1,4 @@
-/** What the system says when a data folder cannot be used, in the words of `StorageError`. */
+/** Converts system errors on a data folder to `StorageError`. */
 
 import { InvariantError } from '../../lib/assert';
 import { errorCode } from '../../lib/files';
@@ -17,7 +17,7 @@ const CODES: Readonly<Record<string, StorageErrorCode>> = {
   ENOENT: 'not-permitted',
 };
 
-/** Then the server gets what it lacks from the others. */
+/** The advice for damaged data. A server that starts while its peers run fetches the missing data from them. */
 const REPAIR = 'start the server while the others run, or, if it is the only one, run synod verify --repair';
 
 const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
@@ -31,8 +31,8 @@ const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
 };
 
 /**
- * A failed call to the file system. Errors of our own stay as they are.
- * @param code by default what the system says. After a failed write it is always `failed`: nothing may be said any more
+ * Wraps a file system error in a `StorageError`. A `StorageError` or `InvariantError` is returned unchanged.
+ * @param code by default derived from the system error. Pass `failed` after a failed write: the server must go silent
  */
 export function systemFailure(path: string, what: string, cause: unknown, code?: StorageErrorCode): Error {
   if (cause instanceof StorageError || cause instanceof InvariantError) return cause;
@@ -43,7 +43,7 @@ export function systemFailure(path: string, what: string, cause: unknown, code?:
   return failure(kind, path, `${what} (${system})`, cause);
 }
 
-/** An error in the form that all have: where, what, and what to do. */
+/** Builds a `StorageError` with the standard message format: the path, the problem, and advice. */
 export function failure(
   code: StorageErrorCode,
   path: string,

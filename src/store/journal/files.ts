@@ -1,8 +1,8 @@
 /**
- * Files that never change, on a disk. A file is a sequence of chunks, each `CRC-32 u32 · content`, and then the length
- * of the last one, u32. The checksum covers the kind and the number of the file as well. Its name has a number and the
- * first half of the SHA-256 of all its bytes. It gets that name when it is complete and durable. Until then it is
- * `new-…`, or, if a peer sends it, its name and `.part`.
+ * Immutable files on a disk: history segments and snapshots. A file is a sequence of chunks, each `CRC-32 u32 · content`,
+ * followed by the length of the last chunk as u32. The checksums also cover the file's kind and number. The file name is that
+ * number and the first half of the SHA-256 of the whole file. A file gets its name only once it is complete and durable. Until
+ * then it is called `new-…`, or `<name>.part` while it is received from a peer.
  */
 import { createHash, type Hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -17,32 +17,32 @@ const NAME = /^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/;
 const UNNAMED = /\/new-\d+$/;
 const HASH_DIGITS = 32;
 const PART = '.part';
-/** A write is small, so that posts do not wait for it. It is larger only while the log grows fast. */
+/** File writes are kept small so that they do not delay posts. They get larger only while the log grows fast. */
 const MIN_WRITE_BYTES = 32 * 1024;
 const MAX_WRITE_BYTES = 4 * 1024 * 1024;
-/** Files have to grow faster than the log. If they fell behind, their content would fill the memory. */
+/** Files must be written faster than the log grows. Otherwise the data waiting to be written would fill the memory. */
 const FILE_BYTES_PER_LOG_BYTE = 4;
-/** A file is synced each time that it has grown by this much, because the journal's syncs wait for those of files. */
+/** A growing file is synced after every this many bytes, because a large file sync would stall the journal's syncs. */
 const SYNC_BYTES = 1024 * 1024;
 const HASHED_AT_ONCE = 256 * 1024;
-/** The length of the last chunk. */
+/** The size of the trailer, which holds the length of the file's last chunk. */
 const TRAILER_BYTES = 4;
 
 export class KeptFiles {
-  /** The size of all values that were written to the log. */
+  /** The total size of the values written to the log so far. Used to pace file writes. */
   protected logBytes = 0;
   private made = 0;
-  /** The paths of files that are being made. */
+  /** The temporary paths of the files that `keep` is writing. */
   private readonly making = new Set<string>();
-  /** What came so far of files that peers send, if their pieces came in order. So they need not be read again for their hash. */
+  /** The running hash of each file being received from a peer, while its data arrives in order. Avoids rereading it. */
   private readonly received = new Map<string, { readonly hash: Hash; bytes: number }>();
-  /** The last call of `complete` for each file, while it is under way. */
+  /** The latest pending call of `complete` for each file name. */
   private readonly completing = new Map<string, Promise<boolean>>();
-  /** What is being done with files. */
+  /** The file operations in progress, which `stop` waits for. */
   private readonly running = new Set<Promise<unknown>>();
   private isStopping = false;
 
-  /** @param place what errors call the data folder */
+  /** @param place the name of the data folder in error messages */
   constructor(
     protected readonly disk: Disk,
     protected readonly place: string,
@@ -65,7 +65,7 @@ export class KeptFiles {
     const begin = `${kind}/${String(start).padStart(15, '0')}`;
     this.making.add(path);
     return this.writing(async () => {
-      // A killed process may have left one.
+      // A killed process may have left a temporary file with this name.
       await this.disk.remove(path);
       const { hash, bytes } = await using(await this.disk.open(path, true), (file) =>
         writeContent(file, this.writesOf(chunks, sumOf(begin))),
@@ -105,7 +105,7 @@ export class KeptFiles {
       const path = this.checked(name) + PART;
       this.hashPiece(name, offset, piece);
       const open = () => this.disk.open(path, false);
-      // Another piece may come at the same time.
+      // A concurrent call for the same file may create it first, so retry opening if creation fails.
       const file = await open().catch(() => this.disk.open(path, true).catch(open));
       await using(file, async () => {
         await file.write(offset, [piece]);
@@ -116,7 +116,7 @@ export class KeptFiles {
   }
 
   complete(file: KeptFile): Promise<boolean> {
-    // A transfer that was given up may still be completing the file. Only one of two could rename it.
+    // Serialize the calls per file: an abandoned transfer may still be completing it, and only one rename can succeed.
     const before = this.completing.get(file.name);
     const done = before ? before.then(() => this.completeNow(file)) : this.completeNow(file);
     this.completing.set(file.name, done);
@@ -133,7 +133,7 @@ export class KeptFiles {
       const names = (await this.disk.list(kind)).map((each) => `${kind}/${each}`);
       const path = [name + PART, name].find((each) => names.includes(each));
       if (path === undefined) return false;
-      // A file with its name is durable, unless `keep` has only just named it. A server that restores asks for all volumes.
+      // Avoid a sync per segment during a restore: a file with its final name is durable, unless `keep` just renamed it.
       const isDurable = path === name && this.making.size === 0;
       const isWhole = await using(await this.disk.open(path, false), async (file) => {
         if ((await file.size()) !== bytes) return false;
@@ -162,7 +162,7 @@ export class KeptFiles {
     });
   }
 
-  /** Resolves once nothing here touches the disk any more. Files that are being written stay unfinished. */
+  /** Resolves once no file operation is in progress. Files that are being written are left unfinished. */
   protected async stop(): Promise<void> {
     this.isStopping = true;
     await Promise.allSettled(this.running);
@@ -176,7 +176,7 @@ export class KeptFiles {
     received.bytes += piece.length;
   }
 
-  /** The bytes of a file with these chunks, one write at a time. All writes share one buffer, so use each before the next. */
+  /** Encodes chunks as a file and yields one write at a time. The buffer is reused, so consume each before the next. */
   private *writesOf(chunks: Iterable<Uint8Array>, sum: number): Iterable<Buffer> {
     let [buffer, length, last] = [Buffer.allocUnsafe(2 * MIN_WRITE_BYTES), 0, 0];
     let logBytesBefore = this.logBytes;
@@ -225,7 +225,7 @@ export class KeptFiles {
     }
   }
 
-  /** Names come from peers as well. */
+  /** Validates a file name, because names also come from peers. */
   private checked(name: string): string {
     if (NAME.test(name)) return name;
     throw failure('damaged-file', `${this.place}/${name}`, 'is not the name of a file', undefined, name);
@@ -234,7 +234,7 @@ export class KeptFiles {
 
 class DamagedChunk extends Error {}
 
-/** What the checksums in a file go on from: a file that lies where another one belongs is damaged. */
+/** The initial CRC for a file's chunks. It depends on kind and number, so a file under a wrong name reads as damaged. */
 function sumOf(name: string): number {
   return crc32(name.replace(/-.*/, ''));
 }
@@ -263,7 +263,7 @@ function kindOf(name: string): FileKind {
   return name.slice(0, name.indexOf('/')) as FileKind;
 }
 
-/** Writes a file, and syncs it. @returns the hash in its name, and its size */
+/** Writes and syncs a file. @returns the hash for the file's name, and the size in bytes */
 async function writeContent(file: DiskFile, writes: Iterable<Buffer>): Promise<{ hash: string; bytes: number }> {
   const hash = createHash('sha256');
   let [bytes, synced] = [0, 0];
@@ -285,7 +285,7 @@ async function hashOf(file: DiskFile, bytes: number): Promise<string> {
   return hashText(hash);
 }
 
-/** The hash as names have it. */
+/** The hash as it appears in file names: truncated, in hexadecimal. */
 function hashText(hash: Hash): string {
   return hash.digest('hex').slice(0, HASH_DIGITS);
 }

@@ -6,7 +6,7 @@ import { makeFolder, syncDirectory } from '../../lib/directories';
 import { errorCode } from '../../lib/files';
 import type { Disk, DiskFile } from './disk';
 
-// These take less time than the file handles of `node:fs/promises`.
+// The callback API is faster than the file handles of `node:fs/promises`.
 const open = promisify(fs.open);
 const close = promisify(fs.close);
 const stat = promisify(fs.fstat);
@@ -15,7 +15,7 @@ const writev = promisify(fs.writev);
 const datasync = promisify(fs.fdatasync);
 
 export class FolderDisk implements Disk {
-  /** @param flags how files that exist are opened */
+  /** @param flags the flags for opening existing files */
   constructor(
     private readonly folder: string,
     private readonly flags: 'r+' | 'r' = 'r+',
@@ -56,7 +56,7 @@ export class FolderDisk implements Disk {
 }
 
 class FolderFile implements DiskFile {
-  /** The same file, opened so that each write is a sync as well: one call of the system instead of two. */
+  /** A second descriptor for the file, opened with O_DSYNC, so that a durable write takes one system call, not two. */
   private durable: number | undefined;
 
   constructor(
@@ -101,7 +101,7 @@ class FolderFile implements DiskFile {
 async function writeAll(file: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
   const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
   let { bytesWritten: done } = await writev(file, pieces, offset);
-  // The disk is nearly full, or this is more than the system takes at once.
+  // Continue after a short write: the disk is nearly full, or the data exceeds what one system call accepts.
   while (done < length) {
     const rest = Buffer.concat(pieces).subarray(done);
     done += (await writev(file, [rest], offset + done)).bytesWritten;

@@ -1,30 +1,30 @@
 /**
- * Whose data a folder has, and whether it is new. Only a folder that is empty or not there is new. Any other that does not
- * say whose it is, or says somebody else's name, is refused.
+ * The layout and ownership of a data folder. A folder counts as new only if it is empty or missing. Any other folder is refused
+ * if it has no owner.json, or if that file names another server or cluster.
  *
- *   owner.json   whose data it is; `state` is "creating" or "restoring" until all below has been made, then "ready"
+ *   owner.json   cluster and server; `state` is "creating" or "restoring" until all entries below exist, then "ready"
  *   lock         locked by the process that has the folder open
- *   journal/, last-write   what Paxos must not forget (journal.ts)
- *   history/, snapshots/   files that never change (files.ts)
- *   search/      the index of the search, which is built again if it is lost (src/store/search)
- *   erased       names the last erasure that was finished (ADR 37)
- *   damaged/     data that were put aside (set-aside.ts)
+ *   journal/, last-write   the durable Paxos state (journal.ts)
+ *   history/, snapshots/   immutable files (files.ts)
+ *   search/      the search index, which is rebuilt if it is lost (src/store/search)
+ *   erased       identifies the last completed erasure (ADR 37)
+ *   damaged/     damaged data that was set aside (set-aside.ts)
  *
- * A crash at any point of the creation leaves a folder that is new, or "creating", and nothing was promised yet.
+ * A crash during creation leaves the folder new or "creating". Both are safe: the server has made no Paxos promise yet.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Disk, using } from './disk';
 import { failure, systemFailure } from './failures';
 import { StorageError, type StorageIdentity } from './storage';
 
-/** Raised when the layout of the folder changes, or of the values in the log. */
+/** The data format version. Increment it when the folder layout or the encoding of log values changes. */
 export const FORMAT = 19;
-/** Folders of every format from this one on open. One keeps its format until the log switches on what is new. */
+/** The oldest format that can be opened. A folder keeps its old format until the log enables the new version. */
 export const OLDEST_FORMAT = 18;
 
 export const OWNER = 'owner.json';
 export const LOCK = 'lock';
-/** The folder for data that were put aside; later ones have a number. */
+/** The folder for damaged data that was set aside. Later ones are numbered: `damaged-2`, and so on. */
 export const ASIDE = 'damaged';
 export const SEARCH = 'search';
 export const ERASED = 'erased';
@@ -34,11 +34,11 @@ const MAX_MARK_BYTES = 256;
 type OwnerState = 'creating' | 'restoring' | 'ready';
 
 export interface FolderOwner extends StorageIdentity {
-  /** `members` only counts once the folder is ready. */
+  /** `members` is binding only once the state is 'ready'. */
   readonly state: OwnerState;
 }
 
-/** What a server finds in its folder. Writes nothing. @throws StorageError if it is not to be used */
+/** Returns the state of a data folder without writing to it. @throws StorageError if this server must not use it */
 export async function examineFolder(disk: Disk, place: string, identity: StorageIdentity): Promise<OwnerState | 'new'> {
   const entries = await disk.list('').catch((cause) => {
     throw systemFailure(place, 'cannot be read', cause);
@@ -51,7 +51,7 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
         `${place}: is left from a restore that did not finish; run synod restore again`,
       );
     }
-    // A folder that is not ready is written again, with the members of now.
+    // An unfinished folder is created again with the current members, so its stored members need not match.
     const members = state === 'creating' ? identity.members : owner.members;
     if (isDeepStrictEqual({ ...owner, members }, identity)) return state;
     throw failure('foreign', place, `holds the data of ${inWords(owner)}, not of ${inWords(identity)}`);
@@ -63,7 +63,7 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
   return 'new';
 }
 
-/** Whether an entry belongs to the server's data: not what was put aside, the index, or the `lost+found` of a fresh volume. */
+/** Whether a folder entry is server data, unlike set-aside data, the search index, the lock or `lost+found`. */
 export function isOfServer(entry: string): boolean {
   return !['lost+found', LOCK, SEARCH, UNFINISHED].includes(entry) && !isAside(entry);
 }
@@ -72,7 +72,7 @@ export function isAside(entry: string): boolean {
   return entry.replace(/-\d+$/, '') === ASIDE;
 }
 
-/** The mark of the last erasure; '' for none. @param folder below the data folder, with a `/` at its end @throws never */
+/** The mark (ID) of the last completed erasure, or ''. @param folder a subfolder, ending in `/` @throws never */
 export async function erasedIn(disk: Disk, folder = ''): Promise<string> {
   try {
     return String(await using(await disk.open(folder + ERASED, false), (file) => file.read(0, MAX_MARK_BYTES)));
@@ -81,20 +81,20 @@ export async function erasedIn(disk: Disk, folder = ''): Promise<string> {
   }
 }
 
-/** If the mark gets lost, the erasure is done again. So it need not be durable. @throws the system's errors */
+/** Records a completed erasure. Not synced: if the mark is lost, the erasure is just repeated. @throws system errors */
 export async function noteErased(disk: Disk, mark: string): Promise<void> {
   await disk.remove(ERASED);
   await using(await disk.open(ERASED, true), (file) => file.write(0, [Buffer.from(mark)]));
 }
 
-/** Whose data a folder holds. Undefined when it does not say. @throws never */
+/** The content of owner.json, or undefined if it is missing or unusable. @throws never */
 export async function ownerOf(disk: Disk): Promise<FolderOwner | undefined> {
   return readOwner(disk, '').catch(() => undefined);
 }
 
 /**
- * Whole or not at all: written beside, synced, renamed into place, and the folder synced.
- * @param folder below the data folder, with a `/` at its end
+ * Writes owner.json atomically: writes a temporary file, syncs it, renames it, and syncs the folder.
+ * @param folder a subfolder of the data folder, ending in `/`
  * @throws StorageError
  */
 export async function writeOwner(
@@ -119,7 +119,7 @@ export async function writeOwner(
   }
 }
 
-/** From now on the version before refuses this folder. @throws StorageError */
+/** Writes the current `FORMAT` to owner.json, so that older versions refuse the folder. @throws StorageError */
 export async function raiseFormat(disk: Disk, place: string): Promise<void> {
   const owner = await readOwner(disk, place);
   await writeOwner(disk, place, owner, owner.state);

@@ -1,5 +1,5 @@
-/** The part of the package that is used here. Its version 1.6 has types, and crashes Node 20. */
+/** Types for the part of the package that Synod uses. Version 1.6 ships its own types, but crashes Node 20. */
 declare module 'fs-native-extensions' {
-  /** Locks a file that is open for writing (if `shared`: for reading) until it is closed. @returns false if somebody else has locked it */
+  /** Locks a file until it is closed. It must be open for writing (reading, if `shared`). @returns false if already locked */
   export function tryLock(file: number, options?: { readonly shared: boolean }): boolean;
 }

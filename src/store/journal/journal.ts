@@ -1,19 +1,18 @@
 /**
- * What Paxos must not forget, in files that are only appended to. Each write is one frame:
+ * The write-ahead log for the Paxos state, in append-only files. Each write is one frame:
  *
  *   frame   seed u32 · CRC-32 u32 · number u48 · length of the facts u32 · length of the values u32 · facts · values
  *   value   round f64 · counter of the ballot f64 · its server u16 · length u32 · bytes
  *
- * The facts (`Facts`, a row in JSON) are the whole state as it is then. So only the last frame's are read. Numbers are
- * big-endian.
+ * The facts (`Facts`, a JSON array) are the complete state at the time of the write, so only those of the last frame are read.
+ * Numbers are big-endian.
  *
- * A file whose rounds were all cut off is used again under a new name, because a sync takes half as long where a file was
- * written before. The checksum covers the file's name and whose journal it is, so what is left of an earlier use does not
- * count. Nobody can guess the seed of a file, so no posted text can look like a frame. After an erasure no old file is left
- * (`rewrite`).
+ * A file whose rounds are all truncated is recycled under a new name, because syncing overwritten blocks takes half as long. The
+ * checksum covers the file name and the server's identity, so frames from an earlier use are invalid. Each file has a random
+ * seed, so a posted text cannot imitate a frame. An erasure deletes all old files (`rewrite`).
  *
- * A frame at the end that cannot be read was not finished, and nobody was told of it: unless a later one can be read, or
- * the witness (last-write-marker.ts) knows of it. Then the journal is damaged.
+ * An unreadable frame at the end is a torn write that was never acknowledged. But if a later frame is readable, or the last-write
+ * marker (last-write-marker.ts) includes the frame, the journal is damaged.
  */
 import { crc32 } from 'node:zlib';
 import { invariant } from '../../lib/assert';
@@ -31,11 +30,11 @@ const NAME = /^\d{9}$/;
 const HEAD_BYTES = 22;
 const SEED_BYTES = 4;
 const VALUE_HEAD_BYTES = 22;
-/** The checksum covers what comes from here on. */
+/** The offset in a frame at which the checksummed bytes begin. */
 const CHECKED_FROM = 8;
-/** A new file grows in steps, so that most frames lie where it was written before. */
+/** A new file is extended with zeros in steps of this size, so that most frames overwrite blocks, which syncs faster. */
 const STEP = Buffer.alloc(256 * 1024);
-/** So many files wait for their next use; others are removed. */
+/** The maximum number of unused files kept for recycling. Any others are deleted. */
 const MOST_FREE = 4;
 
 const Facts = record({
@@ -47,22 +46,22 @@ const Facts = record({
     vector: CrashVector,
     spoken: listOf(Spoken),
   }),
-  /** The lowest round that was not cut off. */
+  /** The lowest round that has not been truncated. */
   first: count,
-  /** The first frame that is still needed. */
+  /** The number of the oldest frame that is still needed. */
   oldest: count,
-  /** Part of the state. */
+  /** The cluster membership. It belongs to `state`, but is stored as a separate field. */
   members: optional(record({ generation: count, servers: listOf(ServerId), disk: text })),
 });
 type Facts = Of<typeof Facts>;
 
 export interface StorageOptions {
   readonly identity: StorageIdentity;
-  /** What errors call the data folder. */
+  /** The name of the data folder in error messages. */
   readonly place: string;
-  /** The size of a file of the journal. A larger write gets a file of its own. */
+  /** The target size of a journal file. A larger write gets a file of its own. */
   readonly journalFileBytes: number;
-  /** Bytes that nobody can guess. */
+  /** Returns unpredictable bytes, for the seeds of journal files. */
   randomBytes(length: number): Uint8Array;
 }
 
@@ -70,13 +69,13 @@ export interface StorageOptions {
 interface Part {
   readonly name: string;
   readonly seed: Buffer;
-  /** The checksum that those of all its frames go on from. */
+  /** The initial CRC for the checksums of all frames in this file. */
   readonly sum: number;
-  /** The number of its first frame; 0: it has none. */
+  /** The number of the file's first frame, or 0 if it has none. */
   first: number;
-  /** The highest round in it; -1: none. */
+  /** The highest round in the file, or -1 if it has none. */
   highest: number;
-  /** Where the next frame belongs. */
+  /** The offset at which the next frame is written. */
   end: number;
   size: number;
 }
@@ -84,14 +83,14 @@ interface Part {
 export class Journal {
   private facts: Omit<Facts, 'state'> & Partial<Facts> = { first: 0, oldest: 0 };
   private number = 0;
-  /** The files that are needed, the oldest first. The last one is written to. */
+  /** The files in use, oldest first. Writes go to the last one. */
   private parts: Part[] = [];
   private file: DiskFile | undefined;
-  /** Files that are not needed. */
+  /** Files that are no longer needed and can be recycled. */
   private free: Part[] = [];
   private highestName = 0;
   private witness: Witness | undefined;
-  /** Rounds that were not committed at the last `rewrite`. Their values may be old ones, with a text that was erased. */
+  /** Rounds uncommitted at the last `rewrite`. They may hold erased text, so replacing one triggers another rewrite. */
   private doubtful = new Set<number>();
 
   constructor(
@@ -99,20 +98,20 @@ export class Journal {
     private readonly options: StorageOptions,
   ) {}
 
-  /** Makes a journal that is empty. @throws the system's errors */
+  /** Creates an empty journal, deleting any existing one. @throws system errors */
   static async create(disk: Disk): Promise<void> {
     for (const name of await disk.list(JOURNAL)) await disk.remove(`${JOURNAL}/${name}`);
     await (await Witness.create(disk)).close();
-    // Otherwise the folder could be called ready, and have lost the witness.
+    // The last-write marker's directory entry must be durable before the folder is marked "ready".
     await disk.syncFolder('');
   }
 
-  /** The lowest round that was not cut off. */
+  /** The lowest round that has not been truncated. */
   get first(): number {
     return this.facts.first;
   }
 
-  /** @throws StorageError `corrupt`, and the system's errors */
+  /** @throws StorageError `corrupt`, and system errors */
   async load(): Promise<StoredState | undefined> {
     const witness = await Witness.open(this.disk);
     if (!witness) throw this.damage('the number of the last write is missing or damaged');
@@ -133,15 +132,15 @@ export class Journal {
     }
     [this.parts, this.facts, this.number] = [needed.map(({ part }) => part), facts, last.number];
     this.file = await this.disk.open(`${JOURNAL}/${newest.part.name}`, false);
-    // Its process may have ended before this was on the disk, or because the disk failed. From now on it counts.
+    // Write the last frame again before relying on it: the previous process may have died, or its disk failed, mid-sync.
     await this.file.writeDurably(last.at, [newest.bytes.subarray(last.at, last.end)]);
     witness.note(this.number);
     return storedIn(needed, facts);
   }
 
   /**
-   * What can still be read of a damaged journal. There may be gaps. The next write begins a new journal, so it has to have
-   * all that is to stay. @throws the system's errors
+   * Salvages what is readable of a damaged journal. The result may have gaps. The next write starts a new journal, so that write
+   * must contain everything that is to be kept. @throws system errors
    */
   async loadRest(): Promise<StoredState | undefined> {
     const found = await this.readAll();
@@ -150,7 +149,7 @@ export class Journal {
     return newest && storedIn(found, factsOf(newest));
   }
 
-  /** Writes one durable frame. @throws the system's errors */
+  /** Appends `writes` as one durable frame. @throws system errors */
   async write(writes: readonly DurableWrite[]): Promise<void> {
     const accepted = writes.flatMap((write) => write.accepted ?? []);
     const values = accepted.flatMap((value) => [headOf(value), value.value]);
@@ -161,7 +160,7 @@ export class Journal {
     const first = Math.max(this.facts.first, ...writes.map(({ cut = 0 }) => cut));
     const number = this.number + 1;
     const current = this.parts.at(-1);
-    // The facts are small, and where exactly a file ends does not matter.
+    // The size check ignores the facts: they are small, and the file size limit is approximate.
     const isFull = !current || current.end + lengthOf(values) > this.options.journalFileBytes;
     const part = isFull ? await this.nextPart(number) : current;
     const needed = this.parts.findIndex((one) => one === part || one.highest >= first);
@@ -179,14 +178,14 @@ export class Journal {
     this.free.push(...this.parts.splice(0, needed));
     this.witness ??= await Witness.create(this.disk);
     this.witness.note(number);
-    // From here on it is known that there is such a file, also after a loss of power.
+    // Sync the marker after starting a new file, so that losing that file is detected even after a power failure.
     if (isFull) await this.witness.sync();
     if (this.doubtful.size > 0 && accepted.some(({ round }) => this.doubtful.has(round))) await this.rewrite();
   }
 
   /**
-   * Begins a new file with the values that count, and deletes all other files. So nothing is left of values that were cut off or
-   * replaced. @throws StorageError `corrupt`, and the system's errors
+   * Copies the live values to a new file and deletes all other files, so that no truncated or replaced value remains on disk.
+   * @throws StorageError `corrupt`, and system errors
    */
   async rewrite(): Promise<void> {
     const { state, ...facts } = this.facts;
@@ -212,7 +211,7 @@ export class Journal {
     await this.witness?.close();
   }
 
-  /** Goes on in the next file: one that is not needed any more, or a new one. */
+  /** Switches to the next journal file, recycling an unused one if possible. */
   private async nextPart(number: number): Promise<Part> {
     this.highestName += 1;
     const name = String(this.highestName).padStart(9, '0');
@@ -276,7 +275,7 @@ export class Journal {
   }
 }
 
-/** Where a frame is, and its facts and values in it. */
+/** The sequence number of a frame, and its byte offsets in the file. */
 interface Frame {
   readonly number: number;
   readonly at: number;
@@ -284,13 +283,13 @@ interface Frame {
   readonly end: number;
 }
 
-/** A file as it was found, with its content, which is large. */
+/** A journal file as read from disk. Unlike `Part`, it holds the file's whole content, so it is large. */
 interface FoundPart {
   readonly part: Part;
   readonly bytes: Buffer;
   readonly last: Frame | undefined;
   readonly values: readonly AcceptedValue[];
-  /** Between its frames is something that is none. */
+  /** Whether unreadable bytes precede one of the file's valid frames. */
   readonly isTorn: boolean;
 }
 
@@ -311,7 +310,7 @@ function headOf({ round, ballot, value }: AcceptedValue): Buffer {
   return head;
 }
 
-/** A frame in pieces, so that no value is copied. */
+/** Encodes a frame as a list of buffers, so that no value is copied. */
 function frameOf({ seed, sum }: Part, number: number, facts: Facts, values: readonly Uint8Array[]): Uint8Array[] {
   const row = Buffer.from(JSON.stringify(toRow(Facts, facts)));
   const head = Buffer.allocUnsafe(HEAD_BYTES);
@@ -319,7 +318,7 @@ function frameOf({ seed, sum }: Part, number: number, facts: Facts, values: read
   head.writeUIntBE(number, 8, 6);
   head.writeUInt32BE(row.length, 14);
   head.writeUInt32BE(lengthOf(values), 18);
-  // The CRC-32 of node forgets what came before an empty array whose memory has no address.
+  // Skip empty values: Node's `crc32` discards the running checksum when given an empty array with no backing memory.
   const checked = [head.subarray(CHECKED_FROM), row, ...values.filter(({ length }) => length > 0)];
   head.writeUInt32BE(
     checked.reduce((crc, piece) => crc32(piece, crc), sum),
@@ -328,7 +327,7 @@ function frameOf({ seed, sum }: Part, number: number, facts: Facts, values: read
   return [head, row, ...values];
 }
 
-/** @returns undefined if no frame is there, or a damaged one */
+/** Parses the frame at offset `at`. @returns undefined if there is no frame, or a damaged one */
 function frameAt(bytes: Buffer, at: number, seed: Buffer, sum: number): Frame | undefined {
   if (at + HEAD_BYTES > bytes.length || seed.compare(bytes, at, at + SEED_BYTES) !== 0) return undefined;
   const valuesAt = at + HEAD_BYTES + bytes.readUInt32BE(at + 14);
@@ -338,9 +337,9 @@ function frameAt(bytes: Buffer, at: number, seed: Buffer, sum: number): Frame | 
   return { number: bytes.readUIntBE(at + 8, 6), at, valuesAt, end };
 }
 
-/** The first whole frame from a place on. */
+/** Finds the first intact frame at or after the given offset. */
 function nextFrame(bytes: Buffer, place: number, seed: Buffer, sum: number): Frame | undefined {
-  // An empty file has an empty seed, which is found everywhere.
+  // An empty file has an empty seed, which `indexOf` would match at every offset.
   if (seed.length === 0) return undefined;
   for (let at = bytes.indexOf(seed, place); at !== -1; at = bytes.indexOf(seed, at + 1)) {
     const frame = frameAt(bytes, at, seed, sum);
@@ -349,7 +348,7 @@ function nextFrame(bytes: Buffer, place: number, seed: Buffer, sum: number): Fra
   return undefined;
 }
 
-/** Those of the last frame in a file that has one. */
+/** Decodes the facts of a file's last frame. The file must have a frame. */
 function factsOf({ bytes, last }: FoundPart): Facts {
   const { at, valuesAt } = last as Frame;
   return fromRow(Facts, JSON.parse(bytes.toString('utf8', at + HEAD_BYTES, valuesAt)), 'journal');
@@ -361,7 +360,7 @@ function storedIn(parts: readonly FoundPart[], { state, first, members }: Facts)
   return { state: { ...state, ...(members && { members }) }, first, accepted };
 }
 
-/** The values are views of the bytes that were read. */
+/** Appends a frame's values to `values`, as views of `bytes` rather than copies. */
 function addValues(bytes: Buffer, { valuesAt, end }: Frame, values: AcceptedValue[]): void {
   for (let at = valuesAt; at < end; ) {
     const ballot = { counter: bytes.readDoubleBE(at + 8), server: bytes.readUInt16BE(at + 16) };

@@ -1,11 +1,11 @@
 /**
- * The number of the last durable write, in a file beside the journal. It tells a write that was not finished, of which
- * nobody was told, from one that got damaged later.
+ * The last-write marker: a file next to the journal with the sequence number of the last durable write. Recovery uses it to
+ * distinguish a torn write, which was never acknowledged, from an acknowledged write that was corrupted later.
  *
- * It is written in place after each write, and rarely synced. A kill loses only the updates that were not written yet. A loss of
- * power may lose more. So it may lag behind, never lead.
+ * The marker is overwritten after each journal write, but rarely synced. Killing the process loses only queued updates; a power
+ * failure may lose more. The marker may therefore lag behind the journal, but is never ahead of it.
  *
- *   number u48 · CRC-32 u32, in two places in turn, so that one of them is always whole
+ *   number u48 · CRC-32 u32, written to two slots alternately, so that one slot is always intact
  */
 import { crc32 } from 'node:zlib';
 import type { Disk, DiskFile } from './disk';
@@ -19,11 +19,11 @@ export class Witness {
 
   private constructor(
     private readonly file: DiskFile,
-    /** The last write that is known to be durable. */
+    /** The sequence number of the last journal write that is known to be durable. */
     public number: number,
   ) {}
 
-  /** @throws the system's errors */
+  /** @throws system errors */
   static async create(disk: Disk): Promise<Witness> {
     await disk.remove(WITNESS);
     const witness = new Witness(await disk.open(WITNESS, true), 0);
@@ -31,7 +31,7 @@ export class Witness {
     return witness;
   }
 
-  /** @returns undefined if it is missing or damaged @throws the system's errors */
+  /** @returns undefined if the marker file is missing or damaged @throws system errors */
   static async open(disk: Disk): Promise<Witness | undefined> {
     if (!(await disk.list('')).includes(WITNESS)) return undefined;
     const file = await disk.open(WITNESS, false);
@@ -42,7 +42,7 @@ export class Witness {
     return undefined;
   }
 
-  /** Does not wait, as the system may take its time while the disk is busy. Whatever fails, `sync` throws. */
+  /** Updates the marker in the background, because a busy disk may delay the write. The next `sync` throws any error. */
   note(number: number): void {
     this.number = number;
     const bytes = Buffer.alloc(BYTES);
@@ -52,7 +52,7 @@ export class Witness {
     this.written.catch(() => {});
   }
 
-  /** @throws the system's errors */
+  /** @throws system errors */
   async sync(): Promise<void> {
     await this.written;
     await this.file.sync();

@@ -1,4 +1,4 @@
-/** Files in memory, for `storage: memory` and for tests. */
+/** A `Disk` that keeps its files in memory, for `storage: memory` and for tests. */
 import type { Disk, DiskFile } from './disk';
 
 export class MemoryDisk implements Disk {
@@ -35,7 +35,7 @@ export class MemoryDisk implements Disk {
 }
 
 class MemoryFile implements DiskFile {
-  /** There may be room behind what was written. */
+  /** The file's content up to `end`, followed by spare capacity. */
   private buffer = Buffer.alloc(0);
   private end = 0;
 
@@ -56,7 +56,7 @@ class MemoryFile implements DiskFile {
       this.buffer = larger;
     }
     content.copy(this.buffer, offset);
-    // As with a real disk, others go on meanwhile.
+    // Yield to the event loop, as a write to a real disk does.
     await new Promise(setImmediate);
   }
 

@@ -1,4 +1,4 @@
-/** The storage of a server: its journal, and files that never change, on any disk. */
+/** Implements `Storage`, the journal and the immutable files, on any `Disk`. */
 import fs from 'node:fs';
 import path from 'node:path';
 import { tryLock } from 'fs-native-extensions';
@@ -19,10 +19,10 @@ import { type Storage, type StorageIdentity, valueBytesOf } from './storage';
 
 const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
 
-/** Opens a data folder, or makes it. No other process can open it until this one closes it or ends. @throws StorageError */
+/** Opens or creates a data folder, and locks it until it is closed or the process exits. @throws StorageError */
 export async function openStorage(folder: string, identity: StorageIdentity): Promise<Storage> {
   const disk = new FolderDisk(folder);
-  // Somebody else's folder stays as it is.
+  // Check the owner before creating the lock file, so that another server's folder is left untouched.
   await examineFolder(disk, folder, identity);
   const lock = lockFolder(folder);
   const unlock = () => fs.closeSync(lock);
@@ -35,8 +35,8 @@ export async function openStorage(folder: string, identity: StorageIdentity): Pr
 }
 
 /**
- * Fills a data folder, in place of what it has. Until that is done the folder says so, and no server starts from a part of it.
- * @param fill writes to the journal after all files
+ * Replaces the content of a data folder. It is marked "restoring" meanwhile, so that no server starts from partial data.
+ * @param fill must write all immutable files first and the journal last
  * @throws StorageError
  */
 export async function createStorage<Result>(
@@ -65,7 +65,7 @@ export async function createStorage<Result>(
   }
 }
 
-/** Whether the data folder is empty, not there, or left from `createStorage` that did not finish. @throws StorageError */
+/** Whether the data folder is empty, missing, or left by an unfinished `createStorage`. @throws StorageError */
 export async function isFree(folder: string): Promise<boolean> {
   const disk = new FolderDisk(folder);
   const entries = await disk.list('').catch((cause) => {
@@ -75,12 +75,12 @@ export async function isFree(folder: string): Promise<boolean> {
 }
 
 /**
- * Opens a folder that has only files that never change, for one process that writes or any number that read. Reading needs no
- * permission to write. @throws StorageError
+ * Opens a folder that holds only immutable files, for either one writing process or any number of readers. Reading needs no write
+ * permission. @throws StorageError
  */
 export async function openFiles(folder: string, mode: 'read' | 'write'): Promise<Storage> {
   const disk = new FolderDisk(folder, mode === 'read' ? 'r' : 'r+');
-  // A copy of the folder may lack the lock.
+  // A copied folder may have no lock file, and a reader must not create one.
   if (mode === 'read' && !fs.existsSync(path.join(folder, LOCK))) return new ServerStorage(disk, folder);
   const lock = lockFolder(folder, mode === 'read');
   try {
@@ -93,9 +93,9 @@ export async function openFiles(folder: string, mode: 'read' | 'write'): Promise
 }
 
 /**
- * Writes whose data a folder has, if that is missing or damaged, and its journal shows that it is this server: the checksums
- * in it are right only for its owner.
- * @returns whether it did @throws StorageError
+ * Rewrites a missing or damaged owner.json, provided that the journal belongs to `identity`. The journal's checksums prove that,
+ * because they cover the owner's identity.
+ * @returns whether the file was rewritten @throws StorageError
  */
 export async function restoreOwner(folder: string, identity: StorageIdentity): Promise<boolean> {
   const disk = new FolderDisk(folder);
@@ -109,24 +109,24 @@ function optionsFor(place: string, identity: StorageIdentity): StorageOptions {
   return { identity, place, journalFileBytes: JOURNAL_FILE_BYTES, randomBytes: thisMachine.randomBytes };
 }
 
-/** Storage in memory, and without a journal: a server that uses it comes back without its memory. */
+/** In-memory storage without a journal. A server that uses it loses its state when it restarts. */
 export function memoryStorage(disk: Disk = new MemoryDisk()): Storage {
   return new ServerStorage(disk, 'memory');
 }
 
-/** Opens what a server has on any disk. @throws StorageError */
+/** Opens a server's storage on any `Disk`, and initializes it if it is new. @throws StorageError */
 export async function openDisk(disk: Disk, options: StorageOptions, onClosed?: () => void): Promise<Storage> {
   const { identity, place } = options;
   const state = await examineFolder(disk, place, identity);
   try {
     if (state === 'new') await writeOwner(disk, place, identity, 'creating');
-    // Any of them may have got lost.
+    // Create the subfolders on every start, because any of them may have been lost.
     for (const folder of [JOURNAL, ...KINDS]) await disk.makeFolder(folder);
     if (state !== 'ready') {
       await Journal.create(disk);
       await writeOwner(disk, place, identity, 'ready');
     }
-    // The last process may have been killed before "ready", or the name of a file, was durable. This one relies on them.
+    // The previous process may have died before "ready" or a file name was durable. Sync them before relying on them.
     for (const folder of ['', JOURNAL, ...KINDS]) await disk.syncFolder(folder);
     return new ServerStorage(disk, place, new Journal(disk, options), onClosed);
   } catch (error) {
@@ -136,7 +136,7 @@ export async function openDisk(disk: Disk, options: StorageOptions, onClosed?: (
 
 class ServerStorage extends KeptFiles implements Storage {
   private phase: 'unread' | 'idle' | 'writing' | 'failed' | 'closed' = 'unread';
-  /** The last call of the journal. Each waits for the one before, and none follows one that failed. */
+  /** The tail of the queue of journal calls. Calls run one at a time, and none runs after one has failed. */
   private turn: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -187,7 +187,7 @@ class ServerStorage extends KeptFiles implements Storage {
   }
 
   async raiseFormat(): Promise<void> {
-    // Storage in memory has no owner.
+    // In-memory storage has no journal and no owner.json to update.
     if (this.journal) await this.writing(() => raiseFormat(this.disk, this.place));
   }
 

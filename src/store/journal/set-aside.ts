@@ -1,6 +1,4 @@
-/**
- * Damaged data are moved to a folder of their own, in which people can look for what is missing. It stays until the next erasure.
- */
+/** Moves damaged data to a separate folder, where an operator can search it for lost data. The next erasure deletes it. */
 import type { Disk } from './disk';
 import { systemFailure } from './failures';
 import { ASIDE, ERASED, erasedIn, isAside, ownerOf, writeOwner } from './folder';
@@ -8,21 +6,21 @@ import { JOURNAL } from './journal';
 import { WITNESS } from './last-write-marker';
 import { StorageError } from './storage';
 
-/** So often data are put aside. A server that is damaged again and again would fill the disk. */
+/** The maximum number of set-aside folders. Without a limit, repeated damage would fill the disk. */
 const MOST_ASIDE = 5;
 
 /**
- * Moves what a server remembers, so that it goes on without memory. The history stays where it is, as the names of its files
- * say whether they are whole. But if the server has another history than the others, that is moved as well. The new folder is
- * a data folder.
- * @returns where the data are now, within the data folder
+ * Moves the journal and snapshots aside, so that the server restarts without Paxos state. The history stays, because its files
+ * can be verified against their names, unless `history` is true: then it differs from the cluster's and moves too. The new folder
+ * is itself a valid data folder.
+ * @returns the new folder, relative to the data folder
  * @throws StorageError
  */
 export async function setAside(disk: Disk, place: string, history: boolean): Promise<string> {
   try {
     const owner = await ownerOf(disk);
     const folders = [JOURNAL, 'snapshots', ...(history ? ['history'] : [])];
-    // The witness first: without it, whatever is left after a crash on the way is still a damaged journal.
+    // Move the last-write marker first: after a crash midway, the remaining journal then still counts as damaged.
     const entries = await disk.list('');
     const paths: string[] = [WITNESS, ERASED].filter((name) => entries.includes(name));
     for (const folder of folders) paths.push(...(await disk.list(folder)).map((name) => `${folder}/${name}`));
@@ -36,8 +34,8 @@ export async function setAside(disk: Disk, place: string, history: boolean): Pro
 }
 
 /**
- * Moves files, in their order, to a new folder within the data folder.
- * @param folders those that the files are in
+ * Moves files, in the given order, to a new folder within the data folder.
+ * @param folders the subfolders that contain the files
  * @returns the new folder
  */
 export async function moveAside(
@@ -55,7 +53,7 @@ export async function moveAside(
   return aside;
 }
 
-/** Deletes all that was put aside, unless this erasure was finished in it. @throws the system's errors */
+/** Deletes all set-aside folders, except those in which the erasure `mark` was already completed. @throws system errors */
 export async function eraseAside(disk: Disk, mark: string): Promise<void> {
   for (const name of (await disk.list('')).filter(isAside)) {
     if ((await erasedIn(disk, `${name}/`)) !== mark) await disk.remove(name);

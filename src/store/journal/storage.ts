@@ -1,24 +1,24 @@
 /**
- * What a server remembers: what Paxos must not forget, in a journal, and files that never change. One implementation
- * (server-storage.ts) for disks, memory and the simulator.
+ * The interface to a server's persistent data: a journal with the Paxos state, and immutable files. One implementation
+ * (server-storage.ts) serves real disks, memory and the simulator.
  */
 import type { Round } from '../../paxos/ballot';
 import type { DurableWrite, StoredState } from '../../paxos/effects';
 
-/** Whose data it is. A folder of anybody else is refused. */
+/** The server and cluster that own a data folder. A folder with a different identity is refused. */
 export interface StorageIdentity {
   readonly cluster: string;
   readonly server: number;
-  /** The ids of all servers of the cluster, ascending. The stored state depends on them, so they never change. */
+  /** The IDs of all servers of the cluster, ascending. They never change, because the stored state depends on them. */
   readonly members: readonly number[];
 }
 
-/** The folder of a file that never changes. */
+/** The kind of an immutable file, which is also the name of its folder. */
 export type FileKind = 'history' | 'snapshots';
 
 /**
- * A file that never changes. Its name has its folder, a number and a hash of its content, such as
- * `history/000000000184320-0f1e…`: equal names mean equal bytes, on every server.
+ * An immutable file. Its name consists of its folder, a number and a hash of its content, such as
+ * `history/000000000184320-0f1e…`. Equal names therefore mean equal bytes, on every server.
  */
 export interface KeptFile {
   readonly name: string;
@@ -30,87 +30,87 @@ export function numberOf(name: string): number {
   return Number.parseInt(name.slice(name.indexOf('/') + 1), 10);
 }
 
-/** What a chunk takes in its file besides its content: a CRC-32. */
+/** The overhead of a chunk in its file: a CRC-32. */
 export const CHUNK_EXTRA_BYTES = 4;
 
 export interface Storage {
   /**
-   * What was written, or undefined if nothing ever was: a new server, or one that lost its memory. Call this once,
+   * Reads the journal. Returns undefined if nothing was ever written: the server is new, or has lost its data. Call this once,
    * before the first write.
    * @throws StorageError `corrupt`
    */
   load(): Promise<StoredState | undefined>;
   /**
-   * What can still be read of a journal that `load` refused: there may be gaps. The next write begins a new journal, so it
-   * has to have everything that is to stay.
+   * Salvages what is readable of a journal that `load` refused. The result may have gaps. The next write starts a new journal, so
+   * that write must contain everything that is to be kept.
    */
   loadRest(): Promise<StoredState | undefined>;
   /**
-   * Resolves once all of `writes` is durable, as one atomic write in their order: of two states, and of two values of
-   * one round, the later one stays. Never called while another is under way, nor with values before there is a state.
-   * @throws StorageError `failed`: nothing may be said any more, the server stops
+   * Applies `writes` atomically and in order, and resolves once they are durable. A later state, or a later value for the same
+   * round, replaces an earlier one. Calls must not overlap, and values must not be written before the first state.
+   * @throws StorageError `failed`: the server must stop without sending anything more
    */
   write(writes: readonly DurableWrite[]): Promise<void>;
   /**
-   * Finishes an erasure (ADR 37): no file of the journal keeps a value that was cut off, and data that were put aside are deleted.
-   * Writes wait meanwhile.
-   * @param below the rounds below must be cut off
-   * @param mark names the erasure
-   * @returns false if the cut is not durable yet: then nothing was done
+   * Completes an erasure (ADR 37): purges truncated values from the journal's files, and deletes data that was set aside. Journal
+   * writes wait meanwhile.
+   * @param below all rounds below this one must already be truncated
+   * @param mark the ID of the erasure, which `erased` returns afterwards
+   * @returns false, having done nothing, if the truncation is not durable yet
    * @throws StorageError `failed`
    */
   erase(below: Round, mark: string): Promise<boolean>;
-  /** The mark of the last erasure that was finished; '' for none. */
+  /** The mark (ID) of the last completed erasure, or '' if there was none. */
   erased(): Promise<string>;
-  /** The log has switched on a new version, so the version before must not open this folder again. @throws StorageError */
+  /** Makes older versions refuse this folder. Called when the log enables a new version. @throws StorageError */
   raiseFormat(): Promise<void>;
 
   /** The complete files of a kind, ascending by number. */
   list(kind: FileKind): Promise<readonly KeptFile[]>;
-  /** The names of these files. Unlike `list`, this opens none of them. */
+  /** The names of the complete files of a kind. Unlike `list`, this does not open the files. */
   names(kind: FileKind): Promise<readonly string[]>;
   /**
-   * Makes a file out of chunks, which are taken one at a time while others work. Resolves once it is durable. A file
-   * with the same content may be there.
-   * @param start the number in its name
+   * Writes an immutable file, and resolves once it is durable. `chunks` is consumed lazily, interleaved with other work. It is no
+   * error if an identical file exists.
+   * @param start the number in the file's name
    */
   keep(kind: FileKind, start: number, chunks: Iterable<Uint8Array>): Promise<KeptFile>;
   /**
-   * The contents of chunks that follow each other from an offset on, and have these sizes.
-   * @throws StorageError `damaged-file` if the file is missing or is not what was written
+   * Reads consecutive chunks, starting at a byte offset, and returns their contents. `lengths` are the content sizes.
+   * @throws StorageError `damaged-file` if the file is missing or a checksum is wrong
    */
   read(name: string, offset: number, lengths: readonly number[]): Promise<readonly Uint8Array[]>;
   /** The last chunk of a file. @throws StorageError `damaged-file` */
   readLast(name: string): Promise<Uint8Array>;
-  /** A piece of a file as it lies on the disk, for a peer; shorter at the end. @throws StorageError `damaged-file` */
+  /** Reads a raw byte range, to send to a peer. Shorter at the end of the file. @throws StorageError `damaged-file` */
   readPiece(name: string, offset: number, length: number): Promise<Uint8Array>;
   /** Reads all of a file, and compares it with the hash in its name. False if the file is missing or unreadable. */
   hasItsHash(name: string): Promise<boolean>;
-  /** A piece of a file that a peer sends, in any order. */
+  /** Stores a byte range of a file that a peer is sending. Ranges may arrive in any order. */
   receive(name: string, offset: number, piece: Uint8Array): Promise<void>;
   /**
-   * All pieces were received, or the file may be there from before: checks its hash, and from here on it counts.
-   * @returns false if it is not what its name says. Then the pieces are gone. A damaged file from before stays until a
-   * whole copy replaces it, because most of it may still be readable
+   * Verifies the hash of a fully received file, or of one that already exists, and makes it durable under its final name.
+   * @returns false if the content does not match the name; the received data is then deleted. An existing damaged file is kept
+   * until an intact copy replaces it, because most of it may still be readable
    */
   complete(file: KeptFile): Promise<boolean>;
-  /** Removes all files of a kind but these, pieces of others, and what a killed process has left. */
+  /** Removes all files of a kind that are not in `names`, including partial downloads and leftovers of a killed process. */
   removeOthers(kind: FileKind, names: ReadonlySet<string>): Promise<void>;
   close(): Promise<void>;
 }
 
 export type StorageErrorCode =
-  /** The journal is not what was written: the server lost its memory. */
+  /** The journal is damaged, so the server has lost its Paxos state. */
   | 'corrupt'
-  /** The history here is not that of the cluster. */
+  /** This server's history differs from the cluster's. */
   | 'differs'
-  /** A file that never changes is missing or not what was written. Another server has it. */
+  /** An immutable file is missing or damaged. It can be fetched from another server. */
   | 'damaged-file'
-  /** Belongs to another cluster, another server or another version. */
+  /** The folder belongs to another cluster or server, or has the format of another version. */
   | 'foreign'
-  /** A living process has it open. */
+  /** A running process has the folder open. */
   | 'locked'
-  /** The folder cannot be made or entered. */
+  /** The folder cannot be created or accessed. */
   | 'not-permitted'
   /** A write failed: disk full, I/O error. */
   | 'failed';
@@ -130,12 +130,12 @@ export class StorageError extends Error {
   }
 }
 
-/** Whether a file that never changes is missing or damaged. */
+/** Whether the error reports a missing or damaged immutable file. */
 export function isDamagedFile(error: unknown): error is StorageError {
   return error instanceof StorageError && error.code === 'damaged-file';
 }
 
-/** The size of the values in a write. */
+/** The total size in bytes of the accepted values in a write. */
 export function valueBytesOf({ accepted = [] }: DurableWrite): number {
   return accepted.reduce((sum, { value }) => sum + value.length, 0);
 }

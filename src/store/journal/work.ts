@@ -1,8 +1,8 @@
 /**
- * Work on files that never change, as data: a generator that yields the calls of the storage that it needs, and is given the
- * results. So the code that reads and writes the history needs no disk, and whoever runs it decides when, and how much at once.
+ * I/O on immutable files, expressed as data. A `Work` is a generator that yields the storage calls it needs and is resumed with
+ * their results. The history code thus needs no disk, and the caller controls scheduling and concurrency.
  *
- * If a file is damaged and nobody can replace it, the work gets the `StorageError` in place of the result.
+ * If a file is damaged and no peer can replace it, the `StorageError` is thrown into the generator.
  */
 import { isDamagedFile, type Storage } from './storage';
 
@@ -18,14 +18,14 @@ type FileCall =
   | 'removeOthers'
   | 'erase';
 
-/** A call of a function of the storage. */
+/** A call of a `Storage` method, as data. */
 export type FileTask = {
   [Name in FileCall]: { readonly call: Name; readonly args: Parameters<Storage[Name]> };
 }[FileCall];
 
 export type Work<Result> = Generator<FileTask, Result, unknown>;
 
-/** Calls a function of the storage, and gives what it resolves to. */
+/** Yields one `Storage` call from within a `Work`, and returns its result. */
 export function* call<Name extends FileCall>(
   name: Name,
   ...args: Parameters<Storage[Name]>
@@ -33,7 +33,7 @@ export function* call<Name extends FileCall>(
   return (yield { call: name, args } as FileTask) as Awaited<ReturnType<Storage[Name]>>;
 }
 
-/** The result of a part of some work; undefined if it needs a file that is damaged. */
+/** Runs `part` and returns its result, or undefined if it needs a damaged file. */
 export function* unlessDamaged<Result>(part: Work<Result>): Work<Result | undefined> {
   try {
     return yield* part;
@@ -43,12 +43,12 @@ export function* unlessDamaged<Result>(part: Work<Result>): Work<Result | undefi
   }
 }
 
-/** Does one task. @throws StorageError */
+/** Executes one task on the storage. @throws StorageError */
 export function carryOut(task: FileTask, storage: Storage): Promise<unknown> {
   return (storage[task.call] as (...args: unknown[]) => Promise<unknown>).apply(storage, task.args);
 }
 
-/** Does all of it, where nobody else waits. @throws StorageError */
+/** Runs a `Work` to completion, for callers that need not interleave it with other work. @throws StorageError */
 export async function finish<Result>(work: Work<Result>, storage: Storage): Promise<Result> {
   let step = work.next();
   while (!step.done) {

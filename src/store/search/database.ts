@@ -1,11 +1,11 @@
 /**
- * The index of the search, in SQLite (ADR 40). It has no texts, only their words and places.
+ * The search index, in SQLite (ADR 40). It stores only the words and locations of messages, not their texts.
  *
- *   lines        one row for each line, by its position
- *   words_FIRST  FTS5: the words of the lines from that position on, and a mark for room, author, file and link
- *   parts        one row for each such table
+ *   lines        one row per message, keyed by position
+ *   words_FIRST  FTS5: the words of the messages from position FIRST on, and tokens for room, author, file and link
+ *   parts        one row per FTS5 table
  *
- * FTS5 only notes that a row is deleted. Its words go when its table is written again, which is why these tables are small.
+ * FTS5 only marks a row as deleted. Its words remain until the table is rewritten, which is why the tables are kept small.
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -20,14 +20,14 @@ import { searchedText, termsOf, wordsOf } from '../../chat/search-words';
 import { blocksIn, runsOf } from '../history/block';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Place, type Progress } from './tasks';
 
-/** An index of another version is built again. */
+/** The schema version. An index with a different version is rebuilt. */
 const VERSION = 1;
 const FILE = 'index.db';
-/** A search that has taken this long answers with what it has, so that others get their turn. Milliseconds. */
+/** After this time a search returns its partial results, so that other tasks are not starved. */
 const TURN_MS = 200;
 const LINK = /https?:\/\/\S/i;
 
-// With `secure_delete`, what is deleted is overwritten. This library has no shared memory, which the WAL needs unless it is exclusive.
+// `secure_delete` overwrites deleted data. WAL mode needs exclusive locking here, because this build has no shared memory.
 const SETTINGS = `
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
   PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000;
@@ -42,15 +42,15 @@ const TABLES = `
   PRAGMA user_version = ${VERSION}`;
 
 export interface DatabaseOptions {
-  /** undefined: it is in memory. */
+  /** The folder of the index file, or undefined for an in-memory index. */
   readonly folder: string | undefined;
-  /** A table of words is full with about so many characters. */
+  /** The approximate number of characters after which a new FTS5 table is started. */
   readonly partSize: number;
   /** The monotonic clock. */
   readonly nowMs: () => number;
 }
 
-/** `nick`: a hash of it. `file`: its name. */
+/** A message's row in the index. `nick` is a hash of the nick, and `file` is the name of the attached file. */
 interface Row {
   readonly position: number;
   readonly room: number;
@@ -59,7 +59,7 @@ interface Row {
   readonly file: string | null;
 }
 
-/** `earliest`, `latest`: the times of its lines. */
+/** One FTS5 table. `earliest` and `latest` are the time range of its messages. */
 interface Part {
   readonly first: number;
   size: number;
@@ -72,7 +72,7 @@ export class IndexDatabase {
 
   constructor(private readonly options: DatabaseOptions) {}
 
-  /** Never throws. Whatever goes wrong, the index is deleted: the history has all of it. */
+  /** Runs a task and never throws. On any error the index is deleted, because it can be rebuilt from the history. */
   run(task: IndexTask): IndexResult {
     try {
       if (task.type === 'clear') this.delete();
@@ -100,23 +100,23 @@ export class IndexDatabase {
   }
 }
 
-/** For what is done after a failure, and may fail as well. */
+/** Runs a cleanup step and ignores its errors. */
 function attempt(act: () => void): void {
   try {
     act();
   } catch {
-    // The next task finds out what is left.
+    // Ignored: the next task reopens the index and detects its state.
   }
 }
 
 class Opened {
   progress: Progress;
-  /** The tables that were there before, and are not checked yet. */
+  /** The tables that existed when the index was opened and have not been checked for damage yet. */
   readonly unchecked: string[];
   private readonly db: Database;
   private readonly statements = new Map<string, Statement>();
   private readonly rooms: Map<string, number>;
-  /** By position. */
+  /** The FTS5 tables, ordered by position. */
   private readonly parts: Part[];
 
   constructor(private readonly options: DatabaseOptions) {
@@ -167,7 +167,7 @@ class Opened {
     if (verdict !== 'ok') throw new Error(`its table ${table} is damaged`);
   }
 
-  /** One transaction. */
+  /** Runs `act` and updates the stored progress in one transaction. */
   private change(more: Partial<Progress>, act: () => void): void {
     const { birth, position, epoch, erased } = { ...this.progress, ...more };
     this.db.exec('BEGIN');
@@ -179,7 +179,7 @@ class Opened {
 
   // ---- Adding -------------------------------------------------------------------------------------------------------
 
-  /** By position: FTS5 is slow if a row has a lower number than the one before. So edits come last. */
+  /** Inserts messages in position order and applies edits last, because FTS5 is slow when row IDs decrease. */
   private add({ blocks, position: through, erasures }: Extract<IndexTask, { type: 'add' }>): void {
     const after = this.progress.position;
     const runs = blocksIn(blocks).flatMap((block) =>
@@ -292,7 +292,7 @@ class Opened {
 
   // ---- SQL ----------------------------------------------------------------------------------------------------------
 
-  /** @returns how many rows it has changed */
+  /** Executes a statement. @returns the number of changed rows */
   private execute(sql: string, ...values: JSValue[]): number {
     return this.statement(sql).run(values).changes;
   }
@@ -311,7 +311,7 @@ class Opened {
 function fileIn(folder: string): string {
   const file = path.join(folder, FILE);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  // The library's lock is a folder, which a killed process leaves behind. The lock of the data folder keeps others out.
+  // The library locks with a folder, which a killed process leaves behind. Removing it is safe under the data folder's lock.
   rmSync(`${file}.lock`, { recursive: true, force: true });
   return file;
 }
@@ -324,17 +324,17 @@ function hashOf(nick: string): number {
   return new Digest().text(fold(nick)).firstWord >>> 1;
 }
 
-/** What FTS5 gets of a line. No word begins as a mark does. */
+/** The text that FTS5 indexes for a message: its words, and filter tokens whose prefixes no word can start with. */
 function indexed({ room, author, nick, file }: Row, text: string): string {
   const marks = `! #${room} =${author} @${nick}${file === null ? '' : ' !file'}${LINK.test(text) ? ' !link' : ''}`;
   return `${wordsOf(searchedText(text, file ?? undefined)).join(' ')} ${marks}`;
 }
 
-/** A query of FTS5. Words have no quotation marks. */
+/** Builds the FTS5 MATCH expression. Words need no escaping, because they never contain quotation marks. */
 function matchOf({ text, from, author, hasFile, hasLink }: Find, rooms: readonly number[]): string {
   const all = termsOf(text).map(({ words, isPrefix }) => `"${words.join(' ')}"${isPrefix ? '*' : ''}`);
   const byNick = `"@${hashOf(from)}"`;
-  // Lines of an import may have a nick and no person.
+  // Imported messages may have a nick but no person (author 0), so match those by nick.
   if (from !== '') all.push(author === 0 ? byNick : `("=${author}" OR (${byNick} AND "=0"))`);
   if (rooms.length === 1) all.push(`"#${rooms[0]}"`);
   if (hasFile) all.push('"!file"');

@@ -1,39 +1,39 @@
-/** What a server asks of its index, and what it gets back (ADR 40). All of it can be sent to another thread. */
+/** The requests from a server to its search index, and their results (ADR 40). All can be posted to another thread. */
 import type { StoredErasure } from '../../chat/erasure';
 import type { Query } from '../../chat/search-query';
 
-/** How far an index is. */
+/** How much of the log the search index covers. */
 export interface Progress {
-  /** The birth id of the log that it is of; '' for none. */
+  /** The ID of the log that the index was built from, or '' if there is none. */
   readonly birth: string;
-  /** It has all events up to this position, which is in this epoch. */
+  /** The index has all events up to this position. `epoch` is the epoch that the position belongs to. */
   readonly position: number;
   readonly epoch: string;
-  /** The round of the last erasure that it has done. */
+  /** The round of the last erasure applied to the index. */
   readonly erased: number;
 }
 
 export const NO_PROGRESS: Progress = { birth: '', position: 0, epoch: '', erased: 0 };
 
-/** The last lines below a position. */
+/** A search for the latest matching messages below the position `before`. */
 export interface Find extends Omit<Query, 'room' | 'onlyJoined'> {
   readonly type: 'find';
-  /** Their keys. */
+  /** The keys of the rooms to search. */
   readonly rooms: readonly string[];
-  /** The number of the person who has the nick `from`; 0: nobody has. */
+  /** The number of the person with the nick `from`, or 0 if nobody has that nick. */
   readonly author: number;
   readonly before: number;
   readonly limit: number;
 }
 
 export type IndexTask =
-  /** Only asks for the progress. */
+  /** Changes nothing, and just returns the progress. */
   | { readonly type: 'look' }
-  /** Checks the next part of the file for damage. */
+  /** Checks the next table of the index for damage. */
   | { readonly type: 'check' }
-  /** Deletes the index, and begins an empty one. */
+  /** Deletes the index and starts an empty one. */
   | { readonly type: 'clear'; readonly progress: Progress }
-  /** Takes the events up to a position from these blocks (store/history/block.ts), without what the erasures have. */
+  /** Indexes the events up to `position` from encoded blocks (store/history/block.ts), except those that `erasures` cover. */
   | {
       readonly type: 'add';
       readonly blocks: Uint8Array;
@@ -46,23 +46,23 @@ export type IndexTask =
 
 export interface Place {
   readonly position: number;
-  /** Its key. */
+  /** The room's key. */
   readonly room: string;
   readonly line: number;
 }
 
 export interface IndexResult {
   readonly progress: Progress;
-  /** Whether all of the file was checked since it was opened. */
+  /** Whether the whole index has been checked for damage since it was opened. */
   readonly isChecked: boolean;
-  /** For `find`: the places, newest first. Those below `before` were not searched; 0: all were. */
+  /** For `find`: the matches, newest first. Positions below `before` were not searched; it is 0 if the search is complete. */
   readonly found?: { readonly places: readonly Place[]; readonly before: number };
-  /** Why the task failed. The index is empty then. */
+  /** The reason why the task failed. The index is empty after a failure. */
   readonly failure?: string;
 }
 
 export interface SearchIndex {
-  /** Tasks are done in their order. Never rejects. */
+  /** Runs tasks in the order of the calls. Never rejects. */
   run(task: IndexTask): Promise<IndexResult>;
   close(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** Runs the index in a thread of its own, so that no post waits for it. */
+/** Runs the search index in a worker thread, so that indexing never delays a post. */
 
 import path from 'node:path';
 import { setFlagsFromString } from 'node:v8';
@@ -7,7 +7,7 @@ import { systemTimers, type Timers } from '../../lib/machine';
 import { type IndexResult, NO_PROGRESS, type SearchIndex } from './tasks';
 
 const WORKER = path.join(__dirname, `worker${path.extname(__filename)}`);
-/** Without a build, the thread has to compile its source as bin.js does. */
+/** When Synod runs from source, the worker has to register the TypeScript compiler itself, as bin.js does. */
 const FROM_SOURCE = `require(${JSON.stringify(WORKER.endsWith('.ts') && require.resolve('ts-node'))})
   .register({ swc: true, project: ${JSON.stringify(path.join(__dirname, '../../../tsconfig.json'))} });
 require(${JSON.stringify(WORKER)});`;
@@ -16,12 +16,12 @@ const LIMITS = { maxOldGenerationSizeMb: 512 };
 const IDLE_MS = 30_000;
 
 /**
- * A thread starts when there is a task: at first, after a rest, and after a failure.
- * @param folder undefined: the index is in memory, so its thread has to stay
+ * Starts the worker thread on demand: for the first task, and again after an idle timeout or a failure.
+ * @param folder undefined for an in-memory index, whose thread is never stopped for being idle
  */
 export function indexInThread(folder: string | undefined, timers: Timers = systemTimers): SearchIndex {
   let thread: SearchIndex | undefined;
-  /** Two threads must not have the file open. */
+  /** Resolves when the previous thread has exited. Two threads must not have the index file open at once. */
   let ended = Promise.resolve();
   let [tasks, cancelRest] = [0, () => {}];
   const end = () => {
@@ -46,9 +46,9 @@ export function indexInThread(folder: string | undefined, timers: Timers = syste
 }
 
 function startThread(folder: string | undefined, onExit: () => void): SearchIndex {
-  // To optimize SQLite's WebAssembly, V8 takes 45 MB that it never gives back.
+  // Disable V8's optimizing WebAssembly compiler: optimizing SQLite takes 45 MB that are never released.
   setFlagsFromString('--liftoff-only');
-  // For new threads only. The flag that the server was started with would win over `resourceLimits`.
+  // This affects only new threads. Without it, the server's own value of this flag would override `resourceLimits`.
   setFlagsFromString('--max-semi-space-size=1');
   const isSource = WORKER.endsWith('.ts');
   const waiting: ((result: IndexResult) => void)[] = [];
@@ -72,7 +72,7 @@ function startThread(folder: string | undefined, onExit: () => void): SearchInde
         waiting.push(resolve);
         worker.postMessage(task);
       }),
-    // As after a crash: the next thread rolls back what was not committed.
+    // Terminating is safe: as after a crash, the next thread rolls back any uncommitted transaction.
     close: async () => void (await worker.terminate()),
   };
 }

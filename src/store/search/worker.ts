@@ -1,20 +1,20 @@
-/** The thread of the index (thread.ts): does each task, and answers it. */
+/** The worker thread of the search index (see thread.ts). It runs each task and posts the result. */
 import { constants, setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import { systemClock } from '../../lib/machine';
 import { IndexDatabase } from './database';
 import type { IndexTask } from './tasks';
 
-/** Erasing a line writes its part again, which takes about a second at this size. Each part adds a little to each search. */
+/** Characters per FTS5 table. An erasure rewrites a table (about 1 s at this size), but more tables slow every search. */
 const PART_SIZE = 48 * 1024 * 1024;
 
 const database = new IndexDatabase({ folder: workerData, partSize: PART_SIZE, nowMs: systemClock.monotonicMs });
 
 try {
-  // On Linux each thread has its own priority. Elsewhere this would slow down the whole server.
+  // Only Linux has per-thread priorities. Elsewhere this call would slow down the whole server.
   if (process.platform === 'linux') setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
 } catch {
-  // A sandbox may forbid it.
+  // A sandbox may forbid changing the priority.
 }
 
 parentPort?.on('message', (task: IndexTask) => parentPort?.postMessage(database.run(task)));
