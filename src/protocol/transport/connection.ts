@@ -1,7 +1,4 @@
-/**
- * The connections of sockets: binding, connecting with the right keys, connecting again, and what ZeroMQ reports about
- * them.
- */
+/** Manages the connections of sockets: binding, connecting with the right keys, reconnecting, and ZeroMQ's monitor events. */
 import type { Dealer, EventType, Publisher, Reply, Request, Router, Socket, Subscriber } from 'zeromq';
 import { AddressSearch, addressOf, isName, type Name, partsOf } from './names';
 import { INSECURE, type OnRefusal, type RefusalReason, type SocketSecurity } from './security';
@@ -9,9 +6,9 @@ import { type LinkState, type OnLink, TransportError } from './transport';
 
 // ---- Binding --------------------------------------------------------------------------------------------------------
 
-/** If ZeroMQ has not released the port yet, binding is tried again after this long, milliseconds … */
+/** The delay before retrying a bind, while ZeroMQ has not released the port yet. */
 const REBIND_MS = 5;
-/** … and this often. After that somebody else must have the port. */
+/** The maximum number of bind retries. After that, another process must have taken the port. */
 const MOST_REBINDS = 1000;
 
 /**
@@ -21,10 +18,10 @@ const MOST_REBINDS = 1000;
  * removed, the port is closed and opened again. That ends all connections, and everybody else reconnects.
  */
 export class Binding {
-  /** The address as ZeroMQ names it; undefined while it is not bound. */
+  /** The bound address as ZeroMQ reports it, or undefined while the socket is not bound. */
   private endpoint: string | undefined;
 
-  /** @param address with an IP address, `*` or `localhost` */
+  /** @param address its host must be an IP address, `*` or `localhost` */
   constructor(
     private readonly socket: Publisher | Reply | Router,
     private readonly address: string,
@@ -44,10 +41,10 @@ export class Binding {
     this.onBound();
   }
 
-  /** Ends all connections. @throws if the port cannot be bound again */
+  /** Rebinds the port, which closes all its connections. @throws if the port cannot be bound again */
   reopen(): void {
     if (this.endpoint === undefined || this.socket.closed) return;
-    // This does the same as `unbind`, but at once. `unbind` works on another thread, while this thread may be reading.
+    // `disconnect` unbinds synchronously. `unbind` would run on another thread, while this thread may be reading.
     this.socket.disconnect(this.endpoint);
     this.endpoint = undefined;
     this.bindAgain(MOST_REBINDS);
@@ -71,7 +68,7 @@ export class Binding {
 
 // ---- Connecting -----------------------------------------------------------------------------------------------------
 
-/** After each of these events ZeroMQ either reports that it tries again, or it has given up. */
+/** The monitor events for a lost connection. After each, ZeroMQ either reports a retry or has silently given up. */
 const LOST: readonly EventType[] = [
   'disconnect',
   'handshake:error:auth',
@@ -82,24 +79,24 @@ const TRIES_AGAIN: readonly EventType[] = ['connect:retry', 'connect:delay', 'co
 
 export interface ConnectionOptions {
   readonly security: SocketSecurity;
-  /** How long to wait after a refusal. */
+  /** The delay before reconnecting after a refused handshake. */
   readonly retryMs: number;
   readonly nameOf: (host: string) => Name;
-  /** Is told if the host's name has no address. */
+  /** Called with 'down' if the host name has no address. */
   readonly onLink: OnLink;
 }
 
 /**
- * The connection of a socket that connects. It uses the current keys and the current address of a name. It connects again
- * after a refusal, which ZeroMQ does not do. The refusal may have been temporary: another process had the address, or the
- * list of keys has changed since.
+ * Manages a connecting socket, using the current keys and the current address of the host name. Unlike ZeroMQ, it reconnects
+ * after a refused handshake, because the refusal may be temporary: another process may have had the address, or the list of keys
+ * may have changed since.
  */
 export class Connection {
   /** The public key that the other end should have. */
   private theirs = '';
-  /** What ZeroMQ connects to; undefined until a name has an address. */
+  /** The address given to ZeroMQ, or undefined until the host name is resolved. */
   private endpoint: string | undefined;
-  /** Undefined for an IP address. */
+  /** Resolves the host name. Undefined if the host is already an IP address. */
   private readonly search: AddressSearch | undefined;
   private isUp = false;
   private retry: NodeJS.Timeout | undefined;
@@ -123,7 +120,7 @@ export class Connection {
     else this.connectTo(this.address);
   }
 
-  /** Must get all events of the socket's monitor. */
+  /** The owner must pass every event of the socket's monitor to this handler. */
   readonly onEvent: OnEvent = (type) => {
     if (this.socket.closed) return;
     if (LOST.includes(type)) this.retry ??= setTimeout(() => this.connectTo(this.endpoint), this.options.retryMs);
@@ -138,7 +135,7 @@ export class Connection {
     }
   };
 
-  /** Connects again if the other end should have another key now. */
+  /** Reconnects if the public key expected of the other end has changed. */
   rekey(): void {
     const { security } = this.options;
     if (security === INSECURE || this.socket.closed) return;
@@ -155,7 +152,7 @@ export class Connection {
     this.retry = undefined;
   }
 
-  /** Ends the connection that there was. */
+  /** Closes the previous connection, if any, and connects to `endpoint` with the current keys. */
   private connectTo(endpoint: string | undefined): void {
     const { socket, options } = this;
     this.cancelRetry();
@@ -181,7 +178,7 @@ export class Connection {
 
 // ---- Addresses ------------------------------------------------------------------------------------------------------
 
-/** The address in a form that ZeroMQ need not look up. @throws Error if there is none */
+/** Converts an address so that ZeroMQ need not resolve it. @throws Error for a host name other than `localhost` */
 function localAddress(address: string): string {
   const parts = partsOf(address);
   if (!parts || parts.host === '*' || !isName(parts.host)) return address;
@@ -203,17 +200,17 @@ function addressError(address: string, cause: unknown): TransportError {
 
 // ---- Events ---------------------------------------------------------------------------------------------------------
 
-/** Gets each event of the monitor, with the code of its error if it has one. */
+/** Called for each event of a socket's monitor, with its error code if it has one. */
 export type OnEvent = (type: EventType, code?: string) => void;
 
 /** Events after which the connection is gone. `connect:delay` also comes when ZeroMQ was told to disconnect. */
 const LINK_LOST: readonly EventType[] = ['disconnect', 'connect:delay'];
 
 /**
- * Reads events until ZeroMQ has released the socket. That happens after it has sent everything.
+ * Reads a socket's monitor events until ZeroMQ has released the socket, which happens after everything is sent.
  *
- * This does not use the event emitter of zeromq.js. It belongs to the first module that loaded the addon, and in a test
- * runner that may be a test file that has ended.
+ * This avoids the event emitter of zeromq.js, which belongs to the first module that loaded the addon. In a test runner, that may
+ * be a test file that has already ended.
  */
 export async function readMonitor(socket: Socket, onEvent: OnEvent): Promise<void> {
   const monitor = socket.events;
@@ -224,15 +221,15 @@ export async function readMonitor(socket: Socket, onEvent: OnEvent): Promise<voi
 }
 
 /**
- * Calls `onLink` when the one connection of a socket opens or closes, and when it is refused. Other failed attempts
- * change nothing.
+ * Returns a monitor handler that reports when a connecting socket's connection opens, closes or is refused. Other failed attempts
+ * are not reported.
  */
 export function linkEvents(socket: Socket, onLink: OnLink): OnEvent {
   let known: LinkState = 'down';
   return (type, code) => {
     if (socket.closed) return;
     const refused = refusalOf(type, code, socket);
-    // A connection that was accepted before cannot be refused. Its data was damaged on the way.
+    // On an established connection, a handshake error means corrupted data, so it is not reported as a refusal.
     if (refused && known === 'down') return onLink('down', refused);
     const state = type === 'handshake' ? 'up' : refused || LINK_LOST.includes(type) ? 'down' : known;
     if (state === known) return;
@@ -257,7 +254,7 @@ export function disconnectEvents(socket: Socket, onDisconnect: () => void): OnEv
 /** Calls `onRefusal` when a handshake fails because one side does not accept the other. */
 export function refusalEvents(socket: Socket, address: string, bound: boolean, onRefusal: OnRefusal): OnEvent {
   return (type, code) => {
-    // Anybody may open and close connections to a bound port.
+    // Anybody can connect to a bound port and hang up, so an aborted handshake there is not a refusal.
     if (socket.closed || (bound && type === 'handshake:error:other')) return;
     const why = refusalOf(type, code, socket);
     if (why) onRefusal({ address, bound, why });
@@ -266,8 +263,8 @@ export function refusalEvents(socket: Socket, address: string, bound: boolean, o
 
 function refusalOf(type: EventType, code: string | undefined, socket: Socket): RefusalReason | undefined {
   if (type === 'handshake:error:auth') return 'key';
-  // We may or may not have read the other end's greeting before it closed. If this socket has no key, the key cannot be
-  // the reason.
+  // The other end closed during the handshake, perhaps before we read its greeting. If this socket does not use CURVE, its key
+  // cannot be the reason, so the mechanisms must differ.
   if (type === 'handshake:error:other') return socket.securityMechanism === 'curve' ? 'broken off' : 'mechanism';
   if (type !== 'handshake:error:protocol') return undefined;
   return code === 'ERR_ZMTP_CRYPTOGRAPHIC' ? 'other key' : 'mechanism';

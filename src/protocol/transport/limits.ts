@@ -1,32 +1,31 @@
 /** The limits of sockets. */
 export interface TransportLimits {
   /**
-   * The most messages that ZeroMQ queues for one peer. After that a socket drops or refuses them. Never 0, which would
-   * mean no limit. A peer that stops reading takes the memory of this many messages of any size, so this is only as
-   * high as bursts require.
+   * The maximum number of messages that ZeroMQ queues per peer; further ones are dropped or refused. Must not be 0, which means
+   * unlimited. A peer that stops reading pins this many messages of any size, so set it no higher than bursts require.
    */
   readonly sendHighWaterMark: number;
   readonly receiveHighWaterMark: number;
-  /** The most messages and bytes that wait for a dealer whose connection is full. */
+  /** The maximum number of messages, and of bytes, queued for a DEALER socket whose connection is full. */
   readonly outboxMessages: number;
   readonly outboxBytes: number;
-  /** The largest message, all frames together. */
+  /** The maximum size of a message, summed over its frames. */
   readonly maxMessageBytes: number;
-  /** The most sockets of one process. Each counts twice, because its monitor is one too. */
+  /** The maximum number of ZeroMQ sockets in a process. Each socket counts twice, because its monitor is a socket too. */
   readonly maxSockets: number;
-  /** The most questions that wait for one peer. */
+  /** The maximum number of requests queued for one peer. */
   readonly peerQuestions: number;
   /**
-   * The pause before connecting again. It doubles from the first to the last value. Each process adds a random time.
-   * For connections to a server it doubles only once.
+   * The reconnect backoff, which doubles from `reconnectMs` up to `reconnectMaxMs`, with jitter per process. For connections to a
+   * server it doubles only once.
    */
   readonly reconnectMs: number;
   readonly reconnectMaxMs: number;
-  /** A connection has to finish its handshake in this time, milliseconds. */
+  /** The timeout for a connection's handshake. */
   readonly handshakeMs: number;
   /**
-   * A peer that reads nothing for this long loses its connection and its queue, milliseconds. This is TCP's user
-   * timeout, which also counts while the peer says that its window is full.
+   * A peer that reads nothing for this long loses its connection and its queue. This is TCP_USER_TIMEOUT, which also runs while
+   * the peer advertises a zero window.
    */
   readonly unreadMs: number;
   /** ZMTP heartbeats. If a host disappears without closing its connections, that is noticed after `zmtpTimeoutMs`. */

@@ -1,23 +1,23 @@
 /**
- * Asks the system for the addresses of a host name, as other programs do: /etc/hosts, DNS, search domains and all.
+ * Resolves host names with the system resolver, so that /etc/hosts, DNS and search domains apply as in other programs.
  *
  * Such a lookup blocks a thread and cannot be cancelled. In this process it would take one of the four threads that also write to
- * the disk, only two names could be looked up at a time, and the process could not exit meanwhile. So a helper process does it
- * (docs/adr/0030-names-are-looked-up-in-a-helper.md).
+ * the disk, only two lookups could run at once, and the process could not exit meanwhile. Lookups therefore run in a helper
+ * process (docs/adr/0030-names-are-looked-up-in-a-helper.md).
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { errorCode } from '../../lib/files';
 
-/** A lookup that takes longer is reported as slow, milliseconds. */
+/** A lookup that takes longer than this is reported as slow. */
 const SLOW_MS = 1000;
-/** The helper is ended if it was asked nothing for this long, or has owed an answer for this long. Milliseconds. */
+/** The helper process is killed after being idle for this long, or when a lookup has been pending for this long. */
 const PATIENCE_MS = 60_000;
-/** libuv uses half of its threads for lookups. A cluster has at most 21 names, during a change of members. */
+/** The helper's thread pool. libuv uses half for lookups, and a cluster has up to 21 names during a membership change. */
 const THREADS = 64;
-/** Further addresses of a name are ignored. */
+/** The maximum number of addresses kept per name. Any others are ignored. */
 const MAX_ADDRESSES = 16;
 
-/** What the helper runs. It kills itself when its parent is gone, because a normal exit would wait for the lookups. */
+/** The helper process's source. It kills itself when its parent exits, because a normal exit would wait for lookups. */
 const HELPER = `// synod: looks up host names
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 process.on('message', (name) => {
@@ -29,28 +29,28 @@ process.on('message', (name) => {
   });
 });`;
 
-/** IP addresses, the preferred one first; or the system's code, which is `ENOTFOUND` if there is no such name. */
+/** IP addresses, the preferred one first, or a system error code (`ENOTFOUND` if the name does not exist). */
 export type Answer = { readonly addresses: readonly string[] } | { readonly error: string };
 
-/** Neither promise rejects. */
+/** A lookup in progress. Neither promise rejects. */
 export interface Lookup {
   readonly answer: Promise<Answer>;
-  /** Resolves only if the answer takes long. */
+  /** Resolves if the lookup takes longer than `SLOW_MS`, and otherwise never. */
   readonly slow: Promise<void>;
 }
 
 export type LookUp = (name: string) => Lookup;
 
 interface Pending extends Lookup {
-  /** Without an answer: it is slow. */
+  /** Called with the result, or without an argument to report that the lookup is slow. */
   readonly onNews: (answer?: Answer) => void;
 }
 
 let helper: Helper | undefined;
 
-/** Looks a name up, or joins the lookup of it that is under way. Does not keep the process alive. */
+/** Looks a name up. Concurrent lookups of the same name are shared. Does not keep the process alive. */
 export const lookUp: LookUp = (name) => {
-  // RFC 6761 says so, whatever /etc/hosts has.
+  // RFC 6761 requires `localhost` to resolve to loopback, regardless of /etc/hosts.
   if (name.toLowerCase() === 'localhost') return answered({ addresses: ['127.0.0.1', '::1'] });
   try {
     if (!helper || helper.hasEnded) helper = new Helper();
@@ -93,7 +93,7 @@ class Helper {
     this.idle.refresh();
     const stuck = setTimeout(() => this.end('ETIMEDOUT'), PATIENCE_MS).unref();
     void lookup.answer.then(() => clearTimeout(stuck));
-    // If it could not be started, its error is on the way.
+    // If the helper failed to start, its `error` event will fail this lookup.
     if (this.child.connected) this.child.send(name, () => {});
     return lookup;
   }

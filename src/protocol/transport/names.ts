@@ -1,16 +1,16 @@
 /**
- * Finds the IP address for a socket that connects to a host name. ZeroMQ never gets a name: it would look it up in its only I/O
- * thread, and all sockets of the process would wait.
+ * Resolves host names for connecting sockets. ZeroMQ is only ever given IP addresses: it would resolve a name in its single I/O
+ * thread, and block all sockets of the process.
  */
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import type { Answer, LookUp } from './lookup';
 import type { NameTrouble } from './security';
 
-/** The least time from an answer to the next lookup of the same name, milliseconds. */
+/** How long the result of a lookup is cached before the name is looked up again. */
 const FRESH_MS = 1000;
-/** How often a socket without a connection looks for a better address, milliseconds. */
+/** How often a disconnected socket checks for a better address. */
 const SEARCH_MS = 250;
-/** The head start of each address over the next one (RFC 8305), and how long all of them may take. Milliseconds. */
+/** The delay between connection attempts to successive addresses (RFC 8305), and the timeout for all attempts together. */
 const HEAD_START_MS = 250;
 const PROBE_MS = 5000;
 
@@ -35,17 +35,17 @@ export function isName(host: string): boolean {
   return isIP(host) === 0;
 }
 
-/** What is known of a name. */
+/** The resolution state of a host name. */
 export interface NameState {
   readonly name: string;
-  /** From the last lookup that worked. */
+  /** The addresses from the last successful lookup. */
   readonly addresses: readonly string[];
   readonly trouble?: NameTrouble;
-  /** The system's code, if the last lookup failed. */
+  /** The system error code, if the last lookup failed. */
   readonly error?: string;
 }
 
-/** Called when trouble with a name begins, changes or ends, and when the name gets other addresses. */
+/** Called when a lookup problem begins, changes or ends, and when the name moves to different addresses. */
 export type OnName = (state: NameState) => void;
 
 export function troubleOf(error: string): NameTrouble {
@@ -66,7 +66,7 @@ export class Name {
     this.state = { name, addresses: [] };
   }
 
-  /** Looks the name up again, unless that was just done. Resolves when there is an answer, or when the lookup is slow. */
+  /** Looks the name up again, unless the cached result is fresh. Resolves when the lookup ends or turns out to be slow. */
   refresh(): Promise<void> {
     if (!this.lookup && performance.now() - this.answeredMs >= FRESH_MS) {
       const { answer, slow } = this.lookUp(this.state.name);
@@ -98,22 +98,22 @@ export class Name {
   }
 }
 
-/** What a search tells its socket. */
+/** The callbacks from an `AddressSearch` to its socket. */
 export interface Searcher {
-  /** Connect to this address instead of the one before. It has an IP address. */
+  /** The socket should connect to this address instead of the previous one. Its host is an IP address. */
   onAddress(address: string): void;
-  /** There is no address to try. */
+  /** The host name has no address to try. */
   onTrouble(trouble: NameTrouble): void;
 }
 
 /**
- * Looks for the right address while one socket has no connection. ZeroMQ keeps trying the last one meanwhile. A connection that
- * works is left alone, whatever becomes of the name.
+ * Searches for a working address of a host name while a socket is disconnected. ZeroMQ keeps retrying the last address meanwhile.
+ * A working connection is never interrupted, even if the name resolves differently.
  */
 export class AddressSearch {
-  /** The IP address that the socket has; '' before the first. */
+  /** The IP address last given to the socket, or '' before the first. */
   private host = '';
-  /** Whether something answered there, but not whom we want. */
+  /** Whether the handshake at `host` failed, so something other than the expected peer is listening there. */
   private isWrong = false;
   private told: NameTrouble | undefined;
   private search: AbortController | undefined;
@@ -124,7 +124,7 @@ export class AddressSearch {
     private readonly searcher: Searcher,
   ) {}
 
-  /** Does nothing if the search is under way. */
+  /** Starts the search, unless it is already running. */
   start(): void {
     if (this.search) return;
     this.search = new AbortController();
@@ -137,7 +137,7 @@ export class AddressSearch {
     this.isWrong = false;
   }
 
-  /** Gives the other addresses of the name their turn. */
+  /** Makes the search prefer the other addresses of the name to the current one. */
   onHandshakeFailed(): void {
     this.isWrong = true;
   }
@@ -160,7 +160,7 @@ export class AddressSearch {
     }
   }
 
-  /** The present address goes first, so that a handshake under way is not cut. If it is wrong it goes last. */
+  /** Probes the current address first, so as not to interrupt a handshake in progress, or last if its handshake failed. */
   private async choose(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
     const first = Math.max(0, addresses.indexOf(this.host) + (this.isWrong ? 1 : 0));
     const reached = await firstToAccept([...addresses.slice(first), ...addresses.slice(0, first)], this.port, signal);
@@ -168,12 +168,12 @@ export class AddressSearch {
   }
 }
 
-/** The address that accepted, or the codes of the errors so far. */
+/** The IP address that accepted a connection, or the error codes of the attempts that failed. */
 export type Reached = { readonly host: string } | { readonly errors: readonly string[] };
 
 /**
- * Tries these IP addresses with plain TCP, each a little after the one before, so that a silent one holds up no other. Leaves no
- * connection open. Never rejects.
+ * Probes IP addresses with plain TCP and returns the first that accepts. Attempts are staggered, so that an unresponsive address
+ * does not delay the others. Leaves no connection open. Never rejects.
  */
 export function firstToAccept(hosts: readonly string[], port: number, signal: AbortSignal): Promise<Reached> {
   return new Promise((resolve) => {

@@ -13,11 +13,11 @@ export interface KeyPair {
   readonly secretKey: string;
 }
 
-/** Who may connect to a bound port. ZAP calls this a domain. */
+/** The groups of keys that a bound port can admit. ZAP (ZeroMQ's authentication protocol) calls them domains. */
 export const DOMAINS = ['servers', 'clients'] as const;
 export type Domain = (typeof DOMAINS)[number];
 
-/** The keys of one process. Sockets ask again for each connection, so the answers may change. */
+/** The keys of one process. Sockets call these methods for each new connection, so the results may change over time. */
 export interface Security {
   /** The key pair and the domain for a port bound at this address. */
   binding(address: string): { readonly own: KeyPair; readonly domain: Domain };
@@ -25,7 +25,7 @@ export interface Security {
   connecting(address: string): { readonly own: KeyPair; readonly theirs: string };
   /** Whether this key may connect to the ports of a domain. */
   admits(domain: string, publicKey: string): boolean;
-  /** Calls `act` whenever answers may have changed. It gets the domains for which a key was removed. */
+  /** Calls `act` whenever the keys may have changed, with the domains from which a key was removed. */
   onChange(act: (revoked: readonly Domain[]) => void): void;
 }
 
@@ -39,7 +39,7 @@ export function newKeyPair(): KeyPair {
   return curveKeyPair();
 }
 
-/** A host name has no address: there is no such name, or its lookup is slow or gets no answer. */
+/** Why a host name has no address: the name does not exist, or its lookup is slow or times out. */
 export type NameTrouble = 'unknown name' | 'slow name';
 
 /**
@@ -70,9 +70,8 @@ const ZAP_VERSION = '1.0';
 const CURVE_KEY_BYTES = 32;
 
 /**
- * Answers whether a key may connect. ZeroMQ asks this at each CURVE handshake on a bound socket, by a protocol called
- * ZAP (https://rfc.zeromq.org/spec/27), at a fixed address within the context. Start this before any socket is bound.
- * Without an answer nobody can connect.
+ * Decides whether a key may connect. ZeroMQ sends a ZAP request (https://rfc.zeromq.org/spec/27) to a fixed in-process address
+ * for each CURVE handshake on a bound socket. Start the handler before binding any socket: without its reply, nobody can connect.
  */
 export class ZapHandler {
   private readonly socket: Reply;
@@ -81,7 +80,7 @@ export class ZapHandler {
     context: Context,
     private readonly security: Security,
   ) {
-    // Else ZeroMQ may put an answer off, and it fails if the socket is closed meanwhile.
+    // Without `sendTimeout: 0`, ZeroMQ may defer a reply, which then fails if the socket is closed meanwhile.
     this.socket = new Reply({ context, linger: 0, sendTimeout: 0 });
   }
 

@@ -85,7 +85,7 @@ export class SizeGuard {
 
 // ---- Receiving ------------------------------------------------------------------------------------------------------
 
-/** The most frames in one message: a route, a payload, and some room for later versions. */
+/** The maximum number of frames in a message: a routing frame, a payload, and spare ones for later versions. */
 export const MAX_FRAMES = 8;
 
 const TURN_MS = 10;
@@ -99,8 +99,8 @@ export interface Source {
 }
 
 /**
- * Reads until the socket is closed. Messages that have already arrived are read without a turn of the event loop for
- * each, but timers and other sockets get theirs after `TURN_MS` of work. If the handler returns a promise, reading pauses until it resolves.
+ * Reads until the socket is closed. Queued messages are handled back to back, but the loop yields to timers and other sockets
+ * after `TURN_MS` of work. If the handler returns a promise, reading pauses until it resolves.
  *
  * Errors of the handler are not caught. They are bugs, and end the process.
  */
@@ -118,8 +118,8 @@ export async function receiveAll(socket: Source, onMessage: OnFrames): Promise<v
 }
 
 /**
- * The next message. Undefined if the socket was closed, or if it discarded the message, as a REP socket does with what
- * is not a question.
+ * Receives the next message. Returns undefined if the socket was closed or discarded the message, as a REP socket does with
+ * anything that is not a request.
  */
 export async function receiveOne(socket: Source): Promise<Frames | undefined> {
   try {
@@ -132,7 +132,7 @@ export async function receiveOne(socket: Source): Promise<Frames | undefined> {
 
 // ---- PUB ------------------------------------------------------------------------------------------------------------
 
-/** A PUB socket. It never waits. A subscriber that has too many messages waiting loses new ones; the others do not. */
+/** A PUB socket. It never blocks. A subscriber whose queue is full loses new messages, without affecting the others. */
 export class ZeroMqPublisher implements Publisher {
   constructor(
     private readonly socket: PubSocket,
@@ -177,16 +177,16 @@ export class ZeroMqSubscriber implements Closable {
 
 interface Waiting {
   readonly question: Uint8Array;
-  /** By `performance.now`. */
+  /** The request's deadline, on the `performance.now` clock. */
   readonly deadlineMs: number;
   readonly resolve: (answer: Uint8Array | undefined) => void;
 }
 
 /**
- * A REQ socket. Asks one question at a time, in order, each with its own timeout.
+ * A REQ socket. Sends one request at a time, in order, each with its own timeout.
  *
- * It has three options set: `relaxed`, so that it can ask again after an answer was lost; `correlate`, so that a late
- * answer is not taken for the next one; `immediate`, so that no questions are queued for a peer that is down.
+ * It needs three options: `relaxed`, to send a new request after a lost response; `correlate`, so that a late response is not
+ * mistaken for the next one; and `immediate`, so that no requests are queued for a peer that is down.
  */
 export class ZeroMqRequester implements Requester {
   private readonly waiting: Waiting[] = [];
@@ -236,7 +236,7 @@ export class ZeroMqRequester implements Requester {
     }
   }
 
-  /** ZeroMQ discards a late answer to an earlier question, but then the current wait fails too. So this waits again. */
+  /** Waits for the response. Loops because `receive` fails when ZeroMQ discards a late response to an earlier request. */
   private async answer(deadlineMs: number): Promise<Uint8Array | undefined> {
     while (!this.socket.closed && performance.now() < deadlineMs) {
       this.socket.receiveTimeout = leftUntil(deadlineMs);
@@ -251,7 +251,7 @@ export class ZeroMqRequester implements Requester {
   }
 }
 
-/** In whole milliseconds. With 0 the socket tries once, without waiting. */
+/** The time left, in whole milliseconds. With a timeout of 0, a socket tries once without waiting. */
 function leftUntil(deadlineMs: number): number {
   return Math.max(0, Math.ceil(deadlineMs - performance.now()));
 }
@@ -262,26 +262,26 @@ function isTimeout(error: unknown): boolean {
 
 // ---- REP ------------------------------------------------------------------------------------------------------------
 
-/** Sent instead of an answer that is too large. */
+/** The empty response, sent if the real response is too large or the request was dropped. */
 const NO_ANSWER = new Uint8Array(0);
 
 export type OnQuestion = (question: Uint8Array, answer: (payload: Uint8Array) => void) => void;
 
-/** A REP socket. It reads one question at a time and answers it exactly once. */
+/** A REP socket. It reads one request at a time and responds exactly once. */
 export class ZeroMqReplier implements Replier {
   constructor(
     private readonly socket: ReplySocket,
     private readonly guard: SizeGuard,
   ) {}
 
-  /** Calls `onQuestion` with each question until the socket is closed. */
+  /** Passes each request to the handler until the socket is closed. */
   async answerAll(onQuestion: OnQuestion): Promise<void> {
     while (!this.socket.closed) {
       const frames = await receiveOne(this.socket);
       if (!frames) continue;
       const answer = await this.answerTo(frames, onQuestion);
       if (this.socket.closed) return;
-      // Sending is finished when the call returns. If the peer is gone, the answer is dropped.
+      // The send completes synchronously. If the peer is gone, the response is dropped.
       void this.socket.send((this.guard.maySend([answer]) ? answer : NO_ANSWER) as Buffer);
     }
   }
@@ -323,7 +323,7 @@ export class ZeroMqRouter implements Router {
 
   send(peer: PeerKey, frames: Frames): void {
     if (this.socket.closed || !this.guard.maySend(frames)) return;
-    // Sending is finished when the call returns, so two calls never overlap. Only the error arrives later.
+    // The send completes synchronously, so two calls never overlap. Only an error is reported asynchronously.
     this.socket
       .send([Buffer.from(peer, 'latin1'), ...(frames as Buffer[])])
       .catch((error: NodeJS.ErrnoException) => this.onRefused(peer, frames, error));
@@ -394,12 +394,12 @@ export class ZeroMqDealer implements Dealer {
   }
 }
 
-/** How long to wait if the connection is full, milliseconds. */
+/** The delay before retrying a send while the connection is full. */
 const RETRY_MS = 2;
-/** After so many tries in a row the pauses are longer: the host's name may have no address for days. */
+/** After this many failed sends in a row, retries slow down, because the host name may stay unresolved for days. */
 const QUICK_TRIES = 200;
 const LATE_RETRY_MS = 100;
-/** Sent messages are removed from the array in groups of this many. */
+/** Sent messages are removed from the outbox's array in batches of this size. */
 const COMPACT_AFTER = 1024;
 
 /**
@@ -415,11 +415,10 @@ export interface OutboxLimits {
 }
 
 /**
- * Sends the messages of a dealer in order. If its connection is full, they wait here, up to a limit, and sending is
- * tried again soon. More messages are dropped.
+ * The send queue of a DEALER socket. While the connection is full, messages wait here in order and sending is retried. Messages
+ * beyond the queue's limits are dropped.
  *
- * The socket itself never waits (`sendTimeout: 0`). While zeromq.js waits to write, it may miss that there is something
- * to read.
+ * The socket itself never blocks (`sendTimeout: 0`), because zeromq.js may miss incoming messages while it waits to write.
  */
 export class Outbox {
   private waiting: Frames[] = [];

@@ -1,8 +1,8 @@
 /**
- * The sockets, as the rest of the program uses them. Sending never blocks and never throws. Received messages arrive by
- * callback. `zeromq.ts` implements this with ZeroMQ, and tests can replace it.
+ * The socket interface that the rest of the program uses. Sending never blocks and never throws. Received messages arrive by
+ * callback. `zeromq.ts` implements it with ZeroMQ, and tests can replace it.
  *
- * The payloads that a callback gets never change. But a short one may keep the memory of others: copy it if you keep it.
+ * Received payloads are never modified. A short one may pin a larger shared buffer, so copy it before keeping it.
  */
 import type { RefusalReason } from './security';
 
@@ -14,12 +14,12 @@ export type PeerKey = string;
 /** Whether a socket's connection is open, as ZeroMQ reports it. This is a hint, not a proof. */
 export type LinkState = 'up' | 'down';
 
-/** @param refused why the connection was refused or cannot be tried, if that is known */
+/** Reports a connection's state. @param refused why the connection was refused or cannot be tried, if known */
 export type OnLink = (state: LinkState, refused?: RefusalReason) => void;
 
 /**
- * How a connection notices that the other end is gone: by ZMTP heartbeats, which is the default, or by TCP alone. The latter is for an owner
- * that notices silence itself, and leaves a busy peer nothing to answer.
+ * How a connection detects a dead peer: by ZMTP heartbeats (the default), or by TCP keepalive alone. Use 'tcp' if the caller
+ * detects silence itself; a busy peer then has no heartbeats to answer.
  */
 export type Liveness = 'heartbeats' | 'tcp';
 
@@ -35,8 +35,8 @@ export interface Publisher extends Closable {
 
 export interface Requester extends Closable {
   /**
-   * Asks a question and waits for the answer. Questions to one peer are asked one after the other. Resolves to
-   * undefined if no answer comes within `timeoutMs`, or if `limits.peerQuestions` are waiting already.
+   * Sends a request and waits for the response. Requests to one peer are sent one at a time. Resolves to undefined if no response
+   * comes within `timeoutMs`, or if the queue of requests for this peer is full.
    */
   ask(question: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined>;
 }
@@ -44,7 +44,7 @@ export interface Requester extends Closable {
 export interface Replier extends Closable {}
 
 export interface Dealer extends Closable {
-  /** Queues a message. It is dropped if the queue is full, so send important messages again until they are answered. */
+  /** Queues a message, or drops it if the queue is full. Callers must retry important messages until they are answered. */
   send(frames: Frames): void;
 }
 
@@ -53,10 +53,10 @@ export interface Router extends Closable {
   send(peer: PeerKey, frames: Frames): void;
 }
 
-/** How much is accepted from one peer before it has to wait for us to read. */
+/** Per-peer receive limits. Once `messages` unread messages are queued, the peer has to wait (backpressure). */
 export interface Intake {
   readonly messages: number;
-  /** The largest frame, bytes. A larger one ends the connection. */
+  /** The maximum size of a frame. A larger frame closes the connection. */
   readonly frameBytes: number;
 }
 
@@ -65,19 +65,19 @@ export interface RouterHandlers {
   onMessage(peer: PeerKey, frames: Frames): void | Promise<void>;
   /** `gone`: the peer is not connected any more. `full`: the peer does not read, and this message was dropped. */
   onUndelivered(peer: PeerKey, frames: Frames, reason: 'gone' | 'full'): void;
-  /** Some connection closed. The socket does not say which, so test the peers. */
+  /** Called when a connection has closed. ZeroMQ does not report which one, so the handler has to probe its peers. */
   onDisconnect(): void;
 }
 
 /**
- * Opens sockets. The addresses are those that other processes use. A bound socket may listen on another one, if the
- * network requires that.
+ * Opens sockets. All addresses are the advertised ones, which other processes connect to. A bound socket may listen on a
+ * different address if the network requires it.
  */
 export interface Transport {
   /** @throws TransportError if the address is in use or not allowed */
   bindPublisher(address: string): Promise<Publisher>;
   connectSubscriber(address: string, onMessage: (payload: Uint8Array) => void, onLink: OnLink): Closable;
-  /** `answer` must be called exactly once for each question. Only then the next question is read. */
+  /** The callback must send exactly one response to each request. The next request is read only after that. */
   bindReplier(
     address: string,
     onQuestion: (question: Uint8Array, answer: (payload: Uint8Array) => void) => void,
@@ -98,13 +98,13 @@ export interface Transport {
   /** The public key, in Z85, that the process at this address must have; '' without encryption. */
   keyAt(address: string): string;
   /**
-   * Closes all sockets. Waits at most `lingerMs` until queued messages are sent. A peer that is slow to read may still lose them:
-   * its next heartbeat resets the connection. So wait for an answer to whatever has to arrive.
+   * Closes all sockets, waiting up to `lingerMs` for queued messages to be sent. A slow reader may still lose them, because its
+   * next heartbeat resets the connection. For a message that must arrive, wait for its response before closing.
    */
   close(lingerMs?: number): Promise<void>;
 }
 
-/** What a client needs of the sockets. */
+/** The part of `Transport` that a client needs. */
 export type ClientTransport = Pick<Transport, 'connectDealer' | 'keyAt'>;
 
 /** An address cannot be bound or connected to. */

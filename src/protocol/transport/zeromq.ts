@@ -29,29 +29,29 @@ import {
 } from './sockets';
 import type { Closable, Intake, Liveness, OnLink, RouterHandlers, Transport } from './transport';
 
-/** The most connections that wait to be accepted. When a balancer restarts, all clients connect at once. */
+/** The listen backlog. It is large because all clients reconnect at once when a balancer restarts. */
 const BACKLOG = 4096;
-/** How long ZeroMQ may take to release a closed socket, milliseconds. Usually it takes one. */
+/** How long to wait for ZeroMQ to release a closed socket. It usually takes one millisecond. */
 const RELEASE_MS = 1000;
 /** The largest frame that a publisher accepts, bytes. Our subscriptions have one byte, but a handshake needs more. */
 const SUBSCRIPTION_BYTES = 4096;
-/** How long to wait after a refusal, as a multiple of the longest pause before reconnecting. */
+/** The delay before reconnecting after a refused handshake, as a multiple of `limits.reconnectMaxMs`. */
 const REFUSED_PAUSES = 2;
 
 export interface ZeroMqOptions {
   readonly limits: TransportLimits;
-  /** Adds a random time before each process reconnects, so that they do not all come at once. */
+  /** The source of reconnect jitter, so that processes do not all reconnect at once. */
   readonly random: Random;
   readonly security: SocketSecurity;
-  /** The address to listen on, for addresses where that differs from the one that others connect to. */
+  /** Maps an advertised address to the address to listen on, where the two differ. */
   readonly listening?: ReadonlyMap<string, string>;
-  /** Gets each message that was dropped. */
+  /** Called for each dropped message. */
   readonly onDrop?: OnDrop;
-  /** Gets each connection that was refused. */
+  /** Called for each refused connection. */
   readonly onRefusal?: OnRefusal;
-  /** Gets the news of host names. */
+  /** Called when the resolution state of a host name changes. */
   readonly onName?: OnName;
-  /** By default the system is asked. */
+  /** Resolves host names. Defaults to the system resolver. */
   readonly lookUp?: LookUp;
 }
 
@@ -196,7 +196,7 @@ class ZeroMqTransport implements Transport {
     (await this.zap)?.close();
   }
 
-  /** Sends first what waits in the socket's outbox, then what ZeroMQ has queued for it. */
+  /** Closes a socket after flushing its outbox and then ZeroMQ's own queue, both until the deadline at most. */
   private async closeOne({ socket, link, ended }: Open, deadlineMs: number): Promise<void> {
     const leftMs = () => Math.max(0, Math.ceil(deadlineMs - performance.now()));
     await link.flushed?.(leftMs());
@@ -205,7 +205,7 @@ class ZeroMqTransport implements Transport {
     await settledWithin(leftMs() + RELEASE_MS, ended);
   }
 
-  /** Call this before binding or connecting, so that the monitor misses no event. */
+  /** Registers a socket and reads its monitor. Call this before binding or connecting, so that no event is missed. */
   private opened<Link extends Open['link']>(
     address: string,
     socket: Open['socket'],
@@ -260,7 +260,7 @@ class ZeroMqTransport implements Transport {
     this.bindings.set(address, binding);
   }
 
-  /** The ZAP handler has to run before the socket is bound, so that even the first connection is checked. */
+  /** The options for a bound socket. Starts the ZAP handler first, so that even the first connection is authenticated. */
   private async bindingAt(address: string) {
     const { security } = this.options;
     const all = { ...this.all, backlog: BACKLOG };
@@ -279,14 +279,14 @@ class ZeroMqTransport implements Transport {
   }
 
   /**
-   * Options for a port that strangers can reach. TCP keepalive finds out which of them are gone, because ZMTP
-   * heartbeats rely on the peer to cooperate.
+   * Options for a port that untrusted peers can reach. Dead peers are detected by TCP keepalive, because ZMTP heartbeats rely on
+   * the peer to cooperate.
    */
   private taking({ messages, frameBytes }: Intake) {
     return { receiveHighWaterMark: messages, maxMessageSize: frameBytes, ...this.keepalive() };
   }
 
-  /** TCP keepalive in place of ZMTP heartbeats. */
+  /** Socket options that replace ZMTP heartbeats with TCP keepalive. */
   private keepalive() {
     const everySeconds = Math.ceil(this.options.limits.zmtpTimeoutMs / 1000);
     return {
@@ -301,7 +301,7 @@ class ZeroMqTransport implements Transport {
     return this.options.listening?.get(address) ?? address;
   }
 
-  /** Only a few connect to a server, so their pauses stay short. A server that returns may be needed for a majority at once. */
+  /** Keeps the backoff short: few peers connect to a server, and a restarted server may be needed for a majority at once. */
   private connectingToServer() {
     return { ...this.all, ...this.connecting, reconnectMaxInterval: 2 * this.connecting.reconnectInterval };
   }

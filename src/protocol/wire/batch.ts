@@ -18,12 +18,12 @@ const MEMBERS_KIND = Entry.members.findIndex(({ type }) => type === 'members');
 
 /** A decoded batch. Every server skips the same entries: those that cannot be decoded. */
 export interface DecodedBatch extends Batch {
-  /** The bytes of each entry. */
+  /** The encoded size in bytes of each entry. */
   readonly sizes: readonly number[];
   readonly passedOver: number;
 }
 
-/** The bytes of an entry. A client encodes its group once, and servers pass these bytes on unchanged. */
+/** Encodes an entry. A client encodes its group of commands once, and servers forward these bytes unchanged. */
 export function encodeEntry(entry: Entry): Buffer {
   return pack(toRow(Entry, entry)[0] as readonly unknown[]);
 }
@@ -54,9 +54,9 @@ export function encodeBatch({ time, steady }: LogTime, commands: readonly Uint8A
   return bytes;
 }
 
-/** The first change of members to this generation in the value of a round. Paxos asks this of every value. */
+/** Finds the first membership change to this generation in a round's value. Paxos calls this for every value. */
 export function changeIn(value: Uint8Array, generation: number): MemberChange | undefined {
-  // Only servers write such entries: the head of a short array, then the kind.
+  // Only servers write membership entries, so their layout is fixed: a one-byte array header, then the kind.
   const batch = decodeBatch(value, (start) => value[start + 1] === MEMBERS_KIND);
   for (const entry of 'bad' in batch ? [] : batch.entries) {
     if (entry.type === 'members' && entry.change.generation === generation) return entry.change;
@@ -65,8 +65,8 @@ export function changeIn(value: Uint8Array, generation: number): MemberChange | 
 }
 
 /**
- * Never throws. The texts of the entries are views of `bytes`.
- * @param isWanted whether to decode the entry that starts at this byte. By default all
+ * Decodes a round's value. Never throws. The texts of the entries are views of `bytes`.
+ * @param isWanted whether to decode the entry that starts at this offset. By default all are decoded
  */
 export function decodeBatch(bytes: Uint8Array, isWanted?: (start: number) => boolean): DecodedBatch | Bad {
   if (bytes.length < TIMES_BYTES) return { bad: 'truncated' };

@@ -1,31 +1,31 @@
 /**
- * What crosses the *link* between a gateway and a balancer (ADR 41). Each client of the gateway has a *channel* on it. A *bundle* is one
- * message with all that the channels have to send in a turn of the event loop. A payload for several channels is in it once.
+ * The multiplexed connection between a gateway and a balancer (ADR 41). Each client of the gateway has a *channel* on it. A
+ * *bundle* is one message with everything the channels send in one turn of the event loop. A shared payload is included once.
  *
- *   header   kind u8 · link u32 · number u32
+ *   header   kind u8 · connection u32 · number u32
  *   body     parcels, each: length of the payload u32 · channels u32 · (channel u32 · length u32 · routing frame)… · payload
  *
  * Numbers are big-endian. An empty routing frame closes its channel. A bundle without parcels is a heartbeat.
  *
- * Between a server and a balancer a bundle only saves work: it has several ordinary messages, and all its numbers are 0.
+ * Between a server and a balancer, a bundle just batches ordinary messages, and all its numbers are 0.
  */
 import { readU32, writeU32 } from './bytes';
 
-/** A payload, and the channels that it is of, each with its routing frame (frames.ts). */
+/** A payload and the channels that it belongs to, each with its own routing frame (frames.ts). */
 export interface Parcel {
   readonly routes: readonly { readonly channel: number; readonly route: Uint8Array }[];
   readonly payload: Uint8Array;
 }
 
 export interface Bundle {
-  /** The gateway counts up each time that it begins again. */
+  /** The connection's generation, which the gateway increments each time it starts the connection over. */
   readonly link: number;
-  /** Each side counts its bundles from 1, modulo 2³². One that is out of turn ends the link. */
+  /** A sequence number per direction, from 1, modulo 2³². An out-of-sequence bundle closes the connection. */
   readonly number: number;
   readonly parcels: readonly Parcel[];
 }
 
-/** No routing frame begins with this byte. */
+/** The first byte of a bundle's header. No routing frame begins with it, so the two can be distinguished. */
 const KIND = 32;
 const HEADER_BYTES = 9;
 const PARCEL_BYTES = 8;
@@ -36,12 +36,12 @@ export function nextNumber(number: number): number {
   return (number + 1) >>> 0;
 }
 
-/** What a parcel takes in a bundle. */
+/** The encoded size of a parcel in a bundle. */
 export function bytesOf({ routes, payload }: Parcel): number {
   return routes.reduce((bytes, { route }) => bytes + ROUTE_BYTES + route.length, PARCEL_BYTES + payload.length);
 }
 
-/** Groups parcels, in their order, into bodies of at most so many bytes. A larger parcel is a group of its own. */
+/** Splits parcels, in order, into groups within the given size in bytes. A larger parcel gets a group of its own. */
 export function inGroups(parcels: readonly Parcel[], mostBytes: number): readonly (readonly Parcel[])[] {
   let [group, bytes]: [Parcel[], number] = [[], 0];
   const groups = [group];
@@ -77,7 +77,7 @@ export function encodeBundle({ link, number, parcels }: Bundle): readonly [Uint8
   return [header, body];
 }
 
-/** Routes and payloads are views of the body. @returns undefined: the frames are not exactly one bundle */
+/** Routes and payloads are views of the body. @returns undefined unless the frames are exactly one valid bundle */
 export function decodeBundle(frames: readonly Uint8Array[]): Bundle | undefined {
   const [header, body] = frames;
   if (frames.length !== 2 || !body || header?.length !== HEADER_BYTES || header[0] !== KIND) return undefined;
@@ -102,7 +102,7 @@ export function decodeBundle(frames: readonly Uint8Array[]): Bundle | undefined 
 /** A routing frame and its payload. */
 export type Message = readonly [route: Uint8Array, payload: Uint8Array];
 
-/** Fewer messages for these. A large one stays as it is, as copying it would cost more than sending it. */
+/** Batches small messages into bundles. A large message stays alone, because copying it costs more than sending it. */
 export function bundled(messages: readonly Message[]): readonly Message[] {
   if (messages.length < 2) return messages;
   const all = messages.map(([route, payload]) => ({ routes: [{ channel: 0, route }], payload }));

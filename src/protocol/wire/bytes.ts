@@ -1,6 +1,6 @@
-/** Big-endian numbers in bytes. */
+/** Reads and writes big-endian integers in byte arrays. */
 
-/** The four bytes at an offset as a number. The caller checks that there are four. */
+/** Reads an unsigned 32-bit integer. The caller must check the bounds. */
 export function readU32(bytes: Uint8Array, at: number): number {
   return (
     (((bytes[at] as number) << 24) |
@@ -11,7 +11,7 @@ export function readU32(bytes: Uint8Array, at: number): number {
   );
 }
 
-/** Puts a number below 2^32 into the four bytes at an offset. */
+/** Writes an unsigned 32-bit integer at an offset. */
 export function writeU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;

@@ -4,15 +4,15 @@
  *
  *   client                                server
  *     │ greet ──────────────────────────────▶│
- *     │◀─────────────────────────── challenge│ a nonce, for this attachment only
- *     │ open ───────────────────────────────▶│ Open signed by the device's key; Open through the log
+ *     │◀─────────────────────────── challenge│ a nonce, for this assignment only
+ *     │ open ───────────────────────────────▶│ signed with the device's key; an Open entry goes through the log
  *     │◀──────────────────── welcome/refused │
- *     │ read(after) ────────────────────────▶│ what the session missed, in pages; the page with `live` is the last,
- *     │◀────────────────────────────── page  │ everything after it comes as `deliver`
- *     │ submit(group) ──────────────────────▶│ Group through the log
- *     │◀─────────────────────── acks / failed│ what became of commands that `deliver` does not show
- *     │◀───────────────────────────── deliver│ committed events of the person's rooms, own lines among them:
- *     │                                      │ this acknowledges them
+ *     │ read(after) ────────────────────────▶│ the events that the session missed, in pages; the page with `live` is
+ *     │◀────────────────────────────── page  │ the last, and later events come as `deliver`
+ *     │ submit(group) ──────────────────────▶│ a Group entry goes through the log
+ *     │◀─────────────────────── acks / failed│ the outcomes of commands that `deliver` does not show
+ *     │◀───────────────────────────── deliver│ committed events of the person's rooms, including the session's own
+ *     │                                      │ messages, which this acknowledges
  */
 
 import { FileId } from '../../chat/attachments';
@@ -49,8 +49,8 @@ import { PushesAnswer, PushesRequest } from './pushes';
 export type { WireEvent, WireRun };
 
 /**
- * What a server is doing. Messages hold the index of a state. A new one shifts those that `cluster` adds behind it, so it
- * needs a new version of the protocol.
+ * The states of a server, encoded by index. Adding one shifts the extra states that `ServerGlance` appends, so it needs a new
+ * protocol version.
  */
 export const SERVER_STATES = [
   'new',
@@ -66,9 +66,9 @@ export const SERVER_STATES = [
 
 // ---- From a client ------------------------------------------------------------------------------------------------
 
-/** The answer to a request repeats its `id`. Add new requests at the end. */
+/** A response echoes the `id` of its request. Add new requests at the end, because the type is encoded as an index. */
 export const ClientRequest = union(
-  /** Asks for a challenge. */
+  /** Requests a `challenge`, the first step of opening a session. */
   typed('greet', {}),
   typed('open', {
     /** The device's Ed25519 public key. */
@@ -77,47 +77,47 @@ export const ClientRequest = union(
     salt: bytesOf(SALT_BYTES),
     /** Proves that the client has the device's private key (proof.ts). */
     signature: bytesOf(SIGNATURE_BYTES),
-    /** What the device calls itself. */
+    /** The device's name, chosen by the client. */
     device: Name,
-    /** The code with which a new device joins its person; '' for none. */
+    /** The code that adds a new device to an existing person, or '' for none. */
     code: Name,
-    /** For a new person. */
+    /** The nick to use if this creates a new person. */
     nick: Name,
-    /** Whether the person must have this nick: whoever has another one is refused. */
+    /** If true, the request is refused unless the person has exactly this nick. */
     named: flag,
-    /** Whether a new person is only a guest, and forgotten soon after leaving. */
+    /** Whether a new person is an anonymous user, who is forgotten soon after leaving. */
     guest: flag,
     /** `position`, `epoch` and `settled` say what the client has seen (`Seen` in chat/epochs.ts). */
     position: count,
     epoch: Name,
     settled: count,
-    /** The birth id of the log in which `position` was seen; '' if the client has seen none. */
+    /** The ID of the log in which the client saw `position`, or '' if it has seen no log. */
     birth: BirthId,
     resume: flag,
     visit: optional(Visit),
   }),
   /** `group` is an encoded Group (batch.ts) of the client's own session. Its bytes go into the log unchanged. */
   typed('submit', { group: bytes }),
-  /** The events after a position that concern this person. From now on it gets the presence of those who have the `watched` nicks, too. Commas are between them. */
+  /** Requests the person's events after a position. Also subscribes to the presence of the comma-separated `watched` nicks. */
   typed('read', { after: count, watched: optional(text) }),
   /** The last `limit` events of a room before an index (0: from the end). */
   typed('history', { id: count, room: text, before: count, limit: count }),
-  /** The last `limit` lines that match, before a position (0: from the end). */
+  /** Searches for the last `limit` matching messages before a position (0: from the end). */
   typed('search', { id: count, ...QUERY_FIELDS, before: count, limit: count }),
   typed('query', { id: count, what: QueryKind, name: text }),
-  /** How the line at `index` was agreed on; if that is 0, the event at `position`; if both are, the room's last line. */
+  /** Queries how an event was agreed on: the message at `index`, else the event at `position`, else (both 0) the last message. */
   typed('why', { id: count, room: text, index: count, position: count }),
-  /** The status of all servers. */
+  /** Queries the status of all servers. */
   typed('cluster', { id: count }),
-  /** The last line of a room up to `position`. If that is 0, the first at or after `time`, milliseconds since the epoch. */
+  /** Finds a room's last message up to `position` or, if that is 0, its first at or after `time` (epoch milliseconds). */
   typed('place', { id: count, room: text, time: count, position: count }),
-  /** The person writes in a room, or has stopped. It has no answer, may get lost, and is stored nowhere. */
+  /** The person has started or stopped typing in a room. Best effort: it has no response and is not stored. */
   typed('typing', { room: Name, on: flag }),
-  /** A piece of an upload of this person, by its index from 1. With the index 0 it only asks how far the upload is. */
+  /** Uploads one chunk of a file, by its 1-based index. Index 0 only queries the progress of the upload. */
   typed('piece', { id: count, file: FileId, index: count, bytes }),
-  /** At most `length` bytes of a file, or of its preview. It needs no session: the id of the file is the right to it. */
+  /** Downloads up to `length` bytes of a file or its preview. No session is needed: knowing the file ID grants access. */
   typed('content', { id: count, file: FileId, isPreview: flag, offset: count, length: count }),
-  /** The person has touched this device, or has put it away. It has no answer. While they are active, their pushes wait. */
+  /** The person has started or stopped using this device. No response. Their pushes are held back while they are active. */
   typed('active', { on: flag }),
   PushesRequest,
 );
@@ -148,18 +148,18 @@ export const NO_TIMELINE = { accepted: [], repeats: 0, steps: [] } as const;
 export const ServerGlance = record({
   id: ServerId,
   /**
-   * For servers other than the answering one, only some of these states can be told apart. `silent`: nothing was heard from the
-   * server for so long that it counts as gone. `differs`: its chat state differs from that of the answering server.
+   * For servers other than the answering one, only some of these states can be distinguished. `silent`: the server has sent
+   * nothing for so long that it counts as down. `differs`: its chat state differs from that of the answering server.
    */
   state: oneOf([...SERVER_STATES, 'silent', 'differs']),
-  /** How many rounds it has committed. */
+  /** The number of rounds that the server has committed. */
   committed: count,
-  /** How many rounds fewer than the server that has committed most. */
+  /** How many rounds the server is behind the one that has committed the most. */
   lag: count,
   clients: count,
-  /** Milliseconds since it was last heard; 0 for the answering server. */
+  /** The time since the last message from the server. 0 for the answering server. */
   silentMs: count,
-  /** It has erased all that was deleted up to this position. */
+  /** The server has erased from its disk everything that was deleted up to this position. */
   erased: count,
 });
 export type ServerGlance = Of<typeof ServerGlance>;
@@ -171,18 +171,18 @@ export type GlanceState = ServerGlance['state'];
 const AckRun = record({ firstSeq: runStart, count: countTo(MAX_RUN), firstPosition: runStart, round: count });
 export type AckRun = Of<typeof AckRun>;
 
-/** A room or conversation: its name, how many lines it has, and the index of the last one that the person has read. */
+/** A room or conversation: its name, its message count, and the index of the last message that the person has read. */
 const RoomState = record({ name: text, lines: count, read: count });
 export type RoomState = Of<typeof RoomState>;
 
 /**
- * Whether somebody is here, and their away text; '' if they are not away. `before`: the nick that they had until now. `person`: their
- * number; 0 if they were forgotten.
+ * A person's online state and away text ('' if not away). `before` is their nick before this update. `person` is their number, or
+ * 0 if the chat has forgotten them.
  */
 const Presence = record({ before: text, nick: text, person: count, online: flag, away: text });
 export type Presence = Of<typeof Presence>;
 
-/** With the id 0, nobody has asked: the answer has changed. */
+/** The response to a `query`. With `id` 0 it is unsolicited, and reports that the result has changed. */
 const QueryAnswer = {
   type: 'answer',
   ...converted(
@@ -192,12 +192,12 @@ const QueryAnswer = {
   ),
 };
 
-/** An error code: the session has too many questions without an answer, so this one was ignored. Ask again later. */
+/** An error code: the session has too many outstanding queries, so this one was ignored. Retry later. */
 export const TOO_MANY_QUESTIONS = 'too-many-questions';
 
-/** New messages are added at the end. */
+/** Add new messages at the end, because a message's type is encoded as its index. */
 export const ServerMessage = union(
-  /** The client signs the nonce to open a session on this attachment. */
+  /** The client signs the nonce to open a session. The nonce is valid only for the current assignment. */
   typed('challenge', { nonce: bytesOf(NONCE_BYTES) }),
   typed('welcome', {
     session: SessionId,
@@ -208,20 +208,17 @@ export const ServerMessage = union(
     birth: BirthId,
     /** The log's time, milliseconds since the epoch. */
     time: count,
-    /** The sequence of the session's last command in the log. */
+    /** The sequence number of the session's last command in the log. */
     lastSeq: count,
-    /** The rooms that the person is in, and their conversations with lines that they have not read. */
+    /** The rooms that the person is in, and their conversations with unread messages. */
     rooms: listOf(RoomState),
-    /** The person's number; 0 for a device that only reads. */
+    /** The person's number, or 0 for a read-only device. */
     person: count,
   }),
   typed('refused', {
     /** The session that was refused or has ended. The client may have another one by the time that this arrives. */
     session: text,
-    /**
-     * The nick that the client asked for in its `open`. It may have asked for another one since. '' if the session was open and
-     * has ended.
-     */
+    /** The nick from the refused `open`; the client may have sent another `open` since. '' if an open session has ended. */
     nick: text,
     code: text,
     message: text,
@@ -229,8 +226,8 @@ export const ServerMessage = union(
   typed('acks', { runs: listOf(AckRun) }),
   typed('failed', { seq: count, code: text, message: text, round: count }),
   /**
-   * Committed events, in order of position. Lines that the session posted come back to it here, with the sequence of their
-   * command, and get no other acknowledgement. `epoch` is that of the last event.
+   * Committed events, in order of position. The session's own messages come back here with the sequence number of their command,
+   * which is their only acknowledgement. `epoch` is the epoch of the last event.
    */
   typed('deliver', { epoch: Name, runs: WireRuns }),
   /**
@@ -239,13 +236,13 @@ export const ServerMessage = union(
    */
   typed('page', { after: count, through: count, live: flag, epoch: Name, runs: WireRuns }),
   /**
-   * The answer to `history`. `more`: whether there are earlier events. `later`: the events that have one of these lines as their
-   * target, up to now.
+   * The response to `history`. `more`: whether there are earlier events. `later`: the events up to now that target one of these
+   * messages, such as reactions.
    */
   typed('history', { id: count, room: text, runs: WireRuns, more: flag, later: WireRuns }),
   /**
-   * The answer to `search`, newest first. Lines from the position `before` on have been searched; ask again for those before it.
-   * 0: all have been. `indexed`: below 100, the index has only the oldest so many percent of the log.
+   * The response to `search`, newest first. Positions from `before` on were searched; repeat the query with it to continue,
+   * unless it is 0. `indexed` is the percentage of the log, from its start, that the search index covers.
    */
   typed('found', { id: count, runs: WireRuns, before: count, indexed: countTo(100) }),
   QueryAnswer,
@@ -255,11 +252,11 @@ export const ServerMessage = union(
     id: count,
     /** The answering server. */
     server: ServerId,
-    /** The ballot of the leader that it follows; counter and server are 0 if there is none. */
+    /** The ballot of the leader that the answering server follows. Counter and server are 0 if there is no leader. */
     ballot: Ballot,
     servers: listOf(ServerGlance, MAX_SERVERS),
   }),
-  /** `index` is 0 if there is no such line. `position` is the line's, if a position was asked for. */
+  /** `index` is 0 if no message matches. `position` is the message's position, if the query was by position. */
   typed('place', { id: count, index: count, position: count }),
   /**
    * A request was refused: `message` says why. `seq` is the sequence of its first command; 0 if it has none or cannot be
@@ -271,20 +268,20 @@ export const ServerMessage = union(
   /** The session posts too fast. Its commands wait, and at most `perSecond` of them are proposed each second. */
   typed('slowed', { perSecond: count }),
   /**
-   * People who came or went, or changed their away text or nick. It goes to themselves, to those who share a room or conversation with them,
-   * and to those who watch them. Messages of the same `edition` may repeat somebody.
+   * People who went online or offline, or changed their away text or nick. Sent to themselves, to those who share a room or
+   * conversation with them, and to their watchers. Updates with the same `edition` (batch number) may repeat a person.
    */
   typed('presence', { position: count, edition: count, people: listOf(Presence) }),
-  /** Has no content. The number in its routing frame shows the client whether earlier messages were lost. */
+  /** An empty message. The sequence number in its routing frame lets the client detect that earlier messages were lost. */
   typed('alive', {}),
-  /** Somebody else writes in one of the person's rooms, or has stopped. `person`: their number. */
+  /** Another person has started or stopped typing in one of the recipient's rooms. `person` is the typist's number. */
   typed('typing', { room: text, nick: text, person: count, on: flag }),
-  /** The answer to `piece`: how many pieces the log has, and how the file has to be cut. */
+  /** The response to an uploaded chunk: how many chunks the log has, and the sizes in which to split the file. */
   typed('stored', { id: count, pieces: count, pieceBytes: countFrom(1), previewBytes: count }),
-  /** The answer to `content`, maybe with fewer bytes. `media` and `size` are the type and the length of all of it. */
+  /** The response to `content`, possibly shorter than requested. `media` and `size` are the media type and the total length. */
   typed('content', { id: count, media: text, size: count, bytes }),
   PushesAnswer,
-  /** The next answer to `pushes` may differ from the last one. */
+  /** Prompts the push gateway to poll again, because the response to `pushes` may have changed. */
   typed('pushes-due', {}),
 );
 export type ServerMessage = Of<typeof ServerMessage>;

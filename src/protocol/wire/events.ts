@@ -1,7 +1,7 @@
 /**
- * How events are sent and stored. Consecutive lines of one speaker in the same room and round are one run: it has the common
- * fields once, and one text for each line. So a hundred lines in a row need little more space than their texts. No feature is known
- * here: a kind is a number, and its details are a text.
+ * How events are sent and stored. Consecutive messages by one author in the same room and round form a *run*, which has the
+ * common fields once and one text per message. A hundred messages in a row thus need little more space than their texts. The
+ * encoding is independent of chat features: a kind is a number, and its details are a string.
  */
 
 import type { ChatEvent } from '../../chat/events';
@@ -10,10 +10,10 @@ import { EventKind, LINES } from '../../chat/kinds';
 import { Texts, textsTo } from '../../chat/text';
 import { checked, converted, count, countTo, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 
-/** Events in one run, at most. */
+/** The maximum number of events in one run. */
 export const MAX_RUN = 256 * 1024;
 
-/** The first number of a run, which goes up by one with each event. It is small enough that the last one is still exact. */
+/** A run's first sequence number, position or index. Bounded so that the number of its last event is still a safe integer. */
 export const runStart = countTo(Number.MAX_SAFE_INTEGER - MAX_RUN);
 
 const EventTexts = textsTo(MAX_RUN);
@@ -22,7 +22,7 @@ const NOT_LINES = 'several events that are not lines in one run';
 /** An event as one reader sees it. The room of a conversation is `@` + the other person's nick. */
 export type WireEvent = ChatEvent;
 
-/** Most runs have none of these. In a row, 0 or '' stands for none. */
+/** Optional fields of a run, which most runs lack. On the wire, 0 or '' stands for undefined. */
 const maybeCount = converted(
   count,
   (value) => value || undefined,
@@ -61,7 +61,7 @@ const WireRun = checked(
 );
 export type WireRun = Of<typeof WireRun>;
 
-/** Gives the same result as `WireRun.read` in a quarter less time: clients read very many runs. */
+/** A hand-written `WireRun.read` that takes a quarter less time. It matters because clients decode very many runs. */
 function readRun(row: readonly unknown[], at: number, name: string): WireRun {
   const kind = EventKind.read(row, at, 'kind');
   const texts = EventTexts.read(row, at + 9, 'texts');
@@ -85,10 +85,10 @@ function readRun(row: readonly unknown[], at: number, name: string): WireRun {
   };
 }
 
-/** A list of runs. Writing it joins runs that continue each other. */
+/** A list of runs. Encoding it merges adjacent runs where the second continues the first. */
 export const WireRuns = converted(listOf({ ...WireRun, read: readRun }), (runs) => runs, joined);
 
-/** Joins runs that continue each other. */
+/** Merges adjacent runs that have consecutive numbers and otherwise equal fields. */
 function joined(runs: readonly WireRun[]): readonly WireRun[] {
   const longer: WireRun[] = [];
   let parts: Texts[] = [];

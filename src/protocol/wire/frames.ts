@@ -1,12 +1,12 @@
 /**
- * The routing frame: the first of the two frames of every message between clients, balancer and servers. The balancer reads
- * only this frame. It passes on the second one, the payload, unread.
+ * The routing frame: the first of the two frames of every message between clients, balancer and servers. The balancer reads only
+ * this frame. It forwards the second one, the payload, unread.
  *
  *   client  ── hello, data, ping, bye ──────────▶ balancer ── beat, attach, data, gone, refused ─▶ server
  *   client  ◀─ attached, wait, data, check, … ── balancer ◀── beat, data, detach, leaving ─────── server
  *
- * An **attachment** is one assignment of one client to one server: a number that the balancer gives out, new for each
- * assignment. So a late message from an earlier assignment never reaches the wrong client or server.
+ * An **assignment** binds one client to one server. The balancer identifies each assignment by a new number, so a late message
+ * from an earlier assignment never reaches the wrong client or server.
  */
 
 import { invariant } from '../../lib/assert';
@@ -30,9 +30,9 @@ import { MAX_SERVERS, ServerId } from '../../paxos/ballot';
 import { readU32, writeU32 } from './bytes';
 import { MAX_FAN_OUT } from './limits';
 
-/** The newest version of the protocol that this program speaks. Servers use it among themselves once the log switches it on. */
+/** The newest protocol version that this program supports. Servers use it among themselves once the log enables it. */
 export const PROTOCOL_VERSION = 18;
-/** The oldest one. Routing frames and the messages of clients have only been added to since, so they carry this number. */
+/** The oldest supported version. Routing frames and client messages carry it, as they have only had additions since. */
 export const OLDEST_VERSION = 17;
 export const SPOKEN_VERSIONS = versionsUpTo(PROTOCOL_VERSION);
 
@@ -52,13 +52,13 @@ const Token = count;
 export type Token = number;
 
 const ClusterName = textLike(/^[\w.-]{0,64}$/, 'the name of a cluster');
-/** Random for each process: 16 hexadecimal digits. */
+/** Identifies a running process: 16 random hexadecimal digits. */
 const Instance = textLike(/^[0-9a-f]{16}$/, 'an instance');
 const version = countTo(255);
 
 /**
- * A client that a payload is for. `number` counts the payloads that the server has sent to this attachment: 1, 2, 3, …, modulo
- * 2³². A gap tells the client that payloads were lost, and it reads what it missed.
+ * A recipient of a payload. `number` counts the payloads that the server has sent on this assignment: 1, 2, 3, …, modulo 2³².
+ * From a gap the client detects lost payloads, and then reads what it missed.
  */
 export interface Addressee {
   readonly attachment: Attachment;
@@ -68,35 +68,35 @@ export interface Addressee {
 // ---- Between a client and the balancer ----------------------------------------------------------------------------
 
 export const FromClient = union(
-  /** I want a server. `previous`: the server that served me last; 0 for none. `cluster`: its name, or '' for any cluster. */
+  /** Requests a server. `previous` is the client's last server, or 0. `cluster` is the expected name, or '' for any. */
   typed('hello', { version, cluster: ClusterName, previous: ServerId }),
-  /** I am here. `token`: the last one that I was told, 0 for none. It shows that I have read all that came before it. */
+  /** A keepalive. `token` is the last token received, or 0. It proves that the client has read everything before it. */
   typed('ping', { attachment: Attachment, token: Token }),
   typed('bye', { attachment: Attachment }),
-  /** Asks how the balancer is; needs no hello. */
+  /** Requests the balancer's status. Needs no prior `hello`. */
   typed('info-request', {}),
 );
 
 /** From a client to the balancer. */
 export type ClientFrame =
   | Of<typeof FromClient>
-  /** The payload is for the server of this attachment. */
+  /** The payload is for the server of this assignment. */
   | { readonly type: 'data'; readonly attachment: Attachment };
 
-/** Why a client got this attachment. */
+/** Why a client got a new assignment. */
 const AttachReason = oneOf([
   'new',
   /** Any reason that is not in this list. */
   'moved',
-  /** The client did not read. */
+  /** The client did not keep up with reading its messages. */
   'lagged',
   'balancer-restarted',
-  /** Its server closed its connection, or is silent. */
+  /** The previous server closed its connection or timed out. */
   'lost',
-  /** Its server was stopped as it should be. */
+  /** The previous server shut down cleanly. */
   'left',
   'cannot-serve',
-  /** Its server had another history than the others. */
+  /** The previous server's history differed from that of the others. */
   'differed',
 ]);
 export type AttachReason = Of<typeof AttachReason>;
@@ -116,7 +116,7 @@ const BalancerInfo = record({
 export type BalancerInfo = Of<typeof BalancerInfo>;
 
 export const ToClient = union(
-  /** You are served by this server now: open your session there. */
+  /** The client is now assigned to this server, and should open its session there. */
   typed('attached', {
     attachment: Attachment,
     server: ServerId,
@@ -125,16 +125,16 @@ export const ToClient = union(
     unservedMs: count,
     cluster: ClusterName,
   }),
-  /** No server for you yet: `connected` of `needed` servers are there. An attachment that you had is void. */
+  /** No server is available yet: `connected` of `needed` servers are up. Any previous assignment is void. */
   typed('wait', { reason: WaitReason, connected: count, needed: count }),
   typed('pong', { token: Token }),
-  /** Much was sent to you. Ping at once with this token: until you do, you get nothing more. */
+  /** Flow control: the client must ping with this token at once, and is sent nothing more until it does. */
   typed('check', { token: Token }),
-  /** You send more than `framesPerSec` frames a second: some were dropped unread. */
+  /** The client exceeded the rate limit of `framesPerSec` frames per second, so some frames were dropped unread. */
   typed('throttled', { framesPerSec: count }),
-  /** I do not know you, or not this attachment: say hello (again). */
+  /** The balancer does not know this client or assignment. The client must send `hello` (again). */
   typed('unknown', {}),
-  /** Another cluster, another version: do not try again. */
+  /** The client is of another cluster or protocol version, and must not retry. */
   typed('refused', { reason: textTo(255) }),
   typed('info', { info: BalancerInfo }),
 );
@@ -145,18 +145,18 @@ export type ToClientFrame = Of<typeof ToClient> | ({ readonly type: 'data' } & A
 // ---- Between a server and the balancer ----------------------------------------------------------------------------
 
 export const FromServer = union(
-  /** Registers the server. Repeated as a sign of life. */
+  /** Registers the server with the balancer, and is repeated as a heartbeat. */
   typed('beat', {
     version,
     cluster: ClusterName,
     server: ServerId,
-    /** Tells a restarted server from a second one with its id. */
+    /** Distinguishes a restarted server from a second process with the same server ID. */
     instance: Instance,
-    /** Whether it can serve clients now: there is a leader, and this server has caught up. */
+    /** Whether the server can serve clients now: there is a leader, and this server has caught up. */
     serving: flag,
-    /** Whether it is the leader. */
+    /** Whether the server is the leader. */
     leads: flag,
-    /** Whether it knows of a living leader with a majority. */
+    /** Whether the server sees a live leader with a majority. */
     majority: flag,
     /**
      * Whether this cluster has served clients before. Then a restarted balancer waits only for a majority of the servers, not
@@ -165,9 +165,9 @@ export const FromServer = union(
     established: flag,
     clients: count,
   }),
-  /** The server has ended this attachment. The client has to say hello again. */
+  /** The server has ended this assignment. The client has to send `hello` again. */
   typed('detach', { attachment: Attachment }),
-  /** Move my clients: this server is stopped, or its history differs from that of a majority. */
+  /** Asks the balancer to move this server's clients: it is shutting down, or its history differs from the majority's. */
   typed('leaving', { differs: flag }),
 );
 
@@ -180,7 +180,7 @@ export type ServerFrame =
 const RefuseReason = oneOf(['unknown-server', 'duplicate-server', 'other-cluster', 'other-version']);
 export type RefuseReason = Of<typeof RefuseReason>;
 
-/** What people read about a refusal: what is wrong, and what to do. */
+/** The text shown for each refusal: what is wrong, and what to do. */
 export const REFUSAL_WORDS: Readonly<Record<RefuseReason, string>> = {
   'unknown-server':
     'the balancer has no server of this id in its configuration; give balancer and servers the same one',
@@ -192,8 +192,8 @@ export const REFUSAL_WORDS: Readonly<Record<RefuseReason, string>> = {
 
 export const ToServer = union(
   /**
-   * I am here; `instance` is new for each balancer process and registration: attachments that were given out under another one
-   * are void.
+   * The balancer's heartbeat. `instance` is new for each balancer process and each registration. Assignments made under another
+   * instance are void.
    */
   typed('beat', { instance: Instance, connected: count, needed: count }),
   typed('attach', { attachment: Attachment }),
@@ -213,7 +213,7 @@ export type ToServerFrame = Of<typeof ToServer> | { readonly type: 'data'; reado
 
 const KINDS = { client: 1, toClient: 2, server: 3, toServer: 4 } as const;
 const DATA = 16;
-/** The most bytes of a frame in JSON. A longer one is refused before it is parsed, which would keep the balancer busy. */
+/** The maximum size of a JSON frame. A longer one is refused unparsed, so that parsing cannot tie up the balancer. */
 const MAX_JSON_BYTES = 2048;
 
 const encoder = new TextEncoder();
@@ -295,7 +295,7 @@ function read<Frame>(kind: number, schema: Schema<Frame>, bytes: Uint8Array): Fr
   }
 }
 
-/** A large frame counts as several towards the limit that `throttled` names. This says how many. */
+/** How many frames a message counts as towards the rate limit (see `throttled`). A large payload counts as several. */
 export function countedFrames(payloadBytes: number, frameBytes: number): number {
   return 1 + Math.floor(payloadBytes / frameBytes);
 }

@@ -3,17 +3,17 @@
  * (chat/limits.ts).
  */
 
-/** Bytes of one payload. The largest is a page of the log with batches as large as a configuration allows. */
+/** The maximum size of a payload. The largest real one is a page of the log with the largest configurable batches. */
 export const MAX_PAYLOAD_BYTES = 8 * 1024 * 1024;
-/** Bytes of a payload from a client: enough for a full group of commands or the longest text. */
+/** The maximum size of a payload from a client: enough for a full group of commands or the longest text. */
 export const MAX_REQUEST_BYTES = 128 * 1024;
 /** How deep arrays may nest. */
 export const MAX_DEPTH = 10;
-/** Values in one payload, including those in its arrays. */
+/** The maximum number of values in a payload, including those in nested arrays. */
 export const MAX_VALUES = 1024 * 1024;
-/** Values in a request from a client. An encoded group in it counts as one. */
+/** The maximum number of values in a client request. An encoded group of commands counts as one value. */
 export const MAX_REQUEST_VALUES = 24;
-/** Values in one entry of a batch: enough for a full group, with seven values for each command, its array included. */
+/** The maximum number of values in a batch entry: enough for a full group, at seven per command including its array. */
 export const MAX_ENTRY_VALUES = 32 * 1024;
-/** Clients that one payload may be addressed to. */
+/** The maximum number of clients that one payload may be addressed to. */
 export const MAX_FAN_OUT = 256 * 1024;

@@ -1,4 +1,4 @@
-/** The one place that knows msgpackr: packing arrays, and unpacking only what `scan` let through. */
+/** The only module that uses msgpackr. It packs arrays, and unpacks only bytes that `scan` has validated. */
 import { Packr, Unpackr } from 'msgpackr';
 import { fromRow, isCount, type Schema, SchemaError, toRow } from '../../lib/schema';
 import { isSpoken, OLDEST_VERSION, PROTOCOL_VERSION, versionsUpTo } from './frames';
@@ -15,7 +15,7 @@ export interface Bad {
   readonly bad: string;
 }
 
-/** The most bytes that are decoded, and the most values in them. */
+/** Decoding limits: the maximum size in bytes, and the maximum number of values. */
 export interface PayloadBounds {
   readonly bytes: number;
   readonly values: number;
@@ -23,7 +23,7 @@ export interface PayloadBounds {
 
 const WIDEST: PayloadBounds = { bytes: MAX_PAYLOAD_BYTES, values: MAX_VALUES };
 
-/** The result can be sent without copying it. Do not change it. */
+/** Encodes an array as msgpack. The result can be sent without copying, and must not be modified. */
 export function pack(value: readonly unknown[]): Buffer {
   return packr.pack(value);
 }
@@ -67,7 +67,7 @@ function restoreBoms(row: readonly unknown[], bomTexts: readonly Uint8Array[]): 
 
 // ---- Payloads -----------------------------------------------------------------------------------------------------
 
-/** A payload: the protocol's version and the cluster's name, then the fields of the message. */
+/** Encodes a payload: the protocol version and the cluster name, followed by the fields of the message. */
 export function packPayload<Value>(
   cluster: string,
   schema: Schema<Value>,
@@ -77,7 +77,7 @@ export function packPayload<Value>(
   return pack([version, cluster, ...toRow(schema, value)]);
 }
 
-/** Never throws. Returns Bad also for another protocol version or another cluster. */
+/** Decodes a payload. Never throws: returns Bad for malformed bytes, an unsupported version or another cluster. */
 export function unpackPayload<Value>(
   cluster: string,
   schema: Schema<Value>,

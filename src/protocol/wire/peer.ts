@@ -1,6 +1,6 @@
 /**
- * The payloads between servers: `[version, cluster, birth, from, question, clock, message, tip]`. A message belongs to Paxos, or it
- * asks for or brings a status, a file of the store or a digest.
+ * The payloads between servers: `[version, cluster, log ID, from, request number, clock, message, tip]`. A message is either part
+ * of Paxos, or requests or carries a status, a file of the store or a digest.
  */
 
 import { MemberChange, Ticket } from '../../chat/cluster';
@@ -31,7 +31,7 @@ import { type Bad, packPayload, unpackPayload } from './msgpack';
 
 // ---- The status of a server ---------------------------------------------------------------------------------------
 
-/** A whole number that may be negative. */
+/** A signed integer, zigzag-encoded as an unsigned one. */
 const difference = converted(
   count,
   (written) => (written % 2 === 0 ? written / 2 : -(written + 1) / 2),
@@ -42,9 +42,9 @@ export const ServerStatus = record({
   id: ServerId,
   pid: count,
   state: oneOf(SERVER_STATES),
-  /** How much of the history it has received while it restores, 0 to 1000; otherwise 1000. */
+  /** The progress of fetching the history while the server restores, 0 to 1000. Otherwise 1000. */
   restored: countTo(1000),
-  /** `counter.server`, the ballot it follows or leads. */
+  /** The ballot that the server follows or leads, as `counter.server`. */
   ballot: text,
   leader: ServerId,
   committed: count,
@@ -52,14 +52,14 @@ export const ServerStatus = record({
   clients: count,
   uptimeMs: count,
   birth: BirthId,
-  /** The last position applied and a digest of the chat state there: equal on all servers at equal rounds. */
+  /** The last applied position, and a digest of the chat state there. Both are equal on all servers at the same round. */
   position: count,
   digest: text,
   /** The servers whose chat state differed from this server's when they were last compared. */
   differs: listOf(ServerId, MAX_SERVERS),
-  /** How far its clock is ahead of most servers' clocks, milliseconds; negative: behind; 0: no difference that matters. */
+  /** How far the server's clock is ahead of most servers' clocks. Negative if behind, and 0 if the skew is negligible. */
   clockAheadMs: difference,
-  /** How many files there are, and how many bytes of their quota they take. */
+  /** The number of uploaded files, the bytes that they use, and the quota in bytes. */
   files: count,
   fileBytes: count,
   fileQuota: count,
@@ -76,24 +76,24 @@ const StatusReply = typed('StatusReply', { status: ServerStatus });
  * state.
  */
 const StateDigest = typed('StateDigest', {
-  /** The state is the one after all rounds below this one. */
+  /** The digest is of the state after all rounds below this one. */
   round: count,
   digest: text,
-  /** A digest of the values of the rounds from `since` on, with all their texts. It is stored nowhere. */
+  /** A digest of the log values from round `since` on, including all their texts. It is not persisted. */
   values: text,
   since: count,
   /** For each other server: the latest round at which its state was the same as the sender's. */
   equal: listOf(record({ server: ServerId, round: count }), MAX_SERVERS),
-  /** The sender has erased all that was deleted up to this position. */
+  /** The sender has erased from its disk everything that was deleted up to this position. */
   erased: count,
-  /** What is free on its disk, if it knows. */
+  /** The free space on the sender's disk, if known. */
   freeBytes: optional(count),
 });
 export type StateDigest = Of<typeof StateDigest>;
 
 // ---- For `synod status --watch` and `synod doctor` ----------------------------------------------------------------
 
-/** What a server has counted since its start. `agreeUs`: how long it took to agree on these rounds, in all. */
+/** A server's counters since it started. `agreeUs` is the total time that it took to agree on the counted rounds. */
 const Traffic = record({ uptimeMs: count, posts: count, rounds: count, agreeUs: count });
 export type Traffic = Of<typeof Traffic>;
 
@@ -101,10 +101,10 @@ const TrafficRequest = typed('TrafficRequest', {});
 
 const TrafficReply = typed('TrafficReply', { traffic: Traffic });
 
-/** Safe to print. */
+/** Printable ASCII without spaces, so it is safe to write to a terminal. */
 const word = textLike(/^[!-~]{0,300}$/, 'a word');
 
-/** What came of trying to connect to a port. */
+/** The result of a connection attempt to a port. */
 const Reach = oneOf([
   'open',
   'closed',
@@ -117,24 +117,24 @@ const Reach = oneOf([
 ]);
 export type Reach = Of<typeof Reach>;
 
-/** `syncUs` is the median of some syncs. `error` is the system's code if they failed, else ''. */
+/** `syncUs` is the median time of several test syncs. `error` is the system error code if they failed, else ''. */
 const DiskCheck = record({ syncUs: count, error: word, freeBytes: count, sizeBytes: count, isMemory: flag });
 export type DiskCheck = Of<typeof DiskCheck>;
 
-/** What a process found on its host. */
+/** The results of the checks that a process ran on its host for `synod doctor`. */
 const Checkup = record({
   version: word,
   protocol: count,
-  /** A digest of its list of public keys; '' if that cannot be used. */
+  /** A digest of the host's list of public keys, or '' if the list is unusable. */
   keys: word,
-  /** A digest of what all hosts should have configured alike. */
+  /** A digest of the settings that should be the same on all hosts. */
   settings: word,
   ports: listOf(record({ address: word, reach: Reach }), 256),
   disk: optional(DiskCheck),
 });
 export type Checkup = Of<typeof Checkup>;
 
-/** A checkup takes seconds. So the first question begins it, and later ones get it once it is done. */
+/** A checkup takes seconds, so the first request starts it, and later requests poll for the result. */
 const CheckupRequest = typed('CheckupRequest', { begin: flag });
 
 const CheckupReply = typed('CheckupReply', { checkup: optional(Checkup) });
@@ -145,18 +145,18 @@ const Ids = listOf(ServerId, MAX_SERVERS);
 
 const MemberReport = record({
   id: ServerId,
-  /** The newest version that it speaks, and the one that its log has switched on. */
+  /** The newest protocol version that the server supports, and the version that its log has enabled. */
   speaks: count,
   version: count,
   birth: BirthId,
   generation: count,
   members: Ids,
-  /** All that have ever been members. */
+  /** The IDs of all servers that have ever been members. */
   used: listOf(ServerId),
-  /** The servers whose broadcasts it gets. */
+  /** The servers whose broadcasts this server receives. */
   linked: Ids,
   committed: count,
-  /** How much of a peer's history it has received, 0 to 1000; undefined: it is not fetching one. */
+  /** The progress of fetching a peer's history, 0 to 1000. Undefined if the server is not fetching one. */
   restored: optional(countTo(1000)),
   votes: flag,
   leads: flag,
@@ -169,30 +169,30 @@ const MembersRequest = typed('MembersRequest', { change: optional(MemberChange) 
 
 const MembersReply = typed('MembersReply', { report: MemberReport });
 
-/** Asks the server to propose this. */
+/** Asks the server to propose a `Rescue`, with which the holder of a server's key grants admin access. */
 const RescueRequest = typed('RescueRequest', { rescue: Rescue });
 
-/** `refusal`: why it cannot be done; '' if it can. */
+/** `refusal` is the reason why the rescue is not possible, or '' if it is. */
 const RescueReply = typed('RescueReply', { isDone: flag, refusal: text });
 
 // ---- Files for a server that lacks them ---------------------------------------------------------------------------
 
-/** The highest round or position. File names have room for 15 digits. */
+/** A round or a position. The upper bound keeps it within the 15 digits of a file name. */
 const place = countTo(2 ** 47);
-/** How many milliseconds the receiver must wait before it asks again. */
+/** How many milliseconds the receiver must wait before its next request. */
 const wait = countTo(60_000);
 
 const FileName = textLike(/^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/, 'the name of a file');
 
-/** A file of the store that never changes. Its name has a hash of its content. */
+/** An immutable file of the store. Its name includes a hash of its content. */
 export const FileInfo = record({ name: FileName, bytes: countFrom(1, 2 ** 32) });
 export type FileInfo = Of<typeof FileInfo>;
 
-/** Asks for the latest snapshot. */
+/** Requests the name and round of the receiver's latest snapshot. */
 const FindSnapshot = typed('FindSnapshot', {});
 
 const LatestSnapshot = typed('LatestSnapshot', {
-  /** It has the chat after all rounds below this one; 0: there is no snapshot. */
+  /** The snapshot includes all rounds below this one. 0 if there is no snapshot. */
   round: place,
   /** The sender can send all values from this round on. */
   logFrom: place,
@@ -202,15 +202,15 @@ export type LatestSnapshot = Of<typeof LatestSnapshot>;
 
 const piece = { name: FileName, offset: count };
 
-/** Asks for a piece of a file, from `offset` on. */
+/** Requests a chunk of a file, starting at the byte `offset`. */
 const FetchPiece = typed('FetchPiece', piece);
 export type FetchPiece = Of<typeof FetchPiece>;
 
 const FilePiece = typed('FilePiece', {
   ...piece,
-  /** Empty if the sender does not have the file, or cannot read it yet: then `waitMs` says when to ask again. */
+  /** Empty if the sender lacks the file, or cannot read it yet. In the latter case, `waitMs` says when to retry. */
   bytes,
-  /** How long to wait before the next question. */
+  /** How long the receiver must wait before its next request. */
   waitMs: wait,
 });
 export type FilePiece = Of<typeof FilePiece>;
@@ -219,27 +219,27 @@ export type RestoreMessage = Of<typeof FindSnapshot> | LatestSnapshot | FetchPie
 
 // ---- Between servers that do not have the same log ----------------------------------------------------------------
 
-/** The sender has no log yet. `disk` is the name of its folder if that was restored, else '' (server/peers/founding.ts). */
+/** Announces that the sender has no log yet. `disk` names its data folder if restored, else '' (server/peers/founding.ts). */
 const Unborn = typed('Unborn', { disk: textLike(/^([0-9a-f]{16})?$/, 'the name of a folder') });
 export type Unborn = Of<typeof Unborn>;
 
-/** The answer to any question of a server that is not known to have the same log (server/peers/peer-logs.ts). */
+/** The response to any request from a server that is not known to have the same log (server/peers/peer-logs.ts). */
 const Declined = typed('Declined', { isForked: flag });
 export type Declined = Of<typeof Declined>;
 
-/** The most people in one `Typing`. */
+/** The maximum number of people in one `Typing` message. */
 export const MAX_TYPING = 32;
 
-/** Clients of the sender write in these rooms, or have stopped. People and rooms are named by their keys. */
+/** Typing indicators from the sender's clients: who has started or stopped typing in which room, both given by key. */
 const Typing = typed('Typing', { people: listOf(record({ person: text, room: text, on: flag }), MAX_TYPING) });
 export type Typing = Of<typeof Typing>;
 
-/** What servers say to each other. */
+/** The messages that servers exchange with each other, as opposed to those for command-line tools. */
 export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | Unborn | Declined | Typing;
 
 // ---- The payload --------------------------------------------------------------------------------------------------
 
-/** New messages are added at the end. */
+/** Add new messages at the end, because a message's type is encoded as its index. */
 export const PeerMessage = union(
   ...PaxosMessage.members,
   StatusRequest,
@@ -263,11 +263,11 @@ export const PeerMessage = union(
 );
 
 export const PeerEnvelope = record({
-  /** The birth id of the sender's log; '' if it has none yet. */
+  /** The ID of the sender's log, or '' if it has no log yet. */
   birth: BirthId,
   /** The id of the sender; 0 if the sender is not a server. */
   from: ServerId,
-  /** On REQ/REP: the number of the question, which its answer repeats. On PUB/SUB: the newest version that the sender speaks. */
+  /** On REQ/REP: the request number, which the response echoes. On PUB/SUB: the sender's newest protocol version. */
   question: count,
   /** The time on the sender's clock, milliseconds since the epoch; 0 if the sender is not a server. */
   wallMs: count,
@@ -278,7 +278,7 @@ export const PeerEnvelope = record({
 export type PeerEnvelope = Of<typeof PeerEnvelope>;
 
 export interface PeerCodec {
-  /** @param version receivers that do not speak it drop the message. By default the oldest one */
+  /** @param version the protocol version, by default the oldest. Receivers that do not support it drop the message */
   encodePeer(envelope: PeerEnvelope, version?: number): Buffer;
   /**
    * Returns Bad for malformed bytes, another protocol version or another cluster. Texts and long binary fields of the result
@@ -287,7 +287,7 @@ export interface PeerCodec {
   decodePeer(bytes: Uint8Array): PeerEnvelope | Bad;
 }
 
-/** @param speaks the newest version that it reads */
+/** @param speaks the newest protocol version that the codec accepts */
 export function createPeerCodec(cluster: string, speaks?: number): PeerCodec {
   return {
     encodePeer: (envelope, version) => packPayload(cluster, PeerEnvelope, envelope, version),

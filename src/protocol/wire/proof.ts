@@ -1,8 +1,8 @@
 /**
- * How a client proves which device it runs on. Each device has an Ed25519 key (RFC 8032). The server gives each attachment a
- * nonce. The client signs the nonce together with the balancer's public key, the cluster's name and the session's id. So the
- * signature is useless on another attachment, for another session or in another cluster. A false cluster gains nothing by
- * taking the real one's name and passing on its nonce.
+ * Device authentication by challenge and response. Each device has an Ed25519 key (RFC 8032). The server issues a nonce for each
+ * assignment of a client. The client signs the nonce together with the balancer's public key, the cluster name and the session
+ * ID, so the signature cannot be replayed on another assignment, session or cluster. A fake cluster gains nothing by using the
+ * real one's name and relaying its nonce.
  */
 
 import { sha256 } from '#crypto';
@@ -12,7 +12,7 @@ import { isSignature } from '../../lib/signer';
 export const SALT_BYTES = 16;
 export const NONCE_BYTES = 32;
 
-/** All signed bytes begin with this text. Whatever else the key signs does not, so those signatures are never valid here. */
+/** A domain separation prefix. Nothing else that the key signs begins with it, so no other signature is valid here. */
 const CONTEXT = 'synod open 1\0';
 const ENCODER = new TextEncoder();
 
@@ -24,16 +24,16 @@ export function sessionOf(key: Uint8Array, salt: Uint8Array): SessionId {
   return sha256(Uint8Array.of(...key, ...salt)).slice(0, 16);
 }
 
-/** What the log has of the code with which a device joins a person. Upper and lower case are the same, as are signs between them. */
+/** The hash that the log stores for a code that adds a device to a person. Ignores case and separators in the code. */
 export function hashOfCode(code: string): string {
   const plain = code.toUpperCase().replace(/[^0-9A-Z]/g, '');
   return plain && sha256(ENCODER.encode(`synod device ${plain}`)).slice(0, 32);
 }
 
-/** What the key's owner signs to open a session on an attachment. */
+/** The values that a device signs to open a session. */
 export interface Proven {
   readonly nonce: Uint8Array;
-  /** The public key of the balancer that the client reached, in Z85; '' where nobody has keys. */
+  /** The public key of the balancer that the client reached, in Z85. '' if the cluster runs without encryption. */
   readonly balancer: string;
   readonly cluster: string;
   readonly session: SessionId;
@@ -44,7 +44,7 @@ export function proofOf<Signature>(signer: { sign(bytes: Uint8Array): Signature 
   return signer.sign(signedBytes(proven));
 }
 
-/** Whether the signature is that of the key's owner. */
+/** Verifies a signature made by `proofOf` against the device's public key. */
 export function isProof(key: Uint8Array, signature: Uint8Array, proven: Proven): boolean {
   return isSignature(key, signedBytes(proven), signature);
 }

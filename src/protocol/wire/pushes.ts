@@ -1,20 +1,20 @@
-/** What a server tells the gateway that sends pushes (ADR 46). */
+/** The messages between a server and the gateway that sends push notifications, the *sender* (ADR 46). */
 import { CALLED_LINE, DESTINATION, MAX_CALLS, NEW_CALL } from '../../chat/features/push';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 
-/** How many pushes a sender has under way. */
+/** The maximum number of pushes that the sender has in flight. */
 export const MAX_UNDER_WAY = 512;
 
-/** `after`: the sender has added the calls up to this position. `busy`: see `packBusy`. */
+/** Polls for due pushes. The sender has added the notifications up to the position `after`. For `busy`, see `packBusy`. */
 export const PushesRequest = typed('pushes', { id: count, after: count, busy: bytes });
 export type PushesRequest = Of<typeof PushesRequest>;
 
-/** The subscriptions with a push under way, each with the number of its person. */
+/** Maps each subscription with a push in flight to the number of the person who owns it. */
 export type Busy = ReadonlyMap<number, number>;
 const NUMBER_BYTES = 8;
 
-/** As bytes, because a request may have only a few values. */
+/** Packs the map into one binary field, because a client request may hold only a few msgpack values. */
 export function packBusy(busy: Busy): Uint8Array {
   const view = new DataView(new ArrayBuffer(2 * NUMBER_BYTES * busy.size));
   for (const [at, number] of [...busy].flat().entries()) view.setFloat64(NUMBER_BYTES * at, number);
@@ -28,7 +28,7 @@ export function unpackBusy(packed: Uint8Array): Busy {
   return new Map(Array.from({ length }, (_, at) => [numberAt(2 * at), numberAt(2 * at + 1)]));
 }
 
-/** A call that is over. `room`: as the person calls it. `quietly`: the device need not be told. */
+/** A notification that no longer applies. `room` is the name that the person sees. 'quietly' needs no push to the device. */
 const EndedCall = record({
   ...CALLED_LINE,
   room: text,
@@ -37,7 +37,7 @@ const EndedCall = record({
 });
 export type EndedCall = Of<typeof EndedCall>;
 
-/** The next push of a subscription: one line, or else calls that are over. `person`: the number of who has it. */
+/** The next push for a subscription: either one message or a list of ended notifications. `person` is the owner's number. */
 const DuePush = record({
   subscription: count,
   ...DESTINATION,
@@ -50,16 +50,16 @@ export type DuePush = Of<typeof DuePush>;
 
 export const PushesAnswer = typed('pushes', {
   id: count,
-  /** Who sends. Only `you` gets calls and pushes. */
+  /** Which gateway is the push sender. Notifications and pushes are included only if it is `you`. */
   sender: oneOf(['you', 'nobody', 'another']),
-  /** Whether there is any subscription. */
+  /** Whether any push subscription exists. */
   isInUse: flag,
-  /** The calls of the lines up to `through`, which the sender has to add. The log knows that those up to `saved` were. */
+  /** The notifications for messages up to `through`, which the sender must add. The log has recorded those up to `saved`. */
   calls: listOf(record(NEW_CALL)),
   through: count,
   saved: count,
   pushes: listOf(DuePush),
-  /** When to ask again, unless `pushes-due` comes before. */
+  /** The delay before the next poll, unless `pushes-due` arrives earlier. */
   againMs: optional(count),
 });
 export type PushesAnswer = Of<typeof PushesAnswer>;

@@ -8,7 +8,7 @@ import { isUtf8 } from '#utf8';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { MAX_DEPTH } from './limits';
 
-/** What follows each first byte: a fixed number of bytes to skip, or one of the kinds below. */
+/** Maps the first byte of a msgpack value to a fixed number of bytes to skip, or to one of the negative kinds below. */
 const KINDS = new Int8Array(256);
 const REFUSED = -1;
 const BINARY = -2;
@@ -48,7 +48,7 @@ function kindOf(first: number): number {
   return REFUSED; // 0xc1, ext, float, map
 }
 
-/** For each array around the current one: how many of its values are still to come. */
+/** The stack of enclosing arrays: how many values remain in each. */
 const OPEN = new Uint32Array(MAX_DEPTH);
 
 /**
@@ -123,7 +123,7 @@ function isBomAt(bytes: Uint8Array, at: number): boolean {
   return bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf;
 }
 
-/** Most text is ASCII. Finding that out here, four bytes at a time, is faster than calling the native check. */
+/** Validates a string's length and UTF-8. Most text is ASCII, and checking that here is faster than the native `isUtf8`. */
 function isText(bytes: Uint8Array, from: number, length: number): boolean {
   if (length > MAX_STRING_BYTES) return false;
   const to = from + length;
