@@ -1,13 +1,13 @@
 /**
  * Makes a backup of a running cluster, from one of its servers:
  *
- *   1. gets its latest snapshot
- *   2. puts a mark into the log, and gets all rounds from the snapshot to the mark at least
- *   3. applies them, and compares the result with the server's digest
- *   4. gets the volumes that the backup lacks, and erases from them what was deleted
+ *   1. fetches the server's latest snapshot
+ *   2. commits a no-op marker to the log, and fetches all rounds from the snapshot to at least the marker
+ *   3. applies these rounds, and compares the result with the server's digest
+ *   4. fetches the segments that the backup lacks, and erases deleted data from them
  *
- * A post is acknowledged only when its round and all before are chosen, so the mark gets a later round. That is why the backup
- * has all that was acknowledged before it began, even if the server that it asks is behind or a deposed leader.
+ * A post is acknowledged only when its round and all earlier ones are chosen, so the marker gets a later round. The backup thus
+ * has everything acknowledged before it began, even if the source server is behind or is a deposed leader.
  */
 
 import { NO_SESSION } from '../chat/ids';
@@ -28,32 +28,32 @@ import type { KeptFile } from '../store/journal/storage';
 import type { Backup } from './folder';
 
 const ANSWER_MS = 3000;
-/** How often a question is asked while the server answers with nothing (server/peers/peer-requests.ts). */
+/** The maximum number of attempts for a request while the server's response is empty (server/peers/peer-requests.ts). */
 const MOST_REPEATS = 10;
-/** How often each server is tried, and the pause in between, in which they can elect a leader. */
+/** The number of passes over all servers, and the pause between passes, which gives them time to elect a leader. */
 const PASSES = 4;
 const PASS_PAUSE_MS = 1000;
-/** How long the mark may take to get into the log, and how often to look for it. */
+/** The timeout for the marker to be committed, and the interval for polling the log for it. */
 const MARK_MS = 5000;
 const POLL_MS = 20;
 
 export interface CopyOptions {
   readonly cluster: string;
-  /** By id. */
+  /** The connections to the servers, by server ID. */
   readonly servers: ReadonlyMap<number, Pick<Requester, 'ask'>>;
   readonly machine: Machine;
-  /** Puts no mark into the log, and copies what the server that is farthest knows to be committed. */
+  /** If true, no marker is written, and the backup copies the committed rounds of the most advanced server. */
   readonly withoutMajority: boolean;
 }
 
 export interface Copied {
   readonly snapshot: Snapshot;
   readonly server: number;
-  /** Of files and rounds. */
+  /** The total size of the fetched files and rounds. */
   readonly fetchedBytes: number;
 }
 
-/** @throws ExitError, StorageError; then the earlier backup still counts */
+/** Backs up a running cluster. @throws ExitError, StorageError; the previous backup then remains valid */
 export async function copyCluster(backup: Backup, options: CopyOptions): Promise<Copied> {
   const copy = new Copy(backup, options);
   const problems = new Map<number, string>();
@@ -80,7 +80,7 @@ export async function copyCluster(backup: Backup, options: CopyOptions): Promise
   throw new ExitError(EXIT.unreachable, `no backup was made: ${[...problems.values()].sort().join(', ')}; ${advice}`);
 }
 
-/** Without a majority nothing says which log is the cluster's. The one with more rounds may be left over from an earlier one. */
+/** Refuses if servers have different logs. Without a majority there is no way to choose: the longer log may be obsolete. */
 function refuseTwoLogs(statuses: readonly ServerStatus[]): void {
   const born = statuses.filter(({ birth }) => isBorn(birth));
   if (born.every(({ birth, differs }) => birth === born[0]?.birth && !born.some(({ id }) => differs.includes(id))))
@@ -90,18 +90,18 @@ function refuseTwoLogs(statuses: readonly ServerStatus[]): void {
   throw new ExitError(EXIT.data, `no backup was made, as the servers have different logs: ${logs}; ${advice}`);
 }
 
-/** The leader comes last: forwarded posts would wait behind the backup's questions. */
+/** Orders the servers to try. The leader is last, because forwarded posts would queue behind the backup's requests. */
 function inOrderOfUse(statuses: readonly ServerStatus[], { withoutMajority }: CopyOptions): readonly ServerStatus[] {
   const leads = ({ state }: ServerStatus) => Number(state === 'leader' && !withoutMajority);
   return statuses.toSorted((a, b) => leads(a) - leads(b) || b.applied - a.applied);
 }
 
-/** This server is of no use now. The message completes `server 2 …`. */
+/** A server cannot be used as the source right now. The message continues a sentence that begins with `server 2 …`. */
 class SourceError extends Error {}
 
 class Copy {
   private fetchedBytes = 0;
-  /** Files that were found whole, so that another attempt need not read them. */
+  /** The files already verified, so that a retry need not read them again. */
   private readonly whole = new Set<string>();
 
   constructor(
@@ -115,7 +115,7 @@ class Copy {
     if (leader === 0 && !withoutMajority) throw new SourceError('has no leader');
     const start = await this.latestSnapshot(source);
     const { chat = new ChatMachine(), volumes = [], round: first = 0 } = start ?? {};
-    // Rounds come before volumes, because a busy server soon cuts them off.
+    // Fetch the rounds before the segments, because a busy server soon truncates its log.
     const values = withoutMajority ? [] : await this.valuesToMark(source, first);
     const { applied, digest } = await source.status();
     if (applied < first + values.length) throw new SourceError('was restarted');
@@ -127,7 +127,7 @@ class Copy {
     const history = historyOf(start);
     for (const [at, value] of values.slice(0, applied - first).entries()) {
       const batch = decodeBatch(value);
-      // Servers skip these as well: a round without a value, above all.
+      // Skip undecodable values, as servers do. Most are rounds with an empty value.
       if (!('bad' in batch)) history.onApplied(chat.apply(first + at, batch));
     }
     // Until an upgrade from 0.2.0 is complete, digests depend on when each server was upgraded.
@@ -151,13 +151,13 @@ class Copy {
 
   private async valuesToMark(source: Source, first: number): Promise<Buffer[]> {
     const { machine } = this.options;
-    // There is no such session, so the entry changes nothing.
+    // The marker refers to a session that does not exist, so applying it changes nothing.
     const attachment = `backup ${hexOf(machine.randomBytes(16))}`;
     const mark = encodeEntry({ type: 'detach', session: NO_SESSION, attachment });
     await source.ask({ type: 'Forward', serial: 0, commands: [mark] }, 'Taken');
     const dueMs = machine.clock.monotonicMs() + MARK_MS;
     const values: Buffer[] = [];
-    /** The mark is lost if no round below this one has it. On a slow link, reading them takes longer than MARK_MS. */
+    /** The server's applied round at the timeout. Rounds up to it are still searched, as reading may take longer than MARK_MS. */
     let end: number | undefined;
     while (end === undefined || first + values.length < end) {
       const page = await this.valuesFrom(source, first + values.length);
@@ -177,7 +177,7 @@ class Copy {
     return values.map(({ value }) => Buffer.from(value));
   }
 
-  /** Gets a file unless it is here with the right hash. The server says how long to wait between two pieces. */
+  /** Fetches a file unless an intact copy is already here. The server sets the delay between chunks. */
   private async fetch(source: Source, file: KeptFile): Promise<void> {
     const { files } = this.backup;
     const { name } = file;
@@ -198,10 +198,10 @@ class Copy {
 
 type Message = PeerEnvelope['message'];
 
-/** A server that is asked. */
+/** A client for the server that the backup is copied from. */
 class Source {
   private readonly codec: PeerCodec;
-  /** Begins at random, because all backups ask under the same id. */
+  /** The request number. It starts at a random value, because all backups use the same sender ID. */
   private question: number;
   private birth: string | undefined;
 

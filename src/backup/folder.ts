@@ -1,11 +1,11 @@
 /**
- * A backup is a folder with a snapshot and the volumes that it names, as servers have them:
+ * A backup is a folder with a snapshot and the segments that it lists, in the same format as on a server:
  *
- *   backup.json            which snapshot counts
- *   snapshots/, history/   files that never change (store/journal/files.ts)
+ *   backup.json            names the current snapshot
+ *   snapshots/, history/   immutable files (store/journal/files.ts)
  *
- * `backup.json` is replaced once all new files are durable and checked, and old files are removed after that. So wherever a
- * backup is interrupted, the folder has a whole one: the earlier or the new.
+ * `backup.json` is replaced once all new files are durable and verified, and old files are removed only after that. An
+ * interrupted backup therefore always leaves a complete one: either the previous or the new.
  */
 
 import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -32,11 +32,11 @@ import { finish } from '../store/journal/work';
 
 const LABEL = 'backup.json';
 const NEXT_LABEL = `${LABEL}.new`;
-/** Where an import sorts its lines. */
+/** The temporary folder in which an import sorts its messages. */
 export const SCRATCH = 'synod-import.tmp';
-/** Names the round that a backup of a stopped server is applying. */
+/** The file that records which round a backup of a stopped server is applying, in case that round crashes the process. */
 export const APPLYING = 'applying';
-/** What a folder may have before its first backup is complete. */
+/** The entries that a folder may have before its first backup is complete. */
 const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, APPLYING, 'lost+found'];
 
 const Label = z.object({
@@ -47,7 +47,7 @@ const Label = z.object({
 });
 type Label = z.infer<typeof Label>;
 
-/** Opens a backup, or, to write, a folder that is empty or not there. @throws ExitError, StorageError */
+/** Opens a backup for the duration of `use`. To write, the folder may also be empty or missing. @throws ExitError, StorageError */
 export async function withBackup<Result>(
   folder: string,
   mode: 'read' | 'write',
@@ -80,7 +80,7 @@ export class Backup {
     readonly files: Storage,
   ) {}
 
-  /** @returns undefined if no backup was completed here yet */
+  /** Reads backup.json. @returns undefined if no backup was completed in this folder yet */
   label(): Label | undefined {
     const file = path.join(this.folder, LABEL);
     if (!existsSync(file)) return undefined;
@@ -95,14 +95,14 @@ export class Backup {
     );
   }
 
-  /** Reads and checks all of it. */
+  /** Loads the backup's snapshot, and verifies it and all its segments. */
   async load(): Promise<Snapshot> {
     const label = this.label();
     if (!label) throw noBackup(this.folder);
     return this.check(label.snapshot);
   }
 
-  /** A cluster that lost lines must not replace the backup that still has them. @throws ExitError unless this state continues it */
+  /** Stops a cluster that lost messages from overwriting the backup. @throws ExitError unless `chat` continues its log */
   async protect(chat: ChatMachine, round: number): Promise<void> {
     const label = this.label();
     if (!label) return;
@@ -115,13 +115,13 @@ export class Backup {
     throw refusal('has lines that the cluster lost when it was put back to older copies');
   }
 
-  /** Writes the events that are in no volume yet. */
+  /** Writes the events that are still in memory as a new segment. */
   async flush(history: History): Promise<void> {
     const events = history.takeVolume();
     if (events) history.onKept(await finish(writeVolume(events), this.files));
   }
 
-  /** Makes this the backup, in place of the earlier one, and without all that was deleted. @param round the chat has all rounds below */
+  /** Erases deleted data and makes this state the current backup. @param round `chat` includes all rounds below this one */
   async commit(chat: ChatMachine, history: History, round: number): Promise<Snapshot> {
     const { folder, files } = this;
     await this.flush(history);
@@ -156,15 +156,15 @@ export class Backup {
   }
 }
 
-/** Writes volumes again without all that was deleted. All events have to be in volumes. */
+/** Rewrites the segments without any deleted data. All events must already be in segments. */
 export async function eraseAll(files: Storage, chat: ChatMachine, history: History): Promise<void> {
   history.onApplied({ runs: [], erasure: chat.takeErasure(0) });
   history.onRewritten(await finish(rewrite(history, history.owed, chat.position, chat.position), files));
-  // No server that begins with this has anything to erase.
+  // Reset the erasure state, because a server that starts from these files has nothing left to erase.
   chat.lastErasure = NEVER_ERASED;
 }
 
-/** Writes a snapshot from which a new log counts its size. */
+/** Writes a snapshot with the log size reset to 0, as the starting point of a new log. */
 export function keepSnapshot(
   files: Storage,
   chat: ChatMachine,
@@ -175,7 +175,7 @@ export function keepSnapshot(
   return files.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
 }
 
-/** Calls the file system. @throws StorageError */
+/** Runs a file system call and converts its errors. @throws StorageError */
 export function inFolder<Result>(place: string, failure: string, act: () => Result): Result {
   try {
     return act();

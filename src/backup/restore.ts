@@ -1,9 +1,9 @@
 /**
- * Begins a cluster from a backup: writes the history, one snapshot, and a journal without values or ballots.
+ * Starts a new cluster from a backup: writes the history, one snapshot, and a journal without values or ballots.
  *
- * All files follow from the backup, the ids of the servers and `fenceAbove`, so each host can restore by itself. The log gets the first half
- * of a new birth id here, so hosts that were given different backups do not mix them. The servers add the second half when they
- * start (server/peers/founding.ts), so no two restores have the same one.
+ * All files depend only on the backup, the server IDs and `fenceAbove`, so each host can restore independently. The first half of
+ * the new log ID is derived here, so that hosts restored from different backups do not mix. The servers add the second half when
+ * they start (server/peers/founding.ts), so no two restores have the same log ID.
  */
 
 import { NEW_CLUSTER } from '../chat/cluster';
@@ -21,9 +21,9 @@ import { finish } from '../store/journal/work';
 import { type Backup, keepSnapshot } from './folder';
 
 /**
- * Fills the data folder of one server.
+ * Fills the data folder of one server from a backup.
  * @param fenceAbove all new fencing numbers are greater than this
- * @returns what it starts from
+ * @returns the snapshot that the server will start from
  * @throws ExitError, StorageError
  */
 export async function restoreServer(
@@ -39,7 +39,7 @@ export async function restoreServer(
 }
 
 /**
- * A restore replaces only a folder in which no log has begun, such as one that an earlier restore left. So it can be run again.
+ * Refuses a data folder in which a log has begun. A folder left by an earlier restore is allowed, so a restore can be repeated.
  * @throws StorageError
  */
 export async function refuseUsedFolder(dataDir: string, identity: StorageIdentity): Promise<void> {
@@ -64,7 +64,7 @@ async function isUnborn(dataDir: string, identity: StorageIdentity): Promise<boo
   }
 }
 
-/** @param snapshot of the backup; its state is changed @param files those of the backup */
+/** @param snapshot the backup's snapshot, whose chat state is mutated @param files the backup's files */
 export async function restoreInto(
   storage: Storage,
   snapshot: Snapshot,
@@ -79,22 +79,22 @@ export async function restoreInto(
   return { ...snapshot, file };
 }
 
-/** Resets everything in the state that is about the servers of the old cluster, and ends all links and locks. */
+/** Resets all state that refers to the old cluster's servers, and ends all sessions, sign-in codes and locks. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
   chat.birth = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex());
   chat.cluster = NEW_CLUSTER;
   const application = chat.newApplication(round, chat.time, chat.steady);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
-  // They may have been used or taken back since the backup.
+  // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
   for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
-  // Any lock may have changed hands since the backup. A leased one stays taken until its program has stopped or the lease is over.
+  // Revoke all locks, as they may have changed hands since. A leased lock stays taken until its holder stops or it expires.
   for (const { name, claims } of chat.table(Locks).rows()) {
     const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);
     chat.table(Locks).set({ name, claims: leased.map((claim) => ({ ...claim, why: '', isRevoked: true })) });
   }
 }
 
-/** All servers count as having voted before. So a majority can begin, and one without data recovers from it. */
+/** The first journal write. All servers count as past voters, so a majority can start, and an empty server recovers from it. */
 function firstWrite(round: number, { members }: StorageIdentity): DurableWrite {
   const vector = members.map(() => 1);
   const spoken = members.map(() => ({ ballot: NO_BALLOT, votes: 0 }));

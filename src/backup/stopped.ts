@@ -1,9 +1,9 @@
 /**
- * Makes a backup from the data folder of a stopped server: its latest snapshot, and the rounds after it, or those before a given
- * one. That is the way out if a round ends every server.
+ * Makes a backup from the data folder of a stopped server: its latest snapshot and the rounds after it, optionally only those
+ * before a given round. That option is the way to recover if one round crashes every server.
  *
- * A server notes late that a round is committed. So all rounds count that it has accepted, up to the first gap. The last of them
- * may never have been confirmed, which does no harm: the backup begins a new log.
+ * A server records commits with a delay, so the backup includes all accepted rounds up to the first gap. The last of them may
+ * never have been committed. That is harmless, because a restored backup starts a new log.
  */
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import path from 'node:path';
@@ -28,7 +28,7 @@ export interface StoppedServer {
   readonly log: StoredState | undefined;
 }
 
-/** @param before only rounds below this one @throws ExitError, StorageError, RoundError; then the earlier backup still counts */
+/** @param before copy only rounds below this one @throws ExitError, StorageError, RoundError; the previous backup stays valid */
 export async function copyStopped(backup: Backup, server: StoppedServer, before = Infinity): Promise<Snapshot> {
   const { id, dataDir, log } = server;
   const noLog = new ExitError(EXIT.data, `${dataDir}: has no log yet; ${OTHER_SERVER}, or the last backup`);
@@ -56,7 +56,7 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
   return backup.commit(chat, history, round);
 }
 
-/** The latest snapshot from which the log goes on; undefined: the log is whole. */
+/** The latest complete snapshot that the log continues from, or undefined to replay the log from round 0. */
 async function startOf(
   { dataDir, storage }: StoppedServer,
   log: StoredState,
@@ -77,8 +77,8 @@ async function startOf(
 }
 
 /**
- * A round may end the process without an exception: it takes all memory, or so long that somebody kills it. So a file names the
- * round that is being applied, and the next run finds it.
+ * Records in a file which round is being applied, so that the next run can report it. A round may end the process without an
+ * exception: it may exhaust the memory, or take so long that the process is killed.
  */
 function withNote({ folder }: Backup, before: number, apply: (note: (round: number) => void) => void): void {
   const file = path.join(folder, APPLYING);

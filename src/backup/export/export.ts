@@ -1,4 +1,4 @@
-/** Turns a backup into records. Only the chat's state and one volume are in memory at a time. */
+/** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
 import { type Attachment, isOfFile } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
@@ -36,7 +36,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
       const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
       for (const event of eventsOf([run])) {
         const { index, text, target = 0 } = event;
-        // Conversations that have ended stay in their volumes.
+        // Skip events that are no longer retained: segments still hold those of conversations that have ended.
         if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
         const details = { ...decodeDetails(run.kind, run.details) };
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
@@ -68,7 +68,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield { type: 'end' };
 }
 
-/** They come right before their line. Those after a piece that was lost are left out. */
+/** The chunk records of a file, which directly precede its message. Stops at the first chunk that was lost. */
 async function* piecesOf(
   { id: file, number, pieces, bytes, previewBytes, pieceBytes }: StoredFile,
   happened: { readonly room: string | string[]; readonly time: string; readonly nick: string },
@@ -129,12 +129,12 @@ function roomOf(chat: ChatMachine, key: string): string | string[] {
     .sort();
 }
 
-/** Guests and unused invitations are left out. */
+/** Whether a person is exported. Anonymous users and unused invitations are not. */
 function isMember({ people }: ChatMachine, key: PersonKey): boolean {
   return key !== HOST_ADMIN && people.get(key)?.until === 0;
 }
 
-/** Whoever is no member has only their key. */
+/** How an export refers to a person: a member by nick, and anybody else by key. */
 function personOf(chat: ChatMachine, key: PersonKey): string {
   return isMember(chat, key) ? chat.nickOf(key) : key;
 }

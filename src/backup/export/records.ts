@@ -1,4 +1,4 @@
-/** What an export has, one record on each line (docs/EXPORT.md). A Slack export is turned into the same records. */
+/** The records of an export, one per line of JSON (docs/EXPORT.md). A Slack export is converted to the same records. */
 
 import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/kinds';
@@ -14,7 +14,7 @@ import { PERSON_KEY } from '../../lib/signer';
 export const VERSION = 1;
 export const LINE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
 
-/** Of the events that are no lines: those that add something to one. A deleted line is left out, so nothing has to delete it. */
+/** Whether a non-message event is exported: only those that add to a message. Deleted messages are omitted, so deletions are too. */
 export function isExported(kind: string): boolean {
   return changesTarget(kind) && !outlivesTarget(kind);
 }
@@ -22,16 +22,16 @@ export function isExported(kind: string): boolean {
 const name = z.string().min(1).max(MAX_NAME_UNITS);
 const key = z.string().regex(PERSON_KEY, 'expected a key as synod identity prints it');
 const count = z.int().min(0);
-/** Written as in RFC 3339, read as milliseconds since the epoch. */
+/** An RFC 3339 timestamp in the file, parsed to milliseconds since the epoch. */
 const time = z.iso
   .datetime({ offset: true, error: 'expected a time like 2024-05-17T09:30:00Z' })
   .transform((text) => Date.parse(text))
   .refine((ms) => ms >= 0, 'expected a time since 1970');
 const fileId = z.string().regex(/^[0-9a-f]{32}$/, 'expected 32 hexadecimal digits');
 const pixels = count.min(1).max(65_535).optional();
-/** With `@bob` a conversation would become a room that everybody can read. */
+/** A name like `@bob` is refused: it would import a private conversation as a room that everybody can read. */
 const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of people for a conversation');
-/** Each by a nick or a key. */
+/** A list of people, each given by nick or by key. */
 const people = z.array(name).optional();
 
 const happened = {
@@ -49,7 +49,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('synod'),
     version: z.literal(VERSION),
-    // Later numbers need room below 2^53.
+    // The bound leaves room for later fencing numbers below 2^53.
     fenceAbove: count.max(2 ** 52).optional(),
     access: z.enum(['open', 'listed']).optional(),
   }),
@@ -80,7 +80,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     speakers: people,
     muted: people,
     closed: z.boolean().optional(),
-    // Exports of 0.2.0 have the pause of slow mode. It is ignored.
+    // The slow mode interval, which exports of 0.2.0 contain. It is ignored.
     pauseMs: count.optional(),
     retention: z.strictObject({ ageMs: count, count, bytes: count }).optional(),
   }),
@@ -131,17 +131,17 @@ export type ChatRecord = z.output<typeof ChatRecord>;
 export type WrittenRecord = z.input<typeof ChatRecord>;
 export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
 
-/** Without what no text of the chat may have. */
+/** Sanitizes imported text: normalizes line breaks, and removes the characters that the chat does not allow. */
 export function clean(text: string): string {
   return plain(text.replace(/\r\n?|[\v\f\x85]/g, '\n')).toWellFormed();
 }
 
-/** A name from a file, for a line that the user reads. */
+/** Shortens, sanitizes and quotes a name from an input file, for use in output to the user. */
 export function shown(name: string): string {
   return JSON.stringify(clean(excerpt(name)));
 }
 
-/** Something cannot be imported. */
+/** The error for input that cannot be imported. */
 export function badInput(where: string, what: string): ExitError {
   return new ExitError(EXIT.data, `${where}: ${what}`);
 }

@@ -8,9 +8,9 @@ import { badInput, type ChatRecord, type RecordOf, shown } from '../export/recor
 /** How the imported records refer to people and rooms: by name in JSON Lines, by ID in a Slack export. */
 export interface Origin {
   readonly kind: 'json-lines' | 'slack';
-  /** @param written a person or a room as the records have it @returns the same for all ways to write it */
+  /** @param written a person or a room as written in a record @returns an ID that is the same for all its spellings */
   idOf(written: string): string;
-  /** What it was called there. */
+  /** The name that the person or room had in the source. */
   nameOf(written: string): string;
 }
 
@@ -20,28 +20,28 @@ export const JSON_LINES: Origin = {
   nameOf: (written) => written.replace(/^#(?=.)/, ''),
 };
 
-/** A person, an author who is no person, or a room. */
+/** A person, an author without an account, or a room. */
 export interface Entry<Record> {
-  /** As the records have it. */
+  /** The identifier as first written in the records. */
   readonly id: string;
   readonly name: string;
-  /** Undefined: it is only mentioned. */
+  /** The record that describes the entry, or undefined if other records only mention it. */
   record: Record | undefined;
 }
 export interface PersonEntry extends Entry<RecordOf<'person'>> {
-  /** Otherwise only an author, such as a guest or a bot. */
+  /** Whether the entry gets an account. Otherwise it is only an author, such as an anonymous user or a bot. */
   isPerson?: boolean;
 }
 export type RoomEntry = Entry<RecordOf<'room'>>;
 
-/** Everything but the lines. */
+/** Collects an import's people, rooms and moderation records: everything except the history. */
 export class Catalogue {
   readonly people: Entries<PersonEntry>;
   readonly rooms: Entries<RoomEntry>;
   readonly rulings: RecordOf<'ruling'>[] = [];
   /** Whether `synod export` wrote the records. */
   isExport = false;
-  /** No fencing number of the exported chat is higher. */
+  /** An upper bound on the fencing numbers that the exported chat has issued. */
   fenceAbove = 0;
 
   constructor(
@@ -79,7 +79,7 @@ export class Catalogue {
   }
 
   /**
-   * Finds the person whom `--me` names. In handwritten JSON Lines, an author without a `person` record becomes a person by it.
+   * Finds the person that `--me` names. In handwritten JSON Lines, this also turns an author without a record into a person.
    * @throws ExitError
    */
   claim(me: string): PersonEntry {
@@ -121,7 +121,7 @@ class Entries<One extends Entry<Described>> {
     return entry;
   }
 
-  /** Undefined for a person's key, and for the audit room. */
+  /** Looks up an entry. Returns undefined for a person's key and for the audit room, which have no entries. */
   get(written: string): One | undefined {
     return this.byId.get(this.origin.idOf(written));
   }
@@ -131,7 +131,7 @@ class Entries<One extends Entry<Described>> {
   }
 }
 
-/** Less than `fold`, which also takes `ß` for `ss`. */
+/** Lowercases a name. This merges fewer names than `fold`, which also treats `ß` as `ss`. */
 function caseless(name: string): string {
   return name.normalize().toLowerCase();
 }
@@ -140,7 +140,7 @@ function isAudit(room: string): boolean {
   return fold(room) === AUDIT_ROOM;
 }
 
-/** Two descriptions are not merged: that could let the members of one private room read another. */
+/** Sets an entry's record. Duplicates are refused, since merging them could let members of one private room read another. */
 function describe<One extends Described>(entry: Entry<One>, record: One, where: string): void {
   if (hasDetails(entry.record) && hasDetails(record))
     throw badInput(where, `the ${record.type} ${shown(entry.name)} is there twice; rename one`);

@@ -9,11 +9,11 @@ import { badInput } from '../export/records';
 import { inFolder } from '../folder';
 
 const READ_BYTES = 64 * 1024;
-/** Enough for a room with all people that a cluster can have. */
+/** The maximum length of an input line. It fits the record of a room with as many people as a cluster can have. */
 const MAX_LINE_BYTES = 16 * 1024 * 1024;
 const LINE_BREAK = 0x0a;
 
-/** Calls the file system. @throws ExitError */
+/** Runs a file system read and converts its errors. @throws ExitError */
 export function reading<Result>(file: string, read: () => Result): Result {
   try {
     return read();
@@ -22,7 +22,7 @@ export function reading<Result>(file: string, read: () => Result): Result {
   }
 }
 
-/** What is in a folder and not hidden, in order. @throws ExitError */
+/** The sorted names in a folder, without hidden ones. @throws ExitError */
 export function namesIn(folder: string): readonly string[] {
   const names = reading(folder, () => readdirSync(folder));
   return names.filter((name) => !name.startsWith('.')).sort();
@@ -67,7 +67,7 @@ export class Sorter<Item> {
   private waiting: { readonly key: number; readonly json: string }[] = [];
   private size = 0;
 
-  /** @param folder for its files; the caller removes it @param fileSize about so many bytes are sorted in memory */
+  /** @param folder for temporary files; the caller removes it @param fileSize about how many bytes are sorted in memory */
   constructor(
     private readonly folder: string,
     private readonly fileSize: number,
@@ -83,7 +83,7 @@ export class Sorter<Item> {
   *sorted(): Iterable<{ readonly key: number; readonly item: Item }> {
     this.write();
     const readers = this.files.map((file) => linesOf(file, Number.POSITIVE_INFINITY));
-    /** The lowest is the last. */
+    /** The next item of each file, sorted in descending order, so that `pop` returns the lowest. */
     const heads: Head<Item>[] = [];
     const advance = (file: number) => {
       const json = readers[file]?.next().value;

@@ -20,7 +20,7 @@ import { isSlackExport, SlackExport } from './slack';
 const SORTED_AT_ONCE = 8 * 1024 * 1024;
 
 export interface ImportOptions extends NewChatOptions {
-  /** About how large each volume gets. */
+  /** The approximate size of each history segment. */
   readonly volumeBytes: number;
 }
 
@@ -63,12 +63,12 @@ export async function importFiles(place: string, backup: Backup, options: Import
   }
 }
 
-/** A line, an event or a piece of a file. */
+/** A record that goes into the history: a message, an event or a chunk of a file. */
 type Line = RecordOf<'line' | 'event' | 'piece'>;
-/** The new indexes of the lines that are the target of an event or a reply, by `nameOfLine`; undefined until the line is in its room. */
+/** Maps each message that an event or reply targets, by room and record ID, to its new index. Undefined until it is imported. */
 type Targets = Map<string, number | undefined>;
 
-/** Names a line of the room of a record. */
+/** The key in `Targets` of the message with this ID in the record's room. */
 function nameOfLine(record: RecordOf<'line' | 'event'>, id: number | undefined): string {
   return `${id} ${roomOf(record)}`;
 }
@@ -85,7 +85,7 @@ function collect(
   lines: Sorter<Line>,
   targets: Targets,
 ): void {
-  // The lines of a room keep their order, also where the clock was put back.
+  // Clamp times so that they never decrease within a room. Its messages then keep their order even if the clock went back.
   const latest = new Map<string, number>();
   for (const record of records) {
     catalogue.add(record, place);

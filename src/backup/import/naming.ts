@@ -1,4 +1,4 @@
-/** Gives each person, author and room of an import a valid name that nobody else has, as close as can be to the written one. Pure. */
+/** Gives each imported person, author and room a valid, unique name that is as close as possible to the original. Pure. */
 import { type ChatLimits, MAX_NAME_UNITS } from '../../chat/limits';
 import { NAME_CHARACTERS, nickName, roomName } from '../../chat/names';
 import { shown } from '../export/records';
@@ -12,7 +12,7 @@ interface Named {
 }
 
 export class Naming {
-  /** The last number that a name was given with. */
+  /** The last numeric suffix used for each name, so that the search for a free one resumes there. */
   private readonly numbers = new Map<string, number>();
 
   constructor(
@@ -21,7 +21,7 @@ export class Naming {
     private readonly tell: (text: string) => void,
   ) {}
 
-  /** Who has the better claim comes first. A name that has to change must not take one that needs no change. */
+  /** The order in which to assign names: already valid names first, so that a corrected name cannot take one of them. */
   inOrder<One extends Named>(what: What, all: readonly One[]): readonly One[] {
     const mustChange = ({ name }: One) => this.judge(what, name) !== name;
     return [...all.filter((one) => !mustChange(one)), ...all.filter(mustChange)];
@@ -34,14 +34,14 @@ export class Naming {
       const name = this.judge(what, this.numbered(stem, number));
       if (name === undefined || !isFree(name)) continue;
       if (number > 1) this.numbers.set(what + stem, number);
-      // In Slack, only the ID tells namesakes apart.
+      // In a Slack export, only the ID distinguishes entries with the same name, so include it in the report.
       const from = number > 1 && this.origin.kind === 'slack' ? ` with the id ${shown(id)}` : '';
       if (name !== written) this.tell(`the ${what} ${shown(written)}${from} becomes ${name}`);
       return name;
     }
   }
 
-  /** It is tried with a number, as that makes a reserved nick valid. */
+  /** Derives a usable base name. Candidates are also tested with a numeric suffix, which makes a reserved nick valid. */
   private stemOf(what: What, written: string): string {
     const madeOf = (allowed: RegExp) =>
       [...written.slice(0, MAX_NAME_UNITS).normalize('NFKC')]
@@ -56,7 +56,7 @@ export class Naming {
 
   private numbered(stem: string, number: number): string {
     const suffix = number === 1 ? '' : `-${number}`;
-    // A nick has digits of one kind.
+    // A nick must not mix digits of different scripts, so replace non-ASCII digits before appending the suffix.
     const letters = [...(number === 1 ? stem : stem.replace(/(?!\d)\p{Nd}\p{M}*/gu, '0'))];
     return letters.slice(0, this.limits.nameChars - suffix.length).join('') + suffix;
   }

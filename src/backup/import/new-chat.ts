@@ -1,8 +1,8 @@
 /**
  * Builds the state of a new chat from records, with the chat's own rules for names, events and digests.
  *
- * People without a device count as invited. So nobody can take their nicks, and an operator's `synod invite` hands each of
- * them over, with their rooms and conversations (chat/features/invitations.ts).
+ * People without a device count as invited. Their nicks are therefore reserved, and an admin's `synod invite` hands each account
+ * over to its owner, with its rooms and conversations (chat/features/invitations.ts).
  */
 
 import type { AccessRules } from '../../chat/access';
@@ -29,16 +29,16 @@ import { badInput, clean, type RecordOf, shown } from '../export/records';
 import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
 import { Naming } from './naming';
 
-/** The round of all imported lines. */
+/** The round of all imported messages. */
 export const IMPORT_ROUND = 0;
 
 export interface NewChatOptions {
   readonly limits: ChatLimits;
   readonly access: AccessRules;
-  /** Whoever imports: the key of their device, and who they are among the imported people, if anybody. */
+  /** The user who runs the import: their device key and, if they are one of the imported people, their nick. */
   readonly me: { readonly key: PersonKey; readonly nick: string | undefined };
   readonly machine: Pick<Machine, 'clock' | 'randomBytes'>;
-  /** Gets what had to be changed or left out. */
+  /** Called with a notice for each thing that had to be changed or left out. */
   readonly tell: (text: string) => void;
 }
 
@@ -46,11 +46,11 @@ export class NewChat {
   private readonly state = new ChatMachine();
   private readonly naming: Naming;
   private readonly people = new Map<PersonEntry, PersonKey>();
-  /** The nicks of authors who are no people. */
+  /** The nicks assigned to authors who get no account. */
   private readonly authors = new Map<PersonEntry, string>();
-  /** All nicks that were given. Those of an export, which have stood side by side before, count as one owner's. */
+  /** All assigned nicks. Unchanged nicks from a Synod export share one owner, so they do not conflict: they coexisted before. */
   private readonly given = new Nicks();
-  /** The keys of the rooms. */
+  /** The key assigned to each imported room. */
   private readonly rooms = new Map<RoomEntry, string>();
 
   /** @throws ExitError */
@@ -81,16 +81,16 @@ export class NewChat {
     this.addImporter(importer);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
-      // Lines for a room without a record may be meant for the private room whose name differs only in spelling.
+      // A room without a record is made private if its name folds to that of a private room: its messages may belong there.
       this.addRoom(entry, privateNames.has(fold(entry.name)));
     }
     state.setAccess(access);
   }
 
   /**
-   * A text that is too long becomes several lines, an empty one none.
-   * @param steady the time from which its age counts; never below that of the line before
-   * @param target the index that the line has got which it answers
+   * Imports a message. A text that is too long is split into several messages, and an empty one is dropped.
+   * @param steady the monotonic time from which the message's age counts; never below that of the previous message
+   * @param target the new index of the message that this one replies to
    */
   addLine(
     { room, time, nick, kind, text, bot, file: named }: RecordOf<'line'>,
@@ -123,7 +123,7 @@ export class NewChat {
     return application.runs;
   }
 
-  /** The first piece begins its file, whatever the quotas are. */
+  /** Imports a chunk of a file. The first chunk creates the file, ignoring quotas. */
   addPiece({ file: id, time, nick, data, ...size }: RecordOf<'piece'>, steady: number): readonly EventRun[] {
     const { state } = this;
     const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
@@ -135,7 +135,7 @@ export class NewChat {
     return application.runs;
   }
 
-  /** @param target the index that its line has got; undefined: there is none, and the event is left out */
+  /** @param target the new index of the event's target message. If undefined, the event is left out */
   addEvent(record: RecordOf<'event'>, steady: number, target: number | undefined): readonly EventRun[] {
     if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
     const { state } = this;
@@ -148,7 +148,7 @@ export class NewChat {
     return application.runs;
   }
 
-  /** Puts people into their rooms, after all lines and with nothing unread. */
+  /** Adds people to their rooms and marks everything as read. Call this after all messages are imported. */
   finish(): ChatMachine {
     const { state } = this;
     for (const [{ record }, key] of this.rooms) {
@@ -189,7 +189,7 @@ export class NewChat {
     for (const { key: device, name, since, lastUse = since } of devices) {
       state.addDevice(person, { key: device, name: freeDeviceName(person, clean(name)), since, lastUse });
     }
-    // A link hands over whoever is invited. A bot gets a new token instead.
+    // Mark as active those whom an invitation link must not hand over: people with revoked devices, and bots (which get tokens).
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
     if (record.removed) this.remove(person);
@@ -204,7 +204,7 @@ export class NewChat {
     this.state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   }
 
-  /** Whoever was banned or expelled is removed. */
+  /** Applies a moderation record of an old export: a ban or expulsion removes the person, and a mute mutes them. */
   private applyRuling({ kind, key, by, text }: RecordOf<'ruling'>): void {
     const found = findPerson(this.state, key);
     if (!found || kind === 'admit') return;
@@ -283,7 +283,7 @@ export class NewChat {
     const entry = this.catalogue.people.get(written) as PersonEntry;
     const key = this.people.get(entry) ?? '';
     const given = this.authors.get(entry) ?? state.nickOf(key);
-    // The line keeps its own upper and lower case.
+    // Keep the capitalization of the nick as it was written on this message.
     const own = this.catalogue.origin.nameOf(written);
     const nick = given !== own && fold(given) === fold(own) ? (nickName(own, state.limits) ?? given) : given;
     return { nick, number: state.people.get(key)?.number ?? 0 };

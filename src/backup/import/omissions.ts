@@ -1,15 +1,15 @@
-/** Counts what an import leaves out, so that it can say each kind once, however many files there are. Pure. */
+/** Counts what an import leaves out, so that each kind of omission is reported once, however many files have it. Pure. */
 export class Omissions {
   private readonly kinds = new Map<string, { readonly first: string; count: number }>();
 
-  /** @param what one of its kind: "a reaction" */
+  /** @param what the kind of omission, in the singular, such as "a reaction" */
   add(what: string, where: string, count = 1): void {
     const known = this.kinds.get(what);
     if (known) known.count += count;
     else if (count > 0) this.kinds.set(what, { first: where, count });
   }
 
-  /** One line for each kind, which names the first place. */
+  /** The report: one line per kind of omission, with its first location and its count. */
   lines(): readonly string[] {
     return [...this.kinds].map(([what, { first, count }]) => `${first}: left out ${what}, ${count} in all`);
   }

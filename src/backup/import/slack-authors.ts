@@ -1,7 +1,7 @@
-/** Who wrote a message of a Slack export, and what they are called. Pure. */
+/** Determines the author of each message in a Slack export, and the author's name. Pure. */
 import * as z from 'zod';
 
-/** Old exports and other programs' have odd values, which are no reason to refuse a message. */
+/** An optional string that ignores invalid values, which old and third-party exports have, instead of failing the import. */
 export const maybeText = z.string().min(1).optional().catch(undefined);
 const named = z.object({ name: maybeText }).optional().catch(undefined);
 
@@ -27,15 +27,15 @@ export const Signed = z.object({
 });
 type Signed = z.infer<typeof Signed>;
 
-/** In the message that says that an integration was added. */
+/** Extracts an integration's ID and name from Slack's message that announces the integration. */
 const SERVICE_LINK = /\/services\/(\w+)\|([^<>]+)>/;
-/** Between the id of a bot and a name under which it writes. */
+/** The separator in an author ID between a bot's ID and a name that the bot posts under. */
 const AS = ' as ';
 
-/** An author is an id. One integration may write under many names, and each of those is an author. */
+/** Maps messages to author IDs. An integration may post under many names, and each name is a separate author. */
 export class Authors {
   private readonly names = new Map([['USLACKBOT', 'slackbot']]);
-  /** The users that stand for apps, by the ids of their bots. */
+  /** Maps a bot ID to the ID of the Slack user that represents the app. */
   private readonly apps = new Map<string, string>();
   private readonly humans = new Set<string>();
   private readonly bots = new Set(['USLACKBOT']);
@@ -49,7 +49,7 @@ export class Authors {
     }
   }
 
-  /** Bots and people of other workspaces are in no list. Only some of the messages have their names. */
+  /** Collects names from a message. Bots and users of other workspaces are not in users.json, and only some messages name them. */
   learnFrom({ subtype, text, user, user_profile, bot_id, bot_link, bot_profile }: Signed): void {
     const [, service, name] = (isAboutBot(subtype) && SERVICE_LINK.exec(bot_link ?? text ?? '')) || [];
     this.learn(bot_id ?? service, name ?? bot_profile?.name);
@@ -65,7 +65,7 @@ export class Authors {
     return name === undefined || name.toLowerCase() === this.nameOf(id)?.toLowerCase() ? id : id + AS + name;
   }
 
-  /** What an app posts for a user is that user's. */
+  /** Whether a bot wrote the message. A message that an app posts on behalf of a user counts as that user's. */
   isOfBot({ subtype, user = '', bot_id }: Signed): boolean {
     return !this.humans.has(user) && (this.bots.has(user) || bot_id !== undefined || subtype === 'bot_message');
   }
@@ -79,7 +79,7 @@ export class Authors {
   }
 }
 
-/** An integration was added, changed or removed. */
+/** Whether the subtype announces that an integration was added, changed or removed. */
 export function isAboutBot(subtype = ''): boolean {
   return subtype.startsWith('bot_') && subtype !== 'bot_message';
 }

@@ -13,18 +13,18 @@ import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
 import { Authors, isAboutBot, maybeText, Signed, User } from './slack-authors';
 
-/** Each file is read as a whole. */
+/** The maximum size of a file in the export. Each file is read into memory at once. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 const DAY_FILE = /^\d{4}-\d\d-\d\d\.json$/;
-/** Public channels, private ones, conversations of several people, and of two. Most exports have only the first. */
+/** The lists of public channels, private channels, group DMs and one-to-one DMs. Most exports have only the first. */
 const LISTS = ['channels', 'groups', 'mpims', 'dms'] as const;
-/** What the export has beside the folders of channels, and nobody misses. */
+/** The expected top-level files of an export, which are not reported as left out. */
 const KNOWN_FILES = [...LISTS, 'users', 'integration_logs'].map((name) => `${name}.json`);
-/** Subtypes of what Slack wrote by itself. */
+/** Matches the subtypes of Slack's system messages, such as joins and pins. */
 const EVENT = /^(?:channel|group)_(?!topic|purpose)|^(?:un)?pinned_item/;
 /** Subtypes of the records of edits and deletions. */
 const CHANGE = /^(?:message_(?:changed|deleted|replied)|tombstone)$/;
-/** Marks a reply in a thread whose first message is not in the export. */
+/** The prefix for a thread reply whose parent message is not in the export. */
 const REPLY = '↳ ';
 
 const flag = z.boolean().nullish();
@@ -63,11 +63,11 @@ export function isSlackExport(folder: string): boolean {
   return has('users') && LISTS.some(has);
 }
 
-/** Its records have ids for people and rooms. */
+/** Converts a Slack export to records, which refer to people and rooms by their Slack IDs. */
 export class SlackExport {
-  /** How many lines were read so far. */
+  /** The number of messages read so far, which is also the record ID of the latest one. */
   private lines = 0;
-  /** The ids of the present channel's lines that may begin a thread, by their `ts`. */
+  /** Maps the `ts` of each top-level message in the current channel to its record ID, to resolve thread replies. */
   private readonly threads = new Map<string | undefined, number>();
   readonly origin: Origin;
   private readonly users: readonly User[];
@@ -79,7 +79,7 @@ export class SlackExport {
   /** @throws ExitError */
   constructor(
     private readonly folder: string,
-    /** Counts what is not imported. `what` names one of its kind: "a reaction". */
+    /** Counts what is not imported. `what` is the kind of omission, in the singular, such as "a reaction". */
     private readonly leaveOut: (what: string, where: string, count?: number) => void,
   ) {
     this.users = listIn(path.join(folder, 'users.json'), User);
@@ -125,12 +125,12 @@ export class SlackExport {
       rules: channel.isOpen ? [] : ['invite-only'],
       members: channel.is_archived ? [] : members,
       invited: channel.isOpen ? [] : members,
-      // An operator can read a private room, so it must not be one who has left.
+      // The creator becomes a moderator only if still a member, because moderators can read a private room.
       operators: members.filter((id) => id === channel.creator),
     };
   }
 
-  /** The files of each channel, in order. Counts all others. */
+  /** Finds each channel's daily message files, in date order. Reports all other files as left out. */
   private daysOfChannels(): ReadonlyMap<Channel, readonly string[]> {
     const owners = new Map<string, Channel[]>();
     for (const channel of this.channels.values()) {
@@ -140,7 +140,7 @@ export class SlackExport {
     const days = new Map<Channel, string[]>();
     for (const name of namesIn(this.folder).filter((one) => !KNOWN_FILES.includes(one))) {
       const place = path.join(this.folder, name);
-      // If a public and a private channel share a folder, nothing tells their messages apart.
+      // If a public and a private channel share a folder, their messages cannot be told apart, so all go to the private one.
       const all = owners.get(name.normalize()) ?? [];
       const [channel, second] = all.every(({ isOpen }) => isOpen) ? all : all.filter(({ isOpen }) => !isOpen);
       if (!reading(place, () => statSync(place)).isDirectory()) this.skip(place);
@@ -156,7 +156,7 @@ export class SlackExport {
     return days;
   }
 
-  /** Exports have lists of canvases and the like, which are mostly empty. */
+  /** Reports an unknown file as left out, unless it is empty, as the lists of canvases and the like usually are. */
   private skip(file: string): void {
     const isEmpty = reading(file, () => statSync(file).size < 16 && /^[\s[\]{}]*$/.test(readFileSync(file, 'utf8')));
     if (!isEmpty) this.leaveOut('a file that is no day of a channel', file);
@@ -195,7 +195,7 @@ export class SlackExport {
     }
   }
 
-  /** An export does not say when somebody reacted, and may name fewer people than it counts. */
+  /** The reactions to a message. Slack exports no time for them, and may list fewer users than its count. */
   private *reactionsTo({ reactions }: Message, file: string): Iterable<{ nick: string; emoji: string }> {
     for (const { name, users, count } of reactions) {
       const emoji = emojiOf(`:${name}:`);
@@ -209,14 +209,14 @@ export class SlackExport {
     const mayQuote = (id: string) => id === here.id || this.channels.get(id)?.isOpen;
     return {
       mayQuote,
-      // The name of a private channel is not for everybody who reads a link to it.
+      // Show the ID of another private channel instead of its name, which not every reader of the link may know.
       nameOf: (id) => (mayQuote(id) === false ? id : (this.channels.get(id)?.name ?? this.authors.nameOf(id))),
       leaveOut: (what) => this.leaveOut(what, file),
     };
   }
 }
 
-/** @returns what the message is, if it is left out */
+/** @returns a description of the message if it is to be left out, otherwise undefined */
 function refuse({ ts, subtype = '', is_ephemeral, hidden }: Message): string | undefined {
   if (EVENT.test(subtype) || isAboutBot(subtype)) return 'a coming, a going or another event';
   if (CHANGE.test(subtype)) return 'a deleted message, or the record of an edit';
@@ -229,7 +229,7 @@ function kindOf(subtype = ''): LineKind {
   return /^bot_message$|_topic$|_purpose$/.test(subtype) ? 'notice' : 'message';
 }
 
-/** @returns nothing if there is no such file */
+/** Reads a JSON array from a file. @returns an empty array if the file does not exist */
 function listIn<Item>(file: string, item: z.ZodType<Item>): Item[] {
   if (!existsSync(file)) return [];
   const { size } = reading(file, () => statSync(file));
