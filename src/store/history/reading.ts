@@ -175,7 +175,7 @@ export function* readPage(history: History, query: PageQuery): Work<Page> {
   return page;
 }
 
-// ---- Later events about the lines of a page ------------------------------------------------------------------------
+// ---- Later events about the messages of a page ---------------------------------------------------------------------
 
 /** A page with edits applied to its messages, plus the other events that target those messages. */
 export interface PageWithLater extends Page {
