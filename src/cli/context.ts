@@ -1,4 +1,4 @@
-/** What the commands share: the configuration, the log, messages to the user, and the sockets. */
+/** Helpers shared by all commands: loading the configuration, logging, messages to the user, and the transport. */
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { refusalInWords } from '../client/text/refusal';
@@ -45,7 +45,7 @@ export function configOf(flags: ConfigFlags): ClusterConfig {
   return { ...config, storage: flags.storage ?? config.storage };
 }
 
-/** False if the file cannot be examined: reading it will give the better error. */
+/** Returns false if the path cannot be examined, because reading it then gives a better error. */
 function isFolder(file: string): boolean {
   try {
     return statSync(file).isDirectory();
@@ -54,7 +54,7 @@ function isFolder(file: string): boolean {
   }
 }
 
-/** The command that opens a chat on this cluster, from this process's folder. */
+/** The shell command that opens a chat on this cluster when run in the current working directory. */
 export function chatCommand(
   { file }: Pick<ClusterConfig, 'file'>,
   { insecure }: { readonly insecure?: boolean },
@@ -63,12 +63,12 @@ export function chatCommand(
   return `${ownName()} chat --config ${shellWord(file)}${insecure ? ' --insecure' : ''}`;
 }
 
-/** Tells the user something, on standard error. */
+/** Prints an informational message on standard error. */
 export function tell(text: string): void {
   announce('synod', 'info', text);
 }
 
-/** Sockets with the limits of the configuration. Dropped messages and refused connections are logged now and then. */
+/** Creates the ZeroMQ transport with the configured limits. Warnings about dropped messages and refused connections are rate-limited. */
 export function transportOf(config: ClusterConfig, random: Random, security: SocketSecurity): Transport {
   const log = logOf('sockets');
   const onDrop = warnEvery(1000, log);
@@ -85,7 +85,7 @@ export function transportOf(config: ClusterConfig, random: Random, security: Soc
   });
 }
 
-/** Logs the news of host names. */
+/** Returns a callback that logs changed and failed DNS lookups of host names. */
 export function namesTo(log: Logger): OnName {
   return ({ name, addresses, trouble, error }) => {
     if (!trouble) return log.info(`the name ${name} now stands for ${addresses.join(', ')}`);

@@ -33,7 +33,7 @@ export function toExitError(error: unknown): ExitError | undefined {
   return new ExitError(EXIT.system, `${error.address}: ${TRANSPORT_WORDS[error.code]}`, { cause: error });
 }
 
-/** For a failed call of the system that no command has put into its own words. */
+/** Maps a failed system call that no command has handled to an ExitError; undefined for any other error. */
 function ofSystem(cause: unknown): ExitError | undefined {
   const { syscall, path, dest = path } = (cause ?? {}) as NodeJS.ErrnoException & { dest?: string };
   if (syscall === undefined || systemTrouble(cause, '.') === undefined) return undefined;

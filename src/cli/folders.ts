@@ -1,4 +1,4 @@
-/** The data folders of the servers: checks whose they are, and opens them for commands that read them. */
+/** Checks that the servers' data folders match the configuration, and opens them for commands that read them. */
 import { statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { ConfigError } from '../config/problems';
@@ -13,8 +13,8 @@ export function identityOf({ cluster, founders }: ClusterConfig, { id }: Pick<Se
 }
 
 /**
- * Members change only through the log, never by an edit of the configuration. Throws before
- * anything is written if a data folder on this host shows that the configuration has other servers.
+ * Throws if a data folder on this host was created for other servers than the configuration lists. Called before anything is
+ * written: cluster membership may change only through the log, never by editing the configuration.
  * @throws ConfigError
  */
 export async function refuseOtherMembers(config: ClusterConfig): Promise<void> {
@@ -22,9 +22,7 @@ export async function refuseOtherMembers(config: ClusterConfig): Promise<void> {
   if (problem !== undefined) throw new ConfigError([problem]);
 }
 
-/**
- * What is wrong with the servers in the configuration, as far as the data folders on this host show; undefined if nothing is.
- */
+/** Compares the configured servers with the data folders on this host. @returns an error message, or undefined if they match */
 export async function otherMembers(config: ClusterConfig): Promise<string | undefined> {
   for (const server of config.servers) {
     const ours = identityOf(config, server);
@@ -43,14 +41,14 @@ export async function otherMembers(config: ClusterConfig): Promise<string | unde
   return undefined;
 }
 
-/** For a folder that no repair may touch, because it may hold anything. */
+/** The error for a data folder that has files but no owner.json. Repair must not touch it, as the files may be unrelated data. */
 export function withoutOwner(dataDir: string, cause: unknown): ExitError {
   const what = 'has files, but no owner.json that says whose data they are';
   const empty = 'An empty folder gets its data from the other servers, or from synod restore';
   return new ExitError(EXIT.data, `${dataDir}: ${what}; correct "dataDir", or move them away. ${empty}`, { cause });
 }
 
-/** False if it cannot be examined: opening it will give the better error. */
+/** Returns false if the folder cannot be examined, because opening it then gives a better error. */
 export function isMissing(folder: string): boolean {
   try {
     return statSync(folder, { throwIfNoEntry: false }) === undefined;
@@ -68,7 +66,7 @@ export async function openFolderOf(config: ClusterConfig, server: ServerConfig):
       `${dataDir}: server ${id} has no data there; has it ever been started with this configuration?`,
     );
   }
-  // Only now, because `synod status` uses this file too.
+  // Imported lazily, so that `synod status`, which also uses this file, does not load the storage code.
   const { openStorage } = await import('../store/journal/server-storage');
   return openStorage(dataDir, identityOf(config, server));
 }

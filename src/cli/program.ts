@@ -46,12 +46,12 @@ const NICK = 'your nick (default: the one that your key has, else your user name
 const KEYGEN = 'first create the keys of the cluster if it has none';
 const KEY =
   'the key file for the connection (default: SYNOD_KEY, else client.key of the configuration, or that of your link)';
-/** The highest line number that the servers can calculate with. */
+/** The highest message index or round that options accept; arithmetic on it stays within safe integers. */
 const MAX_INDEX = 2 ** 52;
-/** The commands that run until they are stopped, and can be watched. */
+/** The long-running commands, which get the options for metrics and log format. */
 const SERVICES = ['run', 'server', 'balancer', 'gateway'];
 
-// Not with Option.env: commander would take an empty variable for the name of a file.
+// SYNOD_CONFIG is not read with Option.env, because commander would treat an empty variable as a file name.
 const config = () =>
   new Option(
     '-c, --config <file>',
@@ -65,7 +65,7 @@ const storage = () =>
     'memory',
   ]);
 
-/** Takes the exit status of the command that ran. */
+/** A callback that receives the exit status of the command that ran. */
 type OnEnd = (status: number) => void;
 
 /** All commands. The code of a command is loaded only when it runs, so that short commands start quickly. */
@@ -73,13 +73,13 @@ export function commandLine(onEnd: OnEnd): Command {
   const program = new Command('synod')
     .description('A chat service for the terminal that loses nothing.')
     .version(VERSION)
-    // The list has only names, so that each command fits one line, and leaves out `help`, which belongs to no group.
+    // --help lists commands without their arguments, so that each fits on one line, and omits `help`, which is in no group.
     .configureHelp({
       subcommandTerm: (command) => command.name(),
       visibleCommands: ({ commands }) => commands.filter((command) => command.description() !== ''),
     })
     .exitOverride()
-    // Everything after `supervise` belongs to another command.
+    // Options after `supervise` must be passed through to the supervised command.
     .enablePositionalOptions()
     .configureOutput({ writeErr: writeError, outputError: (text, write) => write(usageError(text)) });
   chatCommands(program.commandsGroup('Chat:'), onEnd);
@@ -206,7 +206,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .command('run')
     .description('run the servers, the balancer and the gateway that belong on this host')
     .addOption(config())
-    // How `synod run` starts its child.
+    // Internal option, with which `synod run` starts the child process that runs all parts.
     .addOption(new Option('--in-one-process <server>').argParser(wholeNumber(1, 65_535)).hideHelp())
     .addHelpText('after', RUN_NOTES)
     .action(async ({ inOneProcess, ...flags }) => {
@@ -241,7 +241,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
     .option('--web-port <port>', 'another port, for the page and for IRC over WebSocket', wholeNumber(0, 65_535))
     .option('--name <name>', 'what the gateway calls itself (default: the name of the cluster and .synod)')
-    // Has no effect. With it, a command line of 0.2.0 needs only the new name of the command.
+    // --shared is ignored. It is accepted so that a command line from 0.2.0 works after changing only the command's name.
     .addOption(new Option('--shared').hideHelp())
     .option('--tls-cert <file>', 'the certificate for TLS, in PEM; read again when it changes')
     .option('--tls-key <file>', 'the key of the certificate')
@@ -405,7 +405,7 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .action(async (place, flags) => say(await (await import('./data/transfer')).importChat(place, flags)));
 }
 
-/** For a command that has a session of its own. */
+/** Adds the options of a command that opens a chat session as the user, and --json. */
 function ownOptions(command: Command): Command {
   return sessionOptions(command).option('--json', 'print one JSON object per line');
 }
@@ -474,7 +474,7 @@ function usageError(text: string): string {
   return `synod: ${message}; see --help\n`;
 }
 
-/** Parses a whole number from `least` to `most`. Anything else is a usage error. */
+/** Returns a parser for an integer within the given inclusive bounds. Anything else is a usage error. */
 function wholeNumber(least: number, most: number): (text: string) => number {
   return (text) => {
     const value = Number(text);

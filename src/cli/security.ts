@@ -15,14 +15,14 @@ export interface SecurityFlags {
   readonly insecure?: boolean;
 }
 
-/** Only IP addresses, because a name may lead to any host. */
+/** Matches loopback IP addresses only, not names, because a name may resolve to any host. */
 const LOOPBACK = /^tcp:\/\/(?:127(?:\.(?:\d|[1-9]\d|1\d\d|2[0-4]\d|25[0-5])){3}|\[::1\]):\d+$/;
-/** Clients do not log changes of the keys. */
+/** A logger that discards everything, because clients do not log key changes. */
 const SILENT = { info: () => {}, warn: () => {} };
-/** How long to wait while somebody changes the keys, and how often to check, milliseconds. */
+/** How long to wait for a concurrent key change to finish, and how often to check. */
 const CHANGE_MS = 3000;
 const RETRY_MS = 50;
-/** Shown wherever the user may read it. */
+/** The warning for --insecure, shown both on standard error and in the chat window. */
 export const INSECURE_WARNING = 'INSECURE: nothing is encrypted, and nobody has to prove who they are (--insecure)';
 
 /**
@@ -88,7 +88,7 @@ export function clientSecurity(
   return keyring;
 }
 
-/** The keys for `synod status`, and whether they allow it to ask the servers and the balancer. */
+/** The keys for `synod status`, and whether they permit requests to the servers and to the balancers. */
 export interface StatusKeys {
   readonly security: SocketSecurity;
   readonly servers: boolean;
@@ -96,7 +96,7 @@ export interface StatusKeys {
 }
 
 /**
- * The keys that are on this host: with a server's key the servers can be asked, with a client's key the balancer.
+ * Loads the keys on this host. A server key permits requests to the servers, and the client key to the balancers.
  * @throws ConfigError if there are none
  */
 export function statusKeys(

@@ -1,4 +1,4 @@
-/** The session of a command that manages accounts. On the host of a server it also works for an operator who has no account. */
+/** Opens the session for a command that manages accounts. On a server's host, it also works for an operator without an account. */
 import { existsSync } from 'node:fs';
 import { HOST_ADMIN_NICK } from '../../chat/names';
 import { newCode } from '../../client/session/invitations';
@@ -12,12 +12,12 @@ import type { IdentityFlags } from './identity';
 import { type OwnSession, withOwnSession } from './own-session';
 import type { Target } from './target';
 
-/** Sorts after every nick, so that a query for the accounts after it has no rows. */
+/** Sorts after every nick. Querying the accounts after it returns no rows, so the query only tests for admin permission. */
 const AFTER_ALL_NICKS = '\uffff';
 
 /**
- * Works as the user if their device has the role that is needed. Otherwise works with the key of a server, if this host has one and
- * --identity does not name a device.
+ * Runs `work` in the user's own session if their account has the required role. Otherwise falls back to an admin session
+ * authorized by a server key, if this host has one and --identity is not given.
  * @throws ConfigError, ExitError
  */
 export async function withAdminSession(

@@ -1,4 +1,4 @@
-/** `synod bot` and `synod hook`: make, list, renew and remove them. Standard output gets only the token or the address. */
+/** Commands that add, list, renew and remove bots and webhooks. A new token or URL goes to standard output without other text. */
 import type { ChatLimits } from '../../chat/limits';
 import { badRoom, HOST_ADMIN_NICK, nickName, roomName } from '../../chat/names';
 import type { AnswerEvent, InvitedEvent } from '../../client/session/events';
@@ -18,7 +18,7 @@ export interface BotFlags extends TargetFlags, IdentityFlags {
   readonly json?: boolean;
 }
 
-/** How many nicks are tried for a hook that was given none. */
+/** For a webhook added without --name, nicks with a numeric suffix are tried up to this number. */
 const MAX_NUMBER = 99;
 
 export function addBot(nick: string, flags: BotFlags & { readonly room?: string }): Promise<void> {
@@ -103,8 +103,9 @@ function asMember(
 }
 
 /**
- * In an open cluster, somebody who has never chatted becomes a person first. The first operator does so by any command, and can still choose a nick later.
- * @param room which they join, as only those in a room can let others in; '' for none
+ * Runs `work` as the new bot's or webhook's owner. In an open cluster, a user without an account gets one first. Any command
+ * creates the first admin's account, whose nick can still be chosen later.
+ * @param room the room to join first, because only its members can add others; '' for none
  */
 async function asOwner(target: Target, flags: BotFlags, room: string, work: (own: OwnSession) => Promise<void>) {
   let isNobody = false;

@@ -1,4 +1,4 @@
-/** `synod chat`: opens a window if there is a terminal for it, and reads and writes lines if there is none. */
+/** `synod chat`: starts the full-screen terminal UI, or the line-based client if there is no suitable terminal. */
 
 import { hostname } from 'node:os';
 import path from 'node:path';
@@ -42,13 +42,13 @@ import { chatTargetOf, joinedKey, type TargetFlags } from './target';
 
 export interface ChatFlags extends TargetFlags, IdentityFlags {
   readonly nick?: string;
-  /** The first one is shown, and gets what is typed. */
+  /** The rooms to join. The first is shown at the start and receives typed messages. */
   readonly room?: readonly string[];
-  /** An invitation, or a place at which the window opens, like /goto. */
+  /** An invitation link, or a link to the room or message at which the window opens, as with /goto. */
   readonly link?: string | undefined;
-  /** The code with which this device joins its person. */
+  /** A one-time code that adds this device to an account. */
   readonly join?: string;
-  /** With a key that is thrown away. */
+  /** Chat as an anonymous user, with a throwaway key. */
   readonly guest?: boolean;
   readonly plain?: boolean;
   readonly json?: boolean;
@@ -60,12 +60,12 @@ export interface ChatFlags extends TargetFlags, IdentityFlags {
   readonly connectTimeout?: number;
 }
 
-/** The checked flags. */
+/** The settings that result from the validated flags. */
 interface ChatSettings {
   readonly mode: 'window' | 'plain' | 'json';
   readonly room: string;
   readonly otherRooms: readonly string[];
-  /** Whether nobody asked for the room. */
+  /** True if neither --room nor a link named the room. */
   readonly isDefaultRoom: boolean;
   readonly link: string | undefined;
   readonly nick: string;
@@ -75,20 +75,18 @@ interface ChatSettings {
 
 const DEFAULT_TIMEOUT_S = 30;
 const DEFAULT_CONNECT_TIMEOUT_S = 10;
-/**
- * How many earlier lines to show when joining. None for bots: they would take them for new lines, and can ask for them.
- */
+/** How many earlier messages to show on joining. None for --json: a bot would mistake them for new ones, and can query them. */
 const DEFAULT_HISTORY = { window: 100, plain: 20, json: 0 };
 const NO_PREFERENCES: ReadPreferences = { preferences: DEFAULT_PREFERENCES, problems: [] };
 const NICK_ADVICE =
   '; choose another with --nick. If it is yours on another device, /devices add there lets this one in';
 const HELP = 'F1 or /help: commands and keys';
 
-/** How another command opens a chat. */
+/** Extra settings for a command that embeds a chat, such as `synod demo`. */
 export interface ChatContext {
   /** The first lines of the window. */
   readonly greeting: readonly string[];
-  /** Whether the cluster starts and ends with the chat. Then nothing is saved for the next time. */
+  /** True if the cluster lives only as long as this chat. Drafts and the outbox are then not saved. */
   readonly isTemporary: boolean;
 }
 
@@ -102,7 +100,7 @@ export async function chat(
   const flags = invitation ? withInvitation(given, invitation) : given;
   const { endpoints, cluster, limits, security, wayIn, byToken } = chatTargetOf(flags, invitation?.key);
   const isTemporary = context.isTemporary || flags.guest === true || byToken !== undefined;
-  // Files are named after the first one, so they stay when balancers are added.
+  // Local state files are named after the first endpoint only, so that adding balancers does not change their names.
   const [endpoint = ''] = endpoints;
   const signers = byToken ?? signersFor(flags, flags.nick ?? '');
   const { signer } = signers;
@@ -136,11 +134,11 @@ export async function chat(
   };
   try {
     if (mode === 'window') {
-      // The window hides what was written to standard error.
+      // The full-screen window hides earlier output on standard error, so repeat the warning inside it.
       const warnings = security === INSECURE ? [INSECURE_WARNING] : [];
       const { runWindow } = await import('../../client/terminal/window');
       const owner = ownerOf(cluster, endpoint, keyForFiles(signers, flags, flags.nick));
-      // Somebody else may use the same device with another nick.
+      // Another person may use this device under another nick, so with --nick, resume only an outbox saved under that nick.
       const isOwn = ({ nick: left }: SavedSession) => flags.nick === undefined || fold(left) === fold(nick);
       const outbox = isTemporary ? undefined : openWindowFile(stateFolder(), owner, OUTBOX_FILE, isOwn);
       const drafts = isTemporary ? undefined : openWindowFile(stateFolder(), owner, DRAFTS_FILE);
@@ -189,7 +187,7 @@ export async function chat(
   }
 }
 
-/** The invitation that the command line has, as its argument or with --join. @throws ExitError */
+/** Parses the invitation link given as the argument or with --join, if any. @throws ExitError if it is incomplete */
 function invitationIn({ link, join }: ChatFlags): Invitation | undefined {
   const given = [link, join].find((one) => /^https?:/.test(one ?? ''));
   if (given === undefined) return undefined;
@@ -203,7 +201,7 @@ function withInvitation(flags: ChatFlags, { code, nick, room }: Invitation): Cha
   return { ...(nick !== undefined && { nick }), ...flags, link: undefined, join: code, room: rooms };
 }
 
-/** Keeps the key of a link that has worked, so that the next chat needs no link. @returns what to tell; '' for nothing */
+/** Saves the client key from an accepted invitation link, so that the next chat needs no link. @returns a hint for the user, or '' */
 async function keepKey(key: KeyFile | undefined): Promise<string> {
   if (!key) return '';
   const file = joinedKeyFile();
@@ -225,13 +223,13 @@ function plainOptions(preferences: Preferences, file: string): Pick<HeadlessOpti
     return changed;
   };
   const format = plainFormat(thisMachine.clock.wallMs(), { ignored: preferences.ignored, change });
-  // Nobody hears a bell in a file or a pipe.
+  // Sound the terminal bell only if standard error is a terminal, not a file or a pipe.
   const canRing = preferences.notify !== 'off' && process.stderr.isTTY;
   const { highlights } = preferences;
   return { format, highlights, call: canRing ? () => writeError('\u0007') : undefined };
 }
 
-/** Whether to follow the person's preferences. A script must do the same for everybody, so --json ignores them. */
+/** Whether the user's preferences apply. --json ignores them, so that a script behaves the same for every user. */
 function isForPeople({ json }: ChatFlags): boolean {
   return json !== true;
 }
@@ -281,7 +279,7 @@ function modeOf(flags: ChatFlags): ChatSettings['mode'] {
   return flags.plain || !terminal ? 'plain' : 'window';
 }
 
-/** The nick, and spare ones if the person did not choose it. */
+/** Returns the nick to request, plus fallback nicks if --nick was not given. */
 function nicksOf(
   flags: ChatFlags,
   { chat }: Limits,

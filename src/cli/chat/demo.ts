@@ -1,4 +1,4 @@
-/** `synod demo`: starts a private cluster of three on this host, its page, and a chat window on it. All end with the window. */
+/** `synod demo`: starts a temporary three-server cluster, the web app and a chat window. Closing the window stops them all. */
 
 import type { ChildProcess } from 'node:child_process';
 import { mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -23,18 +23,16 @@ import { signerFor } from './identity';
 /** With three servers, any one of them may be killed. */
 const SERVERS = 3;
 const BALANCERS = 2;
-/** The last one is for the page. */
+/** Two ports for each server and balancer, and a last one for the web app. */
 const PORTS = 2 * (SERVERS + BALANCERS) + 1;
-/**
- * These ports are below those that Linux uses for outgoing connections, because such a connection could take a server's port.
- */
+/** This range is below Linux's ephemeral ports, so that an outgoing connection cannot take a server's port. */
 const FIRST_PORT = 20_000;
 const LAST_PORT = 32_000;
 const PORT_TRIES = 50;
 
 /** @returns the exit status of the chat */
 export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promise<number> {
-  // The demo has its own cluster and keys.
+  // The demo has its own cluster and keys, so ignore the variables that point to another cluster.
   for (const variable of ['SYNOD_KEY', 'SYNOD_CONFIG', 'SYNOD_TOKEN']) delete process.env[variable];
   // Check the flags before anything is started.
   const { mode, nick } = settingsOf(flags, defaultLimits());
@@ -58,7 +56,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
     for (let id = 1; id <= BALANCERS; id += 1) run('balancer', '--id', String(id));
     for (let id = 1; id <= SERVERS; id += 1) run('server', '--id', String(id));
     const webPort = basePort + PORTS - 1;
-    // Shared, as other users of this machine could otherwise be this one.
+    // The gateway requires a login, so other users of this machine cannot act as the demo's user.
     if (mode === 'window') run('gateway', '--port', '0', '--web-port', String(webPort));
     await log.close();
     const link = mode === 'window' ? inviteBrowser(config, webPort, nick) : undefined;
@@ -69,17 +67,17 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
   }
 }
 
-/** @returns a link for a second person, which works as soon as the cluster has started */
+/** Invites a second user for the browser. @returns the invitation link, which works once the cluster has started */
 function inviteBrowser(config: string, webPort: number, ownNick: string): string {
   const nick = fold(ownNick) === 'web' ? 'www' : 'web';
-  // A short one, so that the link fits into a row. The gateway limits how often one can try.
+  // Use a short code, so that the link fits in one terminal row. The gateway rate-limits guesses.
   const code = newCode('invite', thisMachine);
-  // If that fails, the window says what is wrong with the cluster.
+  // A failure is ignored here, because the chat window reports what is wrong with the cluster.
   rescue(configOf({ config }), {}, { nick, code }).catch(() => {});
   return linkOf(`http://localhost:${webPort}/`, { join: code, nick });
 }
 
-/** Each command fits in one row of a window with 80 columns, so that it can be copied. */
+/** The first lines of the demo's window. Each suggested command fits in one 80-column row, so that it can be copied. */
 export function greetingOf(folder: string, link?: string): readonly string[] {
   return [
     `This window has its own cluster of three, which ends with it. Its log: ${folder}/cluster.log`,
@@ -100,7 +98,7 @@ function stop(child: ChildProcess): Promise<void> {
   });
 }
 
-/** Finds as many free ports in a row as the demo needs. @returns the first of them @throws ExitError */
+/** Finds `PORTS` consecutive free ports. @returns the first of them @throws ExitError */
 async function freePorts(): Promise<number> {
   for (let tries = 0; tries < PORT_TRIES; tries += 1) {
     const first = FIRST_PORT + Math.floor(Math.random() * (LAST_PORT - FIRST_PORT));
@@ -121,7 +119,7 @@ function isFree(port: number): Promise<boolean> {
 
 // ---- the demo's folder ----------------------------------------------------------------------------------------------
 
-/** Short, so that the whole path fits into the window beside its panes. */
+/** The prefix of the demo's temporary folder. It is short, so that the whole path fits in the window beside the side panes. */
 const PREFIX = 'synod-';
 const FOLDER = /^synod-[A-Za-z0-9]{6}$/;
 /** Contains the id of the demo's process. */
@@ -137,14 +135,14 @@ export async function makeDemoFolder(parent: string): Promise<string> {
   return folder;
 }
 
-/** Removes the folders of demos that were killed. Leaves everything else. */
+/** Removes the temporary folders left behind by demos whose process is no longer alive. */
 export async function removeDeadDemos(parent: string): Promise<void> {
   const names = (await readdir(parent).catch(() => [])).filter((name) => FOLDER.test(name));
   for (const name of names) {
     const folder = path.join(parent, name);
     const pid = Number(await readFile(path.join(folder, PID_FILE), 'utf8').catch(() => ''));
     if (!Number.isSafeInteger(pid) || pid <= 0 || isAlive(pid)) continue;
-    // It may belong to another user.
+    // Ignore a failure: the folder may belong to another user.
     await rm(folder, { recursive: true, force: true }).catch(() => {});
   }
 }

@@ -1,4 +1,4 @@
-/** `synod history`: prints what was said in a room of a running cluster, or searches all of them. Reads page by page. */
+/** `synod history`: prints the messages of a room, or searches all rooms, by paging through a running cluster. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AUDIT_ROOM, badRoom, DEFAULT_ROOM, roomName } from '../../chat/names';
@@ -22,9 +22,9 @@ export interface HistoryFlags extends TargetFlags, IdentityFlags {
   readonly json?: boolean;
 }
 
-/** How long to wait before a server that builds its index is asked again, milliseconds. */
+/** Delay before retrying a search while the server is building its search index. */
 const AGAIN_MS = 1000;
-/** How often it is asked without getting further. */
+/** The search fails after this many consecutive retries in which the index made no progress. */
 const MAX_TRIES = 60;
 
 /** @returns the exit status */
@@ -51,7 +51,7 @@ export async function history(flags: HistoryFlags): Promise<number> {
   return EXIT.ok;
 }
 
-/** Prints all lines that match, newest first. Waits for an index that is being built. */
+/** Prints all matching messages, newest first. Waits if the server is still building its search index. */
 async function printFound({ session, done }: OwnSession, text: string, room: string, json = false): Promise<void> {
   const isStyled = process.stdout.isTTY && !process.env.NO_COLOR;
   const shown = (line: FoundLine) =>
@@ -73,20 +73,20 @@ async function printFound({ session, done }: OwnSession, text: string, room: str
   }
 }
 
-/** Prints lines. @returns a promise if the output is read slowly: the next lines have to wait for it */
+/** Writes lines to standard output. @returns a promise if its buffer is full; await it before printing more */
 function print(lines: readonly string[]): Promise<void> | undefined {
   if (lines.length === 0 || process.stdout.write(`${lines.join('\n')}\n`)) return undefined;
   return new Promise((resolve) => process.stdout.once('drain', () => resolve()));
 }
 
-/** Reads the lines of a room, with one question at a time. */
+/** Reads the messages of a room, with one history query in flight at a time. */
 class RoomReader {
   constructor(
     private readonly own: OwnSession,
     private readonly room: string,
   ) {}
 
-  /** The lines from index `from` to index `to`, in order, page by page. */
+  /** Yields the messages with indexes `from` to `to`, inclusive, in order and one page at a time. */
   async *lines(from: number, to: number): AsyncGenerator<readonly MessageEvent[]> {
     const end = Math.min(to, (await this.before(0, 1)).at(-1)?.index ?? 0);
     for (let next = await this.firstKept(from, end); next <= end; next += MAX_HISTORY) {
@@ -94,10 +94,7 @@ class RoomReader {
     }
   }
 
-  /**
-   * All lines from index `from` to index `to`. A server may send fewer than it is asked for, so this asks until all are
-   * there.
-   */
+  /** Fetches all messages with indexes `from` to `to`. Repeats the query, as a server may return fewer than requested. */
   private async page(from: number, to: number): Promise<readonly MessageEvent[]> {
     let lines: readonly MessageEvent[] = [];
     for (let before = to + 1; before > from; before = lines[0]?.index ?? from) {
@@ -108,7 +105,7 @@ class RoomReader {
     return lines;
   }
 
-  /** The first index from `from` on whose line still exists. A room may delete its oldest lines. */
+  /** Binary search for the first index from `from` on whose message still exists; a room's oldest messages may have been deleted. */
   private async firstKept(from: number, end: number): Promise<number> {
     let [low, high] = [from, end + 1];
     if (low < high && (await this.before(low + 1, 1)).length > 0) return low;
@@ -120,7 +117,7 @@ class RoomReader {
     return low;
   }
 
-  /** The last lines below an index, at most `limit` of them. Index 0: the last lines of the room. */
+  /** Fetches up to `limit` messages just before `index`. With index 0, fetches the room's latest messages. */
   private async before(index: number, limit: number): Promise<readonly MessageEvent[]> {
     const answer = await this.ask({ type: 'history', room: this.room, before: index, limit });
     return answer.lines.filter((line) => line.type === 'message').filter((line) => index === 0 || line.index < index);

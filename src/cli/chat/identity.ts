@@ -1,4 +1,4 @@
-/** Who the user is: the keys of this device, and the nicks to ask for. `synod identity` prints the public key. */
+/** The user's identity: this device's signing keys and the default nicks. `synod identity` prints the public key. */
 import { existsSync } from 'node:fs';
 import type { ChatLimits } from '../../chat/limits';
 import { fold, nickName } from '../../chat/names';
@@ -9,7 +9,7 @@ import { userName } from '../../lib/system-errors';
 import { tell } from '../context';
 
 export interface IdentityFlags {
-  /** The file of the person's key, instead of the usual one. */
+  /** The path of the user's key file, if not the default one. */
   readonly identity?: string;
 }
 
@@ -19,8 +19,8 @@ export function signerFor({ identity }: IdentityFlags): Signer {
 }
 
 /**
- * The keys of this device: that of the user, and one for whoever has this nick if the device belongs to somebody else. A guest gets a new
- * key each time.
+ * Returns this device's signing keys: the default key, and a separate key for `nick`, used if the default key belongs to another
+ * person. An anonymous user gets a new key each time.
  */
 export function signersFor(
   flags: IdentityFlags & { readonly guest?: boolean },
@@ -31,19 +31,19 @@ export function signersFor(
   return {
     signer: signerFor(flags),
     otherSigner: () => readOrMakeIdentity(identityFile(fold(nick))),
-    // So that the new nick finds the key as well.
+    // After a nick change, make the same key available under the new nick's file name.
     onOtherNick: (before, after) => shareIdentity(identityFile(fold(before)), identityFile(fold(after))),
   };
 }
 
-/** The key under which a window of this person leaves its files, as far as is known before the servers say who it is. */
+/** The public key after which the window's local files are named. A best guess, as the servers have not yet identified the user. */
 export function keyForFiles({ signer }: Pick<IdentityOptions, 'signer'>, flags: IdentityFlags, nick = ''): Uint8Array {
   const file = identityFile(fold(nick));
   const hasOther = nick !== '' && flags.identity === undefined && existsSync(file);
   return hasOther ? readOrMakeIdentity(file).key : signer.key;
 }
 
-/** Tells where the secret key is. @returns only the public key, so that scripts can use it */
+/** Prints the location of the secret key on standard error. @returns only the public key, so that scripts can use it */
 export function identity(flags: IdentityFlags): string {
   const key = keyText(signerFor(flags).key);
   tell(`your key is kept in ${flags.identity ?? identityFile()}`);

@@ -1,4 +1,4 @@
-/** `synod invite`: prints a link with which somebody joins, in a browser or at a terminal; or takes one back. */
+/** `synod invite`: prints an invitation link that works in a browser or a terminal, or revokes one. */
 import { encode } from 'uqr';
 import { badRoom, fold, roomName } from '../../chat/names';
 import { invitationWords } from '../../client/text/events';
@@ -37,7 +37,7 @@ export async function invite(nick: string, flags: InviteFlags): Promise<number> 
   return EXIT.ok;
 }
 
-/** Standard output gets only the link. A terminal shows its QR code, too. */
+/** Prints the link on standard output and its explanation on standard error. A terminal also gets a QR code. */
 export function printLink(nick: string, link: string, words: string, { json }: { readonly json?: boolean }): void {
   if (json) return void process.stdout.write(`${JSON.stringify({ nick, link })}\n`);
   if (process.stdout.isTTY) process.stdout.write(qrCode(link, process.stdout.columns));
@@ -45,7 +45,7 @@ export function printLink(nick: string, link: string, words: string, { json }: {
   process.stdout.write(`${link}\n`);
 }
 
-/** Two rows of the code on each line, black on white in any theme. @returns '' if it does not fit */
+/** Renders a QR code with two rows per text line, black on white in any theme. @returns '' if it is wider than `columns` */
 export function qrCode(text: string, columns: number): string {
   const { data, size } = encode(text, { border: 2 });
   const lines: string[] = [];
@@ -56,7 +56,7 @@ export function qrCode(text: string, columns: number): string {
   return lines.join('');
 }
 
-/** Invites into the room if it is private. The link is valid by now, so a failure is only a warning. */
+/** Also invites `nick` to the room if it is private. The invitation link is already valid, so a failure is only a warning. */
 async function letIn({ session, inTime }: OwnSession, nick: string, room: string): Promise<void> {
   const rules = await inTime(session.query('rules', room));
   if (!rules) return tell(`you see no #${room}: ${nick} will create it, unless it exists and is private`);

@@ -1,9 +1,10 @@
 /**
- * Stops the command of `synod lock` in time, even if that is killed or stopped itself. The guard is a process in a session of its own, so
- * that no signal for the terminal's job reaches it. It is told each deadline before it counts on it, and needs nobody to keep one.
+ * The guard is a watchdog process that stops the command run by `synod lock` before the lease expires, even if `synod lock`
+ * itself is killed or suspended. It runs in its own Unix session, so that job-control signals do not reach it. It receives each
+ * deadline in advance and enforces it on its own.
  *
- * The command stays in the job of the terminal, so it has no process group to be stopped by. Its processes are those that descend from it,
- * and those that have inherited a variable that marks them.
+ * The command stays in the terminal's job, so it has no process group of its own to signal. Its processes are identified as its
+ * descendants, plus all processes that have inherited a marker environment variable.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,7 +15,7 @@ import { synod } from '../run/supervise';
 
 /** The longest time between SIGTERM and SIGKILL. */
 const GRACE_MS = 10_000;
-/** How often it looks whether they have ended, and for how long it repeats SIGKILL. */
+/** How often to poll whether the command's processes have exited, and for how long to repeat SIGKILL. */
 const LOOK_MS = 25;
 const KILLING_MS = 1000;
 
@@ -24,28 +25,28 @@ interface Deadline {
   readonly killMs: number;
 }
 
-/** Its times are on the shared clock. `dismiss`: the command has ended by itself. When the channel closes without that, it is stopped. */
+/** A message to the guard: a deadline on `sharedNowMs`, or `dismiss` if the command exited. A disconnect without `dismiss` stops it. */
 type Order = (Deadline & { readonly pid: number | undefined }) | 'dismiss';
 
-/** The monotonic clock of the host. That of `systemClock` begins with each process. */
+/** The host-wide monotonic clock, comparable between processes. `systemClock` is not, as it starts at zero in each process. */
 function sharedNowMs(): number {
   return Number(process.hrtime.bigint() / 1000n) / 1000;
 }
 
-/** The guard, as `synod lock` sees it. */
+/** The handle with which `synod lock` starts and controls the guard process. */
 export class Guard {
-  /** Resolves when it takes orders. */
+  /** Resolves when the guard process is ready to receive deadlines. */
   readonly ready: Promise<void>;
-  /** Resolves when it has ended: with whether a deadline has made it stop the command, or it was killed. */
+  /** Resolves when the guard has exited. `too-late`: it stopped the command at a deadline. `killed`: the guard itself died. */
   readonly ended: Promise<'done' | 'too-late' | 'killed'>;
   private readonly child: ChildProcess;
   private pid: number | undefined;
   private killMs = 0;
 
-  /** @param mark the name of a variable that the command gets, and no other process */
+  /** @param mark the name of an environment variable that is set only for the command, to identify its processes */
   constructor(readonly mark: string) {
     const [program, ...args] = synod(['lock-guard', mark]);
-    // A terminal or a pipe could hold it up.
+    // The guard gets no standard streams, because writing to a terminal or a pipe could block it.
     this.child = spawn(program, args, { stdio: ['ignore', 'ignore', 'ignore', 'ipc'], detached: true });
     const exited = new Promise<number | null>((resolve) =>
       this.child.once('exit', resolve).on('error', () => resolve(null)),
@@ -64,14 +65,14 @@ export class Guard {
 
   /** @param deadline on `systemClock` @param pid of the command, once it is started */
   watch({ termMs, killMs }: Deadline, pid = this.pid): void {
-    // In this order a pause between the two readings makes the deadline earlier.
+    // Read the clocks in this order: a pause between the two readings then makes the deadline earlier, never later.
     const aheadMs = sharedNowMs() - systemClock.monotonicMs();
     this.pid = pid;
     this.killMs = killMs + aheadMs;
     this.send({ termMs: termMs + aheadMs, killMs: this.killMs, pid });
   }
 
-  /** Leaves alone what the command has left running. */
+  /** Makes the guard exit without stopping any processes that the command has left running. */
   dismiss(): void {
     this.send('dismiss');
   }
@@ -85,10 +86,10 @@ export class Guard {
   }
 }
 
-/** The guard's process. @returns `EXIT.unconfirmed` if a deadline has passed */
+/** The main function of the guard process. @returns `EXIT.unconfirmed` if it stopped the command at a deadline */
 export async function guard(mark: string): Promise<number> {
   if (!process.send) throw new ExitError(EXIT.usage, 'lock-guard: only synod lock starts this');
-  // A service manager sends these to all processes, and the command may take its time.
+  // Ignore these signals: a service manager sends them to all processes, and the guard must outlive a command that exits slowly.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
   let family = new Family(mark, undefined);
   let killMs = 0;
@@ -109,9 +110,9 @@ export async function guard(mark: string): Promise<number> {
   return end === 'deadline' ? EXIT.unconfirmed : EXIT.ok;
 }
 
-/** A command and all that it has started. */
+/** The command's process and all processes that it has started. */
 class Family {
-  /** When each has started. They stay known when their parent has ended. */
+  /** Start time by pid of each process found so far, so that it is still recognized after its parent has exited. */
   private readonly known = new Map<number, number>();
 
   constructor(
@@ -129,7 +130,7 @@ class Family {
   /** @param killMs the latest time for SIGKILL, on the shared clock */
   async stop(killMs: number): Promise<void> {
     const graceEndMs = Math.min(killMs, sharedNowMs() + GRACE_MS);
-    // One that is stopped gets its SIGTERM only when it goes on.
+    // SIGCONT is needed because a suspended process handles SIGTERM only after it is resumed.
     signalAll(this.find(), 'SIGTERM', 'SIGCONT');
     while (sharedNowMs() < graceEndMs && this.find().length > 0)
       await sleep(Math.max(0, Math.min(LOOK_MS, graceEndMs - sharedNowMs())));
@@ -144,7 +145,7 @@ class Family {
     const all = allProcesses();
     const isOurs = (pid: number, start: number) => this.known.get(pid) === start || hasVariable(pid, this.mark);
     const found = new Set(all.filter(({ pid, start }) => isOurs(pid, start)));
-    // The loop also comes to those that it adds.
+    // Iterating a Set also visits entries added during the loop, so this finds all descendants.
     for (const { pid, start } of found) {
       this.known.set(pid, start);
       for (const child of all) if (child.parent === pid) found.add(child);
@@ -158,7 +159,7 @@ function signalAll(pids: readonly number[], ...signals: readonly NodeJS.Signals[
     for (const pid of pids) {
       try {
         process.kill(pid, signal);
-      } catch {} // It has ended, or belongs to another user.
+      } catch {} // The process has exited, or belongs to another user.
     }
   }
 }

@@ -28,14 +28,14 @@ export interface LockFlags extends TargetFlags, IdentityFlags {
   readonly wait: boolean;
 }
 
-/** What is left of the lease when the command is killed. */
+/** The command gets SIGKILL at the latest when this fraction of the lease remains. */
 const KILL_SHARE = 1 / 6;
-/** How long to wait for the confirmation that the lock is free. Without one its lease runs out. */
+/** How long to wait for the release to be confirmed. If it is not, the lock is freed when its lease expires. */
 const RELEASE_MS = 5000;
-/** As in a shell. */
+/** Exit statuses for a command that cannot be executed or is not found, as in a shell. */
 const CANNOT_RUN = 126;
 const NOT_FOUND = 127;
-/** Passed on, besides those that ask a process to end. */
+/** Signals that are forwarded to the command, in addition to SIGINT, SIGTERM and SIGHUP. */
 const OTHER_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 
 /** @returns the exit status */
@@ -56,7 +56,7 @@ export async function lock(name: string, command: readonly string[], flags: Lock
   return status;
 }
 
-/** A lock is shown in a room, so whoever is in none joins one. @returns '' for the usual one */
+/** Picks the room that shows the lock, and joins it. A user in no room joins the default room. @returns '' to let the servers pick */
 async function roomFor({ session, done }: OwnSession, { room: named }: LockFlags): Promise<string> {
   const { rooms } = await done(session.opened);
   if (named === undefined && !rooms.every(isConversation)) return '';
@@ -68,7 +68,7 @@ async function roomFor({ session, done }: OwnSession, { room: named }: LockFlags
 class LockedRun {
   private readonly lease: Lease;
   private readonly leaseMs: number;
-  /** Resolves when the servers have said that it has to wait. */
+  /** Resolves when the servers report that somebody else holds the lock and this request is queued. */
   private readonly waiting: Promise<void>;
   private child: ChildProcess | undefined;
   private lost: ErrorEvent | undefined;
@@ -103,7 +103,7 @@ class LockedRun {
   }
 
   async run(command: readonly string[]): Promise<number> {
-    // They stay until the process ends, so that a late signal does not keep the lock taken.
+    // The signal handlers are never removed, so that a late signal cannot kill this process before it releases the lock.
     onEndingSignal((signal) => this.onSignal(signal));
     for (const signal of OTHER_SIGNALS) process.on(signal, () => this.onSignal(signal));
     try {
@@ -124,14 +124,14 @@ class LockedRun {
     const child = spawn(program, args, { stdio: 'inherit', env });
     this.child = child;
     this.watch();
-    // Should the guard have ended before it knew of the command.
+    // Kill the command here too, in case the guard exited before it received the command's pid.
     void guard.ended.then(() => child.kill('SIGKILL'));
     const end = await new Promise<number | NodeJS.Signals | NodeJS.ErrnoException>((resolve) => {
       child.once('exit', (status, signal) => resolve(signal ?? status ?? 0));
       child.on('error', (error) => child.pid === undefined && resolve(error));
     });
     const { lost } = this;
-    // A command that was interrupted may have left its work running. One that ends by itself may have started a service.
+    // Stop what an interrupted command left running. After a normal exit, leave it: the command may have started a service.
     if (this.ending || typeof end === 'string') guard.stopCommand();
     else guard.dismiss();
     const guarded = await guard.ended;
@@ -158,7 +158,7 @@ class LockedRun {
       if (isEnding) this.lease.stop({ type: 'error', code: 'aborted', message: signal });
       return;
     }
-    // The terminal has sent it to the command, too, and many take a second Ctrl-C for "at once".
+    // Do not forward Ctrl-C: the terminal has sent it to the command too, and many programs treat a second one as a forced exit.
     const isFromKeys = (signal === 'SIGINT' || signal === 'SIGQUIT') && isInForeground();
     if (!isFromKeys) this.child.kill(signal);
   }

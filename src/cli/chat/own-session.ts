@@ -1,4 +1,4 @@
-/** The session of a command that does one thing in the chat, as the user, and ends. */
+/** A short-lived chat session, logged in as the user, for a command that does one thing and exits. */
 
 import { hostname } from 'node:os';
 import type { Visit } from '../../chat/commands';
@@ -16,7 +16,7 @@ import type { Target } from './target';
 const ANSWER_S = 10;
 /** How long to wait until the session has ended, milliseconds. */
 const CLOSE_MS = 2000;
-/** For the operator, who has nobody to ask for a link. */
+/** The error shown on a server's host, where the user is the operator and can create their own invitation link. */
 const NO_ACCOUNT =
   'this device has no account; get a link with synod invite NICK on this host, and run synod chat LINK';
 
@@ -24,17 +24,17 @@ export interface OwnSession {
   readonly session: ChatSession;
   /** Resolves when the servers have erased what the session has deleted. */
   readonly erased: Promise<ErasedEvent>;
-  /** From now on the listener gets all events that are no outcome. */
+  /** Adds a listener for all further events, except the outcomes of this session's own commands and queries. */
   listen(listener: (event: ClientEvent) => void): void;
-  /** @throws ExitError if the answer takes too long */
+  /** Awaits `answer` with a timeout of `ANSWER_S`. @throws ExitError on timeout */
   inTime<Answer>(answer: Promise<Answer>): Promise<Answer>;
-  /** @throws ExitError for an error, too */
+  /** Like `inTime`, but also rejects an error outcome. @throws ExitError */
   done<Event extends ClientEvent>(outcome: Promise<Event>): Promise<Exclude<Event, ErrorEvent>>;
 }
 
 /**
- * Ends the session after the work, so that others do not see it any more.
- * @param visit whether it only reads, gives commands, or is a chat, for which somebody new becomes a person
+ * Opens a session, runs `work`, and closes the session so that the user no longer appears online.
+ * @param visit whether the session only reads, sends commands, or is a full chat session, which creates an account for a new user
  * @throws ConfigError, ExitError
  */
 export async function withOwnSession(

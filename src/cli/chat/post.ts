@@ -1,4 +1,4 @@
-/** `synod post`: posts a text, all that comes from a pipe, or a file, as one message. */
+/** `synod post`: posts its arguments, its standard input or a file as one message. */
 
 import { urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
@@ -26,11 +26,11 @@ export interface PostFlags extends TargetFlags, IdentityFlags {
   readonly json?: boolean;
 }
 
-/** Of a long input, only so many UTF-16 units of its end are kept while it is read. More than any message has. */
+/** While a long input is read, only this many UTF-16 units at its end are kept. That is more than any message can hold. */
 const KEPT_UNITS = 1024 * 1024;
-/** How long an upload may stand still, seconds. */
+/** An upload fails after this many seconds without progress. */
 const STALLED_S = 60;
-/** Stands for the start of an input that is too long. */
+/** The marker that replaces the start of an input that is too long for one message. */
 const CUT = '[the start was left out]';
 
 /** @param words the text; without any, it is read from standard input */
@@ -64,7 +64,7 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
   return EXIT.ok;
 }
 
-/** Shows the progress at a terminal. Ctrl-C cancels. @returns the position of the line, and the id of the file */
+/** Uploads a file, showing progress on a terminal. Ctrl-C cancels. @returns the position of its message, and the file's ID */
 async function send({ session }: OwnSession, file: FileToSend): Promise<{ position: number; id: string }> {
   const stop = new AbortController();
   const show = (text: string) => process.stderr.isTTY && writeError(`\r\u001b[K${text}`);
@@ -93,7 +93,7 @@ async function send({ session }: OwnSession, file: FileToSend): Promise<{ positi
   }
 }
 
-/** Reads to the end, however much comes, so that the program before it in the pipe is not stopped. */
+/** Reads standard input to its end, however long, so that the program writing to the pipe is not blocked or killed. */
 async function readInput(): Promise<string> {
   let text = '';
   for await (const part of process.stdin.setEncoding('utf8')) {
@@ -104,8 +104,8 @@ async function readInput(): Promise<string> {
 }
 
 /**
- * What a program has printed, as a terminal would show it: without colours, and with only the last state of a line that shows
- * progress. If that is too long, its end is kept, where the error is.
+ * Converts a program's output to message text: strips colours, and keeps only the final state of a progress line that uses
+ * carriage returns. Text over the byte limit is truncated at the start, because errors are usually at the end.
  */
 export function messageOf(printed: string, isCode: boolean, mostBytes: number): string {
   const lines = printed
@@ -117,7 +117,7 @@ export function messageOf(printed: string, isCode: boolean, mostBytes: number): 
   let end = whole.slice(-mostBytes);
   const cut = () => `${CUT}\n${framed(end.toWellFormed())}`;
   while (end !== '' && isLongerThan(cut(), mostBytes)) end = end.slice(Math.ceil((utf8Length(cut()) - mostBytes) / 3));
-  // From a whole line on, unless that leaves little.
+  // Start at a line boundary, unless that would drop more than a quarter of the text.
   end = end.slice(end.slice(0, end.length / 4).indexOf('\n') + 1);
   return cut();
 }

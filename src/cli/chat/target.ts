@@ -27,31 +27,31 @@ export interface TargetFlags extends ConfigFlags, SecurityFlags {
   readonly connect?: string;
   /** A client's key file, instead of the one that belongs to the configuration. */
   readonly key?: string;
-  /** Where browsers reach the page, if not where the configuration or the key file says. */
+  /** The URL of the web app; overrides the one in the configuration or the key file. */
   readonly url?: string;
 }
 
 export interface Target {
   /** The balancers' addresses for clients. */
   readonly endpoints: readonly string[];
-  /** '' accepts any cluster. */
+  /** The expected cluster name; '' accepts any cluster. */
   readonly cluster: string;
   readonly limits: Limits;
   readonly security: SocketSecurity;
-  /** What all links to this cluster have (config/keys/invitation-link.ts). */
+  /** The base of every invitation link to this cluster: web app URL, endpoints and client key (config/keys/invitation-link.ts). */
   readonly wayIn: string;
-  /** The configuration, if the key of a server is beside it and --key names no other key. */
+  /** The cluster's configuration. Set only if this host has a server key, and neither --key nor --insecure is given. */
   readonly hostConfig?: ClusterConfig | undefined;
-  /** Who the client is, if a token says so. */
+  /** The bot's identity, if SYNOD_TOKEN is set. */
   readonly byToken?: ReturnType<typeof identityOfToken>;
 }
 
-/** The options that say who the user is. A token says that itself. */
+/** The options that identify the user. They conflict with SYNOD_TOKEN, which carries its own identity. */
 const OF_PERSON = ['nick', 'identity', 'join', 'guest'] as const;
 
 /**
- * For the commands that a bot can run. With SYNOD_TOKEN they need no file: the token says who it is and, unless the flags do, where the
- * cluster is.
+ * Like `targetOf`, for commands that a bot can run. With SYNOD_TOKEN no file is needed: the token holds the bot's identity and
+ * the cluster's addresses, which flags can override.
  * @throws ConfigError, ExitError
  */
 export function chatTargetOf(
@@ -67,7 +67,7 @@ export function chatTargetOf(
   return { ...targetOf(flags, token.way), byToken: identityOfToken(token.secret) };
 }
 
-/** @param linked the key of a link. It counts unless the flags name a cluster @throws ConfigError, ExitError */
+/** @param linked the client key from a link or token; ignored with --config, --key or --insecure @throws ConfigError, ExitError */
 export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   const { config, connect, url } = flags;
   if (url !== undefined && !isPageUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
@@ -93,7 +93,7 @@ export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   return { endpoints, cluster: '', security: insecureAt(endpoints, tell), limits: limitsWithoutConfig(), wayIn };
 }
 
-/** The key file that a link has left. It counts unless this is a checkout whose own cluster has been started. */
+/** The path of the client key saved from an invitation link, if any. Ignored in a source checkout whose default cluster has keys. */
 export function joinedKey(): string | undefined {
   const hasOwn = existsSync(DEFAULT_CONFIG) && existsSync(loadConfig(DEFAULT_CONFIG).keys);
   return !hasOwn && existsSync(joinedKeyFile()) ? joinedKeyFile() : undefined;
@@ -102,7 +102,7 @@ export function joinedKey(): string | undefined {
 function byConfiguration(flags: TargetFlags, key: string | undefined, named?: readonly string[]): Target {
   const written = configOf(flags);
   const endpoints = named ?? endpointsOf(written);
-  // The key of the balancers is expected at the named addresses, too.
+  // List the --connect addresses as additional balancers, so that they are authenticated with the balancers' public key.
   const elsewhere = (named ?? []).map((clients) => ({ ...written.balancers[0], clients }));
   const config = { ...written, balancers: [...written.balancers, ...elsewhere] as const };
   if (addressesForServers(written).some((address) => endpoints.includes(address))) {
@@ -119,7 +119,7 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   return { endpoints, cluster: config.cluster, limits: config.limits, security, wayIn, hostConfig };
 }
 
-/** For a client without a configuration. @param from where the key is from, for errors */
+/** Builds the target from a client key file alone. @param from the key's origin, for error messages */
 function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: readonly string[]): Target {
   const target = targetOfKey(from, key);
   const endpoints = named ?? target.endpoints;

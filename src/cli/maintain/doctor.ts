@@ -1,4 +1,4 @@
-/** `synod doctor`: has every server examine its host, compares what they find, and says what to do. */
+/** `synod doctor`: has every server run checks on its host, compares the results, and prints problems with advice. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,9 +18,9 @@ import { type SecurityFlags, statusKeys } from '../security';
 import { type Ask, askingServer } from './server-requests';
 import { look, problemsOf } from './status';
 
-/** How often a clock is read. The fastest answer counts. */
+/** How many times each server's clock is sampled. The sample with the shortest round trip is used. */
 const CLOCK_READINGS = 5;
-/** How often, and how many times, a server is asked whether its checkup is done. */
+/** The interval and the maximum number of polls for the result of a server's host checks. */
 const POLL_MS = 200;
 const POLLS = 60;
 
@@ -28,7 +28,7 @@ export interface DoctorFlags extends ConfigFlags, SecurityFlags {
   readonly json?: boolean;
 }
 
-/** @returns the exit status: 0 if it finds warnings at most */
+/** @returns the exit status: 0 if there are no findings, or only warnings */
 export async function doctor(flags: DoctorFlags): Promise<number> {
   const config = configOf(flags);
   const keys = statusKeys(config, flags, tell);
@@ -36,7 +36,7 @@ export async function doctor(flags: DoctorFlags): Promise<number> {
     throw new ConfigError([`${config.keys}: found no key of a server; run synod doctor on the host of one`]);
   }
   const { limits } = config;
-  // It logs no refusals: they are among the findings.
+  // This transport does not log refused connections, because they are reported as findings.
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
   const ports = portsOf(config);
   const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);
@@ -69,7 +69,7 @@ function certificateIn(file: string | undefined): GatewayCheck['own'] {
   try {
     return file ? { file, ...validityOf(new X509Certificate(readFileSync(file))) } : undefined;
   } catch {
-    // Only the host of the gateway has it, and the gateway says what is wrong with it.
+    // Not an error: only the gateway's host has the certificate, and the gateway itself reports an unreadable one.
     return undefined;
   }
 }
@@ -82,7 +82,7 @@ function examine(config: ClusterConfig, server: ServerConfig, transport: Transpo
   });
 }
 
-/** The server read its clock at some time between question and answer (Cristian, 1989). */
+/** Estimates a server's clock offset, assuming that it read its clock halfway through the round trip (Cristian, 1989). */
 async function clockOf(ask: Ask): Promise<Host['clock']> {
   let best: Host['clock'];
   for (let reading = 0; reading < CLOCK_READINGS; reading += 1) {

@@ -19,7 +19,7 @@ export interface LogFlags extends ConfigFlags {
 interface Line {
   readonly round: number;
   readonly ballot: string;
-  /** Whether this server had written down that the round is committed. */
+  /** Whether this server had recorded on disk that the round is committed. */
   readonly committed: boolean;
   readonly bytes: number;
   /** Milliseconds since 1970; 0 for a Nop. */

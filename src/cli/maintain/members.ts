@@ -1,8 +1,8 @@
 /**
- * `synod members`: shows which servers vote, and adds, removes or replaces some while the cluster runs. The log decides who
- * votes (server/peers/member-change.ts). This command also keeps the configuration, which says who may connect:
+ * `synod members`: shows which servers vote, and adds, removes or replaces servers while the cluster runs. The log decides who
+ * votes (server/peers/member-change.ts). This command also updates the configuration file, which controls who may connect:
  *
- *   newcomers go into the file ─▶ the members change through the log ─▶ those who left go out of the file
+ *   add new servers to the file ─▶ change the membership through the log ─▶ delete removed servers from the file
  */
 
 import { lookup } from 'node:dns/promises';
@@ -30,16 +30,16 @@ import { fillHostFolder, folderOf, nameHost, updateHostFolders } from '../run/ho
 import { type SecurityFlags, statusKeys } from '../security';
 import { askMembers } from './server-requests';
 
-/** Between two looks at the servers, milliseconds. */
+/** The interval at which the servers are polled during a membership change. */
 const LOOK_MS = 100;
-/** A busy server may miss a question. It counts as down when it has missed this many. */
+/** A busy server may miss a request, so it counts as down only after this many unanswered ones. */
 const FIRST_LOOKS = 3;
 
 export interface MembersFlags extends ConfigFlags, SecurityFlags {
   readonly json?: boolean;
   /** Seconds. */
   readonly timeout?: number;
-  /** For a cluster on one host: the name by which newcomers reach that host. */
+  /** For a cluster that has only loopback addresses: the host name by which new servers will reach this host. */
   readonly thisHost?: string;
 }
 
@@ -48,7 +48,7 @@ interface Newcomer {
   readonly server: ServerConfig;
 }
 
-/** @param servers ids of those who leave, `ID=HOST:PORT` of those who come @throws ExitError, ConfigError */
+/** @param servers the ID of each server to remove, and `ID=HOST:PORT` of each to add @throws ExitError, ConfigError */
 export async function members(
   action: 'add' | 'remove' | 'replace' | undefined,
   servers: readonly string[],
@@ -115,12 +115,12 @@ function newcomerOf(word: string, config: ClusterConfig): Newcomer {
   }
   const conflict = conflictOf({ id, pub, rep }, config);
   if (conflict !== undefined) throw refuse(conflict);
-  // Beside the folders of the others.
+  // The new server's data folder goes next to those of the existing servers.
   const beside = path.dirname(written(config).servers[0]?.dataDir ?? '');
   return { host, server: { id, pub, rep, dataDir: path.join(beside, `server-${id}`) } };
 }
 
-/** Says why the configuration has no place for this newcomer, and what to do; undefined: it has one. */
+/** Returns an error message if the new server's ID or ports conflict with the configuration, and undefined otherwise. */
 function conflictOf({ id, pub, rep }: Omit<ServerConfig, 'dataDir'>, config: ClusterConfig): string | undefined {
   const { servers, balancers, members = servers.map((server) => server.id) } = config;
   const isShared = (...addresses: readonly string[]) => addresses.includes(pub) || addresses.includes(rep);
@@ -150,7 +150,7 @@ async function connected<Result>(
   return act(transport).finally(() => transport.close());
 }
 
-/** @param leavers are asked only once, as they are often dead @returns at least one report @throws ExitError */
+/** Fetches the servers' membership reports. `leavers` are not retried, as they are often down. @throws ExitError if none answers */
 async function firstLook(
   config: ClusterConfig,
   flags: MembersFlags,
@@ -187,12 +187,12 @@ function show(config: ClusterConfig, reports: readonly MemberReport[], { json }:
   for (const line of table(['server', 'role', 'address', 'votes', 'speaks'], rows)) say(line);
 }
 
-/** Says what it waits for whenever that changes. */
+/** Polls the servers and drives the membership change to completion, printing each new reason for waiting. */
 async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transport: Transport, flags: MembersFlags) {
   const endMs = performance.now() + 1000 * (flags.timeout ?? Number.POSITIVE_INFINITY);
   let reports: readonly MemberReport[] = [];
   for (let shown = ''; ; await sleep(LOOK_MS)) {
-    // Those who leave may be dead, and would slow each look down. They matter only if one of them leads.
+    // Servers being removed may be down and would slow each poll, so poll them only while no remaining server is the leader.
     const needsLeavers = !reports.some(({ id, leads }) => leads && !change.remove.includes(id));
     const ids = config.servers.map(({ id }) => id).filter((id) => needsLeavers || !change.remove.includes(id));
     reports = await askMembers(config, ids, transport);
@@ -216,7 +216,7 @@ async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transpor
 
 // ---- the configuration ----------------------------------------------------------------------------------------------
 
-/** With an older copy this command would give an id away twice, or write a file that lacks a member. @throws ConfigError */
+/** Rejects an outdated configuration file, with which this command could reuse a server ID or drop a member. @throws ConfigError */
 function refuseOlderFile({ file, servers, generation = 0 }: ClusterConfig, reports: readonly MemberReport[]): void {
   const latest = latestOf(reports);
   if (!latest || latest.generation < generation) return;
@@ -225,7 +225,7 @@ function refuseOlderFile({ file, servers, generation = 0 }: ClusterConfig, repor
   throw new ConfigError([`${file}: is from before server ${missing} became a member; run this with the newest copy`]);
 }
 
-/** The file with this host's name in place of the loopback address; undefined: it has none. @throws ExitError */
+/** Returns the configuration with `host` in place of its loopback addresses; undefined if it has other addresses. @throws ExitError */
 async function movedTo(host: string, config: ClusterConfig) {
   if (!isAddress(`tcp://${host}:1`) || isThisHost(host))
     throw new ExitError(EXIT.usage, `--this-host ${host}: allowed: a name or an IP address that the other hosts know`);
@@ -239,7 +239,7 @@ async function movedTo(host: string, config: ClusterConfig) {
   return { host, content };
 }
 
-/** With a mistyped name, the cluster would not come back from its reload. @throws ExitError */
+/** Checks that `host` can be this host's name. With a mistyped name, the cluster would fail to restart. @throws ExitError */
 async function requireOwn(host: string): Promise<void> {
   const refuse = (why: string) => new ExitError(EXIT.usage, `--this-host ${host}: ${why}`);
   const bare = host.replaceAll(/[[\]]/g, '');
@@ -249,7 +249,7 @@ async function requireOwn(host: string): Promise<void> {
     throw refuse('no interface of this host has that address; correct it, or use a name if this host is behind NAT');
 }
 
-/** Gives the processes addresses that other hosts reach. Only new processes use them. */
+/** Writes the configuration with addresses that other hosts can reach. Running processes use them only after a restart. */
 async function move(
   { file }: ClusterConfig,
   { host, content }: NonNullable<Awaited<ReturnType<typeof movedTo>>>,
@@ -263,13 +263,13 @@ async function move(
   return config;
 }
 
-/** Lets the newcomers connect, and says how to start them. Does nothing twice. */
+/** Adds the new servers and their keys to the configuration, and prints how to start them. Idempotent. */
 async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flags: MembersFlags, wasAlone: boolean) {
   const unknown = newcomers
     .map(({ server }) => server)
     .filter(({ id }) => !before.servers.some((one) => one.id === id));
   const edit: Edit = (all) => [...all, ...unknown];
-  // Keys first: no server starts with a configuration that has a server without a key.
+  // Create the keys first: a server refuses to start if its configuration lists a server without a key.
   const next = checkConfig(before.file, edited(before, edit));
   for (const holder of flags.insecure ? [] : unknown.map(({ id }) => serverHolder(id))) {
     if (!readPublicKeys(next, []).has(holder)) await makeKeyFor(next, holder);
@@ -291,12 +291,12 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flag
 type Edit = (servers: readonly ServerConfig[]) => readonly ServerConfig[];
 type Agreed = Pick<MemberReport, 'generation' | 'members'>;
 
-/** The file as it is now, without defaults. */
+/** Reads the configuration file as it is on disk, without applying defaults. */
 function written({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> & Partial<Agreed> {
   return JSON.parse(readFileSync(file, 'utf8'));
 }
 
-/** The next content of the file. Another operator may have written a later generation meanwhile, which stays. */
+/** Returns the edited configuration. If another operator has meanwhile written a later membership generation, that one is kept. */
 function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
   const { founders } = config;
   const now = written(config);
@@ -305,7 +305,7 @@ function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
   return { ...now, servers: edit(now.servers), founders, generation, members };
 }
 
-/** Replaces the file and its copies in the hosts' folders beside it, if the result is valid. @throws ConfigError, ExitError */
+/** Validates the edited configuration, then writes it and its copies in the per-host folders. @throws ConfigError, ExitError */
 async function rewrite(config: ClusterConfig, edit: Edit, agreed?: Agreed): Promise<ClusterConfig> {
   const { file } = config;
   const content = edited(config, edit, agreed);

@@ -20,7 +20,7 @@ const DONE: Readonly<Record<BotsChoice, string>> = {
   remove: 'is removed',
 };
 
-/** What was done with one of them. `secret`: its new URL or token. */
+/** The choice that was applied to one bot or webhook. `secret` is its new token or URL after `rotate`. */
 export interface HandledBot {
   readonly nick: string;
   readonly choice: BotsChoice;
@@ -28,16 +28,16 @@ export interface HandledBot {
 }
 
 /**
- * Lists those that would stop working, and carries out the admin's choice for each. Nothing is changed until all choices are made.
- * @param chosen for all of them; undefined: asks at the terminal
- * @throws ExitError if there is a choice to make, and no terminal to ask at
+ * Applies the admin's choice to each working bot and webhook of `owner`. Nothing is changed until all choices are made.
+ * @param chosen the choice for all of them; undefined prompts for each at the terminal
+ * @throws ExitError if a prompt is needed and standard input is not a terminal
  */
 export async function handleBotsOf(
   { session, done, inTime }: OwnSession,
   owner: string,
   chosen: BotsChoice | undefined,
 ): Promise<readonly HandledBot[]> {
-  // Others than admins may list their own bots. Their command will be refused, so it must not change these first.
+  // Skip this for non-admins. They may list their own bots, but their command will be refused, so no bot may be changed first.
   if ((await inTime(session.query('account', owner))) === undefined) return [];
   const rows = ((await inTime(session.query('owned-bots', owner))) ?? []).filter(({ hasToken }) => hasToken);
   if (rows.length > 0 && fold(owner) === fold(session.nick))
@@ -60,7 +60,7 @@ export async function handleBotsOf(
       const { token, link } = await done(session.invite({ type: `add-${role}`, nick, room: '', renew: true }));
       secret = token ?? link;
     } else await done(session.post({ type: choice === 'remove' ? 'remove-bot' : 'take-over-bot', nick }));
-    // Told at once, so that a new secret is not lost if a later step fails.
+    // Print each result at once, so that a new secret is not lost if a later step fails.
     tell(`${labels[at]} ${DONE[choice]}${secret ? `. New ${role === 'hook' ? 'URL' : 'token'}: ${secret}` : ''}`);
     handled.push({ nick, choice, secret });
   }

@@ -1,4 +1,4 @@
-/** `synod people`: who is in the chat, their roles, a lost device, and somebody who leaves or is erased. */
+/** `synod people`: lists accounts, sets roles, recovers an account after a lost device, and removes or erases people. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asksForConfirmation, type Command } from '../../chat/commands';
@@ -25,13 +25,13 @@ export interface PeopleFlags extends TargetFlags, IdentityFlags {
   readonly json?: boolean;
 }
 
-/** Of the commands that end somebody's access. */
+/** The flags of the commands that revoke a person's access: remove, erase and recover. */
 interface RemovalFlags extends PeopleFlags {
   readonly bots?: BotsChoice;
   readonly yes?: boolean;
 }
 
-/** How long to wait for the news that something is erased, milliseconds. */
+/** How long to wait for the servers to report that the person's messages are erased. */
 const ERASE_MS = 120_000;
 
 export function list(flags: PeopleFlags): Promise<void> {
@@ -78,7 +78,7 @@ export function remove(
   if (flags.withInvitees) return removeWithInvitees(nick, why.join(' '), flags);
   return asAdmin(flags, 'command', async (own) => {
     const { session, done } = own;
-    // First, as operators may remove themselves.
+    // Read the account before removing it: admins may remove themselves, and could not query it afterwards.
     const [before] = (await own.inTime(session.query('account', nick))) ?? [];
     const bots = await handleBotsOf(own, nick, flags.bots);
     await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
@@ -108,7 +108,7 @@ function removeWithInvitees(nick: string, text: string, flags: RemovalFlags): Pr
   });
 }
 
-/** What a command would do, as the servers say when they get it without `confirmed`. @throws ExitError if they would refuse it */
+/** Dry run: sends the command unconfirmed, and returns the servers' description of its effect. @throws ExitError if it is refused */
 async function consequencesOf({ session, inTime }: OwnSession, unconfirmed: Command): Promise<string> {
   const told = await inTime(session.post(unconfirmed));
   if (told.type === 'error' && !asksForConfirmation(told.code)) throw new ExitError(EXIT.failure, told.message);
@@ -139,7 +139,7 @@ export function recover(nick: string, flags: RemovalFlags & { readonly serverKey
   });
 }
 
-/** For an operator who has lost everything. */
+/** Recovers an account and makes it an admin, authorized by a server key. For when no admin can log in. */
 async function recoverByServerKey(nick: string, flags: PeopleFlags): Promise<void> {
   const [config, { wayIn }] = [configOf(flags), targetOf(flags)];
   const code = newCode('recover', thisMachine);

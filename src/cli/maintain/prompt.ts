@@ -1,4 +1,4 @@
-/** Questions to the user at a terminal. They go to standard error, so that standard output has only results. */
+/** Interactive prompts at a terminal. They go to standard error, so that standard output has only results. */
 import { createInterface } from 'node:readline/promises';
 import { EXIT, ExitError } from '../../lib/exit';
 
@@ -11,7 +11,7 @@ export async function prompt(question: string): Promise<string> {
   return answer.trim().toLowerCase();
 }
 
-/** @param what the command would do @throws ExitError unless the user agrees */
+/** @param what a description of what the command would do @throws ExitError unless the user types "yes" */
 export async function confirm(what: string): Promise<void> {
   if (!process.stdin.isTTY) throw new ExitError(EXIT.usage, `${what}; add --yes to do that`);
   if ((await prompt(`${what}. Type yes to do that: `)) !== 'yes')

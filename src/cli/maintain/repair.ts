@@ -1,4 +1,4 @@
-/** `synod verify --repair`: the only server of a cluster goes on without what is damaged in its data folder. */
+/** `synod verify --repair`: sets aside the damaged data of a single-server cluster, so that the server can start with the rest. */
 import { isConversation } from '../../chat/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
@@ -12,7 +12,7 @@ import { moveAside } from '../../store/journal/set-aside';
 import { StorageError } from '../../store/journal/storage';
 import { identityOf, openFolderOf, withoutOwner } from '../folders';
 
-/** @returns what it did, a line each; none: nothing is damaged @throws ExitError, StorageError if it cannot be repaired */
+/** @returns one line for each action taken; empty if nothing is damaged @throws ExitError, StorageError if repair is impossible */
 export async function repair(config: ClusterConfig, server: ServerConfig): Promise<readonly string[]> {
   const { dataDir } = server;
   const disk = new FolderDisk(dataDir);
@@ -47,7 +47,7 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
   }
 }
 
-/** Which lines of a room cannot be read, and when they were posted. */
+/** Describes which messages of a room are lost, and when they were posted. */
 export function lostInWords({ room, from, to, sinceMs, untilMs, isFile }: LostLines): string {
   const where = isConversation(room) ? 'a conversation' : `#${room}`;
   if (isFile)

@@ -1,4 +1,4 @@
-/** Makes an operator with the key of a server. */
+/** Grants admin access to an account, authorized by a server key instead of an admin's session. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Rescue } from '../../chat/features/people';
 import { ConfigError } from '../../config/problems';
@@ -11,14 +11,14 @@ import { tell } from '../context';
 import { type SecurityFlags, statusKeys } from '../security';
 import { askingServer } from './server-requests';
 
-/** How long the servers may take to agree, and how often they are asked. Milliseconds. */
+/** The timeout for the servers to commit the request, and the interval at which it is retried. */
 const RESCUE_MS = 10_000;
 const ASK_AGAIN_MS = 200;
 
 /**
- * Asks all servers, as one of them may be cut off from the others.
- * @param wanted has the code itself, which will let the operator in
- * @returns why the servers refuse; undefined: it is done
+ * Sends the rescue request to all servers, because any one of them may be partitioned from the others.
+ * @param wanted contains the plaintext code with which the admin will log in; only its hash is sent
+ * @returns the servers' reason for refusing, or undefined on success
  * @throws ConfigError, ExitError
  */
 export async function rescue(config: ClusterConfig, flags: SecurityFlags, wanted: Rescue): Promise<string | undefined> {

@@ -1,4 +1,4 @@
-/** How commands ask a running server something. */
+/** Sends requests from a command directly to a running server. */
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import type { Change } from '../../paxos/members';
 import type { Transport } from '../../protocol/transport/transport';
@@ -9,7 +9,7 @@ export const ANSWER_TIMEOUT_MS = 1500;
 
 export type Ask = (message: PeerEnvelope['message']) => Promise<PeerEnvelope | 'silent'>;
 
-/** Keeps one connection to the server while `act` asks. */
+/** Connects to the server, passes `act` a function that sends requests, and disconnects when `act` settles. */
 export function askingServer<Result>(
   { cluster }: ClusterConfig,
   { rep }: ServerConfig,
@@ -28,7 +28,7 @@ export function askingServer<Result>(
   return act(ask).finally(() => requester.close());
 }
 
-/** The reports of those that answer. @param change they are to propose it */
+/** Returns the membership reports of those servers in `ids` that answer. @param change a membership change for them to propose */
 export async function askMembers(
   config: ClusterConfig,
   ids: readonly number[],

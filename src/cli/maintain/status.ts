@@ -19,7 +19,7 @@ import { idsOf } from '../run/follow-servers';
 import { type SecurityFlags, type StatusKeys, statusKeys } from '../security';
 import { ANSWER_TIMEOUT_MS, askingServer, askMembers } from './server-requests';
 
-/** How often --watch asks, milliseconds. */
+/** The polling interval of --watch. */
 const WATCH_MS = 1000;
 
 export interface StatusFlags extends ConfigFlags, SecurityFlags {
@@ -49,7 +49,7 @@ export interface ClusterReport {
   readonly cluster: string;
   /** The id of the leader that a majority of the members follow; 0: none. */
   readonly leader: number;
-  /** The ids that the log lets vote. During a change the configuration has more servers. */
+  /** The IDs of the voting members according to the log. During a membership change, the configuration lists more servers. */
   readonly members: readonly number[];
   readonly servers: readonly ServerReport[];
   readonly balancers: readonly (BalancerReport & { readonly id: number })[];
@@ -79,7 +79,7 @@ export async function status(flags: StatusFlags): Promise<number> {
   return status(flags);
 }
 
-/** Whether the file names other servers by now, and their keys are here. */
+/** Whether the configuration file now lists a different set of servers, and their public keys are on this host. */
 function hasOtherServers(config: ClusterConfig, flags: StatusFlags): boolean {
   try {
     const now = configOf(flags);
@@ -91,7 +91,7 @@ function hasOtherServers(config: ClusterConfig, flags: StatusFlags): boolean {
   }
 }
 
-/** Asks the servers and balancers, all at once. @param who whom to ask */
+/** Requests the status of all servers and balancers in parallel. @param who which of the two groups to contact */
 export async function look(
   config: ClusterConfig,
   transport: Transport,
@@ -113,7 +113,7 @@ export async function look(
   return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
 }
 
-/** Asks only if the configuration or a ballot shows a change, because servers of the version before would log the question. */
+/** The member IDs. Requested only if the configuration or a ballot shows a change, as older servers would log the unknown request. */
 async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Transport) {
   const answered = servers.filter((server) => 'pid' in server);
   const mayDiffer = config.generation !== undefined || answered.some(({ ballot }) => ballot.includes(':'));
@@ -121,13 +121,13 @@ async function membersOf(config: ClusterConfig, servers: readonly ServerReport[]
   return latest && latest.generation >= (config.generation ?? 0) ? latest.members : servers.map(({ id }) => id);
 }
 
-/** The members that vote now, in the log that most of them have. */
+/** The IDs of the members that currently vote. Servers whose log ID differs from the most common one are left out. */
 export function votersOf({ servers, members }: ClusterReport): readonly number[] {
   const voting = ofCommonLog(servers).filter(votes);
   return members.filter((id) => voting.some((server) => server.id === id));
 }
 
-/** The servers that answered, without those that have another log than most. */
+/** The servers that answered, except those whose log ID differs from the most common one. */
 function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] {
   const answered = servers.filter((server) => 'pid' in server);
   const having = (birth: string) => answered.filter((server) => server.birth === birth).length;
@@ -267,7 +267,7 @@ function duration(ms: number): string {
 
 // ---- plots ----------------------------------------------------------------------------------------------------------
 
-/** How things have gone since `--watch` began. */
+/** The rates and plots that `--watch` has accumulated since it started. */
 interface Course {
   readonly rates: Rates;
   readonly lines: readonly string[];

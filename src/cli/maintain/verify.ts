@@ -12,18 +12,18 @@ import { lostInWords, repair } from './repair';
 
 export interface VerifyFlags extends ConfigFlags {
   readonly json?: boolean;
-  /** With a single server: go on without what is damaged. */
+  /** For a single-server cluster: set damaged data aside, so that the server can start with the rest. */
   readonly repair?: boolean;
 }
 
-/** A repair does not help with these. Their messages say what does. */
+/** Storage errors that do not indicate damage, so --repair would not help. Their messages include their own advice. */
 const NO_DAMAGE: readonly StorageErrorCode[] = ['locked', 'not-permitted', 'foreign'];
 
 /** What was found in one data folder. */
 interface CheckedFolder extends ExaminedServer {
   /** `locked`: a running process uses it. `elsewhere`: it belongs on another host. */
   readonly found: 'data' | 'nothing' | 'locked' | 'unreadable' | 'elsewhere';
-  /** The exit status, if the folder has a problem that is no damage. */
+  /** The exit status, if the folder has a problem other than damage, such as being locked. */
   readonly status?: number;
 }
 

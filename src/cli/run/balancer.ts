@@ -16,7 +16,7 @@ import { isBelowRun, type MonitorFlags, monitor } from './monitor';
 import { exitWithParent } from './supervise';
 
 export interface BalancerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
-  /** By default the first of the configuration. */
+  /** The ID of the balancer to run. By default the first one in the configuration. */
   readonly id?: number;
   readonly keygen?: boolean;
 }
@@ -38,7 +38,7 @@ export async function startBalancer(flags: BalancerFlags, config: ClusterConfig)
   }
   if (flags.keygen) await keygen({ config: config.file });
   const log = logOf(balancers.length === 1 ? 'balancer' : `balancer ${self.id}`);
-  // Only a warning: the balancer has no data that depend on which servers there are.
+  // For a balancer, a membership mismatch is only a warning: it stores no data that depend on the set of servers.
   const problem = await otherMembers(config);
   if (problem !== undefined) log.warn(problem);
   const security = await securityOf(config, BALANCER, flags, log);

@@ -1,4 +1,4 @@
-/** The link that `synod run` prints for the first operator. Others may read its log, so it prints none once there is an operator. */
+/** The invitation link that `synod run` prints for the first admin. None is printed once an admin exists, as others may read the log. */
 import { HAS_OPERATOR } from '../../chat/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import type { ClusterConfig } from '../../config/schema';
@@ -8,7 +8,7 @@ import { printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
 import { rescue } from '../maintain/rescue';
 
-/** Never rejects: the chat runs without it. */
+/** Creates and prints the link. Never rejects: a failure is logged, and the chat keeps running. */
 export async function inviteFirstOperator(
   config: ClusterConfig,
   nick: string,

@@ -1,4 +1,4 @@
-/** Lets a running server or balancer see which servers `synod members` adds to its configuration or removes from it. */
+/** Watches the configuration file, so that a running server or balancer picks up the servers that `synod members` adds or removes. */
 import { watchFile } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { Keyring } from '../../config/keys/keyring';
@@ -13,8 +13,8 @@ import { insecureOn } from '../security';
 const CHECK_MS = 1000;
 
 /**
- * Every other change of the file needs a restart. If the file cannot be used, logs why and goes on as before.
- * @param onChange gets the configuration with the new servers, once the keys know them
+ * Applies changes to the list of servers; any other change needs a restart. An invalid file is logged and ignored.
+ * @param onChange called with the updated configuration, after the keys of the new servers are loaded
  */
 export function followServers(
   first: ClusterConfig,
@@ -36,7 +36,7 @@ export function followServers(
     if (text === used) return;
     try {
       const loaded = loadConfig(config.file);
-      // A mistyped newcomer may have been removed and added again since the last check. Then both steps are taken now.
+      // A new server with a mistyped address may have been removed and re-added since the last check. Apply both steps in order.
       const kept = config.servers.filter((server) => !isMovedNewcomer(server, loaded));
       const next = withServersOf(loaded, { ...config, servers: kept }, log);
       if (kept.length < config.servers.length) {
@@ -49,7 +49,7 @@ export function followServers(
       const problem = error instanceof ConfigError ? error.problems.join('; ') : (error as Error).message;
       if (problem !== warned) log.warn(`${problem}; still using the earlier configuration`);
       warned = problem;
-      // The keys of a new server may come later.
+      // Retry, because the key of a new server may be copied here after the configuration.
       return again.within(CHECK_MS);
     }
     onChange(config);

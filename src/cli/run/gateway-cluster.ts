@@ -1,4 +1,4 @@
-/** The parts of `synod gateway` that talk to the cluster: its services. */
+/** Creates the gateway's services that use the cluster: IRC, the web app, the HTTP API and push notifications. */
 
 import { Client } from '../../client/session/client';
 import {
@@ -25,7 +25,7 @@ import type { Target } from '../chat/target';
 import { configOf, namesTo, tell } from '../context';
 import type { GatewayFlags } from './gateway';
 
-/** Connects to the cluster, and makes what serves each protocol. @throws ConfigError, ExitError */
+/** Connects to the cluster, and creates the handler for each protocol. @throws ConfigError, ExitError */
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
   const { cluster, limits } = target;
   const link = linkTo(withOwnUrl(target, flags));
@@ -55,14 +55,14 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,
     protocols: { irc: irc.open, page },
-    /** Handles the requests of the web port; undefined: there is none. */
+    /** Handles HTTP requests on the web port; undefined without --web-port. */
     onRequest: http?.handle,
     hasBalancer: () => link.sharedLink.isUp,
     close: () => Promise.all([http?.close(), pushes.close()]),
   };
 }
 
-/** If nobody has said where the page is, it is at this gateway. */
+/** If no web app URL is configured, makes links point to this gateway's web port on localhost. */
 function withOwnUrl(target: Target, { webPort, tlsCert, tlsPort }: GatewayFlags): Target {
   const { wayIn } = target;
   if (!webPort || !wayIn.startsWith(`${DEFAULT_URL}/#`)) return target;
@@ -85,7 +85,7 @@ function linkTo({
   return { ...balancers, sharedLink: new GatewayLink(balancers), wayIn: () => wayIn };
 }
 
-/** The secret that all gateways of a cluster share. Made if there is none. @throws ConfigError, ExitError */
+/** Reads the secret that all gateways of a cluster share, creating its file if it is missing. @throws ConfigError, ExitError */
 export function secretOf(flags: GatewayFlags): Uint8Array {
   const file = flags.secret ?? gatewaySecretFile(configOf(flags));
   if (makeGatewaySecret(file)) tell(`made ${file}: other gateways of this cluster need the same file`);

@@ -1,4 +1,4 @@
-/** `synod gateway`: lets in IRC clients, browsers and programs. It is one process, and keeps nothing that a restart could lose. */
+/** `synod gateway`: serves IRC clients, browsers and HTTP clients. It is a single process without durable state. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isLoopback } from '../../gateway/addresses';
 import { Connections } from '../../gateway/connections';
@@ -27,19 +27,19 @@ export interface GatewayFlags extends Omit<TargetFlags, 'insecure'>, MonitorFlag
   readonly name?: string;
   readonly tlsCert?: string | undefined;
   readonly tlsKey?: string | undefined;
-  /** A port on all interfaces for IRC with TLS. The certificate is then only for this one. */
+  /** A port on all interfaces for IRC with TLS. If it is set, the other ports do not use TLS. */
   readonly tlsPort?: number | undefined;
   readonly webPort?: number | undefined;
-  /** The addresses and ranges of proxies that are believed, separated by commas. */
+  /** The addresses and ranges of trusted proxies, separated by commas. */
   readonly proxy?: string | undefined;
   readonly secret?: string;
   readonly keygen?: boolean;
 }
 
 const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
-/** How often a port in use is tried again. */
+/** The interval between attempts to listen on a port that is in use. */
 const RETRY_MS = 3000;
-/** How long accepted work may take at a shutdown. Closing the sockets takes up to 2 s more, and a supervisor kills the process after 10 s. */
+/** The time for in-flight work to finish at shutdown. Closing sockets takes up to 2 s more; a supervisor sends SIGKILL after 10 s. */
 const SHUTDOWN_MS = 7000;
 
 /** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
@@ -118,7 +118,7 @@ async function listen(
   return [irc, secure, web].filter((listener) => listener !== false);
 }
 
-/** Opens a port. While something else uses it, the gateway waits: the cluster that it belongs to must not end for that. */
+/** Listens on a port, retrying while it is in use. Exiting instead would make `synod run` stop the servers too. */
 async function whenFree(
   place: ListenAddress,
   log: Logger,
@@ -141,14 +141,14 @@ async function whenFree(
   }
 }
 
-/** Checks all that can be checked before a start. @throws ExitError */
+/** Validates the flags and the TLS files without starting the gateway. @throws ExitError */
 export function checkGateway(flags: GatewayFlags): void {
   checkPlace(flags);
   const { tlsCert: cert, tlsKey: key } = flags;
   if (cert !== undefined && key !== undefined) readTls({ cert, key });
 }
 
-/** @throws ExitError if the flags do not fit together, or if strangers could read passwords on their way */
+/** @throws ExitError if the flags conflict, or if passwords would cross the network unencrypted */
 function checkPlace({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
   if (port !== 0 && webPort === port)
     throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);

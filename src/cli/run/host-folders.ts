@@ -1,4 +1,4 @@
-/** The folder that each host of a cluster gets: the configuration, its keys, and which of the hosts it is. */
+/** The per-host folder that is copied to each host of a cluster. It holds the configuration, that host's keys, and its name. */
 import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,7 +10,7 @@ import { BY_UMASK, makeFolder } from '../../lib/directories';
 
 export const FILE = 'cluster.json';
 export const KEYS = 'keys';
-/** Has the name of this host, as the addresses have it. */
+/** The file that contains this host's name, spelled as in the configured addresses. */
 export const THIS_HOST_FILE = 'this-host';
 
 /** The name of a host's folder. Without colons, because scp takes what is before a colon for a host. */
@@ -22,7 +22,7 @@ export function nameHost(folder: string, host: string): Promise<void> {
   return writeFile(path.join(folder, THIS_HOST_FILE), `${host}\n`);
 }
 
-/** @returns tells whether the process with this address belongs on this host */
+/** @returns a predicate for whether the process with a given address should run on this host */
 export function belongsHere(config: ClusterConfig): (address: string) => boolean {
   const file = path.join(path.dirname(config.file), THIS_HOST_FILE);
   const name = existsSync(file) && readFileSync(file, 'utf8').trim().toLowerCase();
@@ -49,7 +49,7 @@ export async function fillHostFolder(
   return folder;
 }
 
-/** A host that is set up again from its folder must not get the members or the keys of the past. */
+/** Refreshes the existing per-host folders, so that a host reinstalled from its folder does not get outdated members or keys. */
 export async function updateHostFolders(config: ClusterConfig): Promise<void> {
   for (const host of config.servers.map(({ pub }) => hostOf(pub))) {
     const folder = path.join(path.dirname(config.file), folderOf(host));

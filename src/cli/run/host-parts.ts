@@ -21,7 +21,7 @@ export type HostPart = { readonly name: string } & (
 /** The first part of each kind has the metrics port `--metrics` plus its index here. Additional parts get the following ports. */
 const KINDS = ['server', 'balancer', 'gateway'] as const;
 
-/** The gateway is beside the first balancer. @throws ConfigError if nothing belongs here */
+/** Lists the parts to run on this host. The gateway runs on the first balancer's host. @throws ConfigError if there are none */
 export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostPart[] {
   const isHere = belongsHere(config);
   const { servers, balancers, door: gateway } = config;

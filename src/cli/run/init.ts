@@ -21,26 +21,23 @@ import { firstNickOf, gatewayFor, oneHostFiles, oneHostSteps } from './one-host'
 export interface InitFlags extends IdentityFlags {
   /** The number of servers: 1, 3, 5 or 7. */
   readonly servers?: number;
-  /**
-   * A host for each server, separated by commas, by the names that the other hosts use. By default all servers are on
-   * this host.
-   */
+  /** One host for each server, comma-separated, by names that the other hosts can resolve. By default all run on this host. */
   readonly hosts?: string;
   /** The number of balancers, which run on the first hosts. By default one, and two if there are several hosts. */
   readonly balancers?: number;
-  /** The first of the ports in a row: two for the first balancer, for each server, and for each other balancer. */
+  /** The first of the consecutive ports. Two each go to the first balancer, then the servers, then the other balancers. */
   readonly basePort: number;
   /** The folder to write to. It is created if necessary. By default it is named after the host of `url`. */
   readonly out?: string;
   readonly storage?: string;
   readonly cluster?: string;
-  /** The public key of the cluster's operator. By default that of the user. */
+  /** The public key of the first admin. By default that of the user who runs the command. */
   readonly operator?: string;
-  /** Whether everybody with the clients' key file gets in, invited or not. */
+  /** Whether anybody with the client key file may join without an invitation. */
   readonly open?: boolean;
-  /** Without `hosts`, this host gets all that people need to reach it there (one-host.ts). */
+  /** The public URL of the web app. Without `hosts`, a gateway and deployment files are set up too (one-host.ts). */
   readonly url?: string;
-  /** Whom `synod run` invites as the first operator. */
+  /** The nick of the first admin, for whom `synod run` prints an invitation link. */
   readonly nick?: string;
 }
 
@@ -71,7 +68,7 @@ export async function init(flags: InitFlags): Promise<string> {
   if (out === undefined) throw new ExitError(EXIT.usage, '--out: name the folder for the new cluster');
   const balancers = balancersOf(flags, hosts.length);
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
-  // On the host of a page this runs as root or in a container, which is nobody's device.
+  // With --url on one host, init runs as root or in a container, so by default its local key does not become the admin's.
   const operator = flags.operator ?? (page && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
   const secret = newGatewaySecret();
   const people = {
@@ -148,7 +145,7 @@ function lastPortOf({ basePort }: InitFlags, processes: number): number {
   return lastPort;
 }
 
-/** Uses each port once, even on different hosts, because two names may belong to the same host. */
+/** Builds the content of cluster.json. Ports are unique even across hosts, because two names may refer to the same host. */
 function configurationOf(
   { basePort, storage, cluster, open, url }: InitFlags,
   hosts: readonly string[],
@@ -159,7 +156,7 @@ function configurationOf(
   const address = (host = THIS_HOST, offset = 0) => `tcp://${host}:${basePort + offset}`;
   const balancerAt = (index: number) => {
     const offset = index === 0 ? 0 : PORTS_EACH * (hosts.length + index);
-    // Processes of this host need no name server. Terminals come from elsewhere.
+    // Local processes connect over loopback, without DNS. The client port listens on all interfaces, for remote terminal clients.
     const listen = page && !isThisHost(hostOf(page)) && { listen: { clients: address('*', offset) } };
     return { clients: address(hosts[index], offset), servers: address(hosts[index], offset + 1), ...listen };
   };
@@ -180,7 +177,7 @@ function configurationOf(
       dataDir: `server-${index + 1}`,
     })),
   };
-  // Only a value from a flag can be wrong, and each flag has the name of its key.
+  // Only values from flags can be invalid here, and flags are named like their configuration keys, so the error names the flag.
   const [issue] = clusterSchema.safeParse(config).error?.issues ?? [];
   if (!issue) return config;
   if (issue.path[0] === 'door')
@@ -190,7 +187,7 @@ function configurationOf(
   throw new ExitError(EXIT.usage, `--${key} ${found}: allowed: ${issue.message}`);
 }
 
-/** Protects an older cluster: its files are not overwritten, and a new cluster does not get its data. */
+/** Throws if a file exists or a folder is not empty, so that a new cluster neither overwrites nor inherits an older one's data. */
 async function refuseExisting(out: string, files: readonly string[], folders: readonly string[]): Promise<void> {
   for (const file of files.map((name) => path.join(out, name))) if (await exists(file)) throw alreadyExists(file);
   for (const name of folders) {

@@ -11,18 +11,16 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { groupOf, hasVariable } from '../../lib/processes';
 
 const MIB = 1024 * 1024;
-/**
- * ZeroMQ frees a client's memory late. So clients that have left still count, but fewer at each check: half after 3 minutes.
- */
+/** Decay of the client count at each memory check (half-life 3 minutes), as ZeroMQ frees a departed client's memory late. */
 const LEFT_CLIENTS_SHARE = 0.999;
 
 /** Something that runs until it is closed. */
 export interface Running {
-  /** Resolves with the error if it ends by itself. */
+  /** Resolves with the error if the service fails. */
   readonly failed: Promise<Error>;
   /** How many clients are connected. ZeroMQ needs memory for each of them. */
   readonly clients?: () => number;
-  /** Counts instead of `clients`, where others are connected too. */
+  /** The number of all connected peers, not only clients. If present, the memory limit uses it instead of `clients`. */
   readonly peers?: () => number;
   /** Called at SIGHUP. */
   readonly reload?: () => void;
@@ -30,10 +28,10 @@ export interface Running {
 }
 
 /**
- * Waits for a signal and closes, or for a failure. A second signal ends the process at once. If the process uses too much
- * memory, nothing is closed, because sending what is left could need even more.
- * @param starting may still be starting. Signals are handled from the beginning, because the first process of a container gets
- * only signals that it handles
+ * Runs a service until it fails or a signal arrives. A signal closes it; a second signal ends the process at once. If the memory
+ * limit is exceeded, the service is not closed, because flushing its queues could need even more memory.
+ * @param starting the service, possibly still starting. Signal handlers are installed at once, because PID 1 in a container
+ * receives only signals that it handles
  * @returns the exit status: 128 + the signal's number
  * @throws the failure
  */
@@ -85,10 +83,7 @@ function tooMuchMemory(
   });
 }
 
-/**
- * The memory outside of JavaScript, in bytes; 0 if connections use all files that this process may open, so that it cannot be
- * read.
- */
+/** The memory used outside of JavaScript, in bytes; 0 if it cannot be read because the process is out of file descriptors. */
 function nativeMemory(): number {
   try {
     const { rss, heapTotal, external } = process.memoryUsage();
@@ -104,7 +99,7 @@ function nativeMemory(): number {
 const FOREMAN_VARIABLES = ['FOREMAN_WORKER_NAME', 'PS'];
 /** How often to check whether foreman still runs, milliseconds. */
 const FOREMAN_CHECK_MS = 500;
-/** A shell may pass SIGHUP on before the system has taken its terminal away. Milliseconds. */
+/** Delay before checking for the terminal after SIGHUP, as a shell may forward the signal before the terminal is detached. */
 const HANG_UP_MS = 250;
 const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -123,7 +118,7 @@ export function onEndingSignal(act: (signal: EndingSignal) => void): () => void 
   });
 }
 
-/** The same for a service. As for other daemons, SIGHUP calls `reload`, unless the terminal in which it runs is really gone. */
+/** Like `onEndingSignal`, for a service: SIGHUP calls `reload`, as in other daemons, unless the service's terminal has closed. */
 export function onServiceSignal(end: (signal: EndingSignal) => void, reload: () => void): () => void {
   const isBound = needsTerminal() && hasTerminal();
   let timer: NodeJS.Timeout | undefined;
@@ -148,7 +143,7 @@ function hasTerminal(): boolean {
     closeSync(openSync('/dev/tty', 'r'));
     return true;
   } catch (error) {
-    // With all files in use, nothing is known.
+    // EMFILE (out of file descriptors) says nothing about the terminal, so assume that it still exists.
     return (error as NodeJS.ErrnoException).code === 'EMFILE';
   }
 }
@@ -160,7 +155,7 @@ function onSignals(listener: (signal: EndingSignal) => void): () => void {
   };
 }
 
-/** Shells set `_` to the program that they start. */
+/** Detects nohup by the variable `_`, which shells set to the program that they start. */
 function isNohup({ _: program = '' }: NodeJS.ProcessEnv): boolean {
   return path.basename(program) === 'nohup';
 }

@@ -17,7 +17,7 @@ export interface MonitorFlags {
 
 const TOKEN = /^[!-~]{16,512}$/;
 const MAKE_TOKEN = 'write a token into it, such as the output of openssl rand -hex 32';
-/** Set for the children of `synod run`. They tell it their health, often until they are ready. */
+/** An environment variable that makes a child of `synod run` send health reports over IPC, more frequently until it is ready. */
 export const REPORTS = 'SYNOD_REPORTS';
 const REPORT_MS = 4000;
 const UNREADY_REPORT_MS = 200;
@@ -25,7 +25,7 @@ const UNREADY_REPORT_MS = 200;
 /** The health of each part that runs in this process. */
 const reported: { readonly part: Part; health(): Health }[] = [];
 
-/** What a child tells `synod run`. */
+/** The health report that a child process sends to `synod run`. */
 export interface Report extends Health {
   readonly isServerReady: boolean;
 }
@@ -35,8 +35,8 @@ export function isBelowRun(): boolean {
 }
 
 /**
- * Call this first, so that probes get an answer during a long start.
- * @returns what to call once the process has started, and whenever it starts over
+ * Starts health reporting and the metrics endpoint. Call it first, so that probes are answered during a slow start.
+ * @returns a function to call with the service once it has started, and again whenever it restarts
  * @throws ConfigError, ExitError
  */
 export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Promise<(started: Watched) => void> {
@@ -62,7 +62,7 @@ export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Pro
   };
 }
 
-/** Reports the part that is worst off. */
+/** Periodically sends `synod run` the health of the least healthy part in this process. */
 function keepReporting(): void {
   const all = reported.map(({ health }) => health());
   const isServerReady = reported.some(({ part, health }) => part === 'server' && health().isReady);

@@ -11,18 +11,18 @@ import { ownName } from '../../lib/processes';
 import { userName } from '../../lib/system-errors';
 import { ROOT } from '../../lib/version';
 
-/** With these ports of the cluster, the gateway has its usual ones. */
+/** With the default base port, the gateway gets its standard IRC and web ports. */
 const USUAL = { basePort: 7400, port: 6667, webPort: 6680 };
-/** Has nothing that means something else in a Caddyfile, or in the name of a folder. */
+/** Matches URLs without characters that are special in a Caddyfile or in a folder name. */
 const PLAIN_URL = /^https?:\/\/[a-z\d][a-z\d.-]*(?::\d+)?(?:\/[\w.~-]+)*\/?$/;
-/** Names of users that say nothing about a person. */
+/** System account names, which are not used as the default nick of the first admin. */
 const NOBODY = ['root', 'node', 'synod'];
 
 function hasProxy(url: string): boolean {
   return url.startsWith('https:');
 }
 
-/** @param freePort the first one after those of the cluster @throws ExitError */
+/** Builds the gateway's configuration for `url`. @param freePort the first port after those of the cluster @throws ExitError */
 export function gatewayFor(url: string, basePort: number, freePort: number) {
   const { port, webPort } = basePort === USUAL.basePort ? USUAL : { port: freePort, webPort: freePort + 1 };
   const refuse = (why: string) => new ExitError(EXIT.usage, `--url ${url}: ${why}`);
@@ -46,7 +46,7 @@ export function firstNickOf(wanted: string | undefined): string {
   return nick;
 }
 
-/** By their names. */
+/** Returns the deployment files for systemd, Docker Compose and Caddy, as a map from file name to content. */
 export function oneHostFiles(url: string, webPort: number): Readonly<Record<string, string>> {
   const shipped = (name: string) => readFileSync(path.join(ROOT, 'ops', name), 'utf8');
   const common = shipped('systemd/synod-.service.d/common.conf');
@@ -81,7 +81,7 @@ function caddyfileOf({ host, pathname }: URL, webPort: number): string {
   ].join('\n');
 }
 
-/** @param clientsPort where terminals connect */
+/** The instructions that `synod init --url` prints. @param clientsPort the port to which terminal clients connect */
 export function oneHostSteps(folder: string, url: string, clientsPort: number): string {
   const out = shellWord(folder);
   const ifProxy = (...lines: readonly string[]) => (hasProxy(url) ? lines : []);

@@ -12,7 +12,7 @@ import { type Running, untilSignal } from './lifetime';
 import { startServer } from './server';
 import { exitWithParent } from './supervise';
 
-/** @param serverId servers that were added to the configuration later do not run here @returns the exit status */
+/** @param serverId the only server to run, even if the configuration has gained others since @returns the exit status */
 export function runInOneProcess(flags: HostFlags, serverId: number): Promise<number> {
   const config = configOf(flags);
   const parts = partsOf(config, flags).filter((part) => part.kind !== 'server' || part.flags.id === serverId);

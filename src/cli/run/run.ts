@@ -1,7 +1,7 @@
 /**
- * `synod run`: runs all of a cluster that belongs on this host, each part as a process of its own; a cluster with one server gets one
- * process for all. A process that crashes or is stuck is started again. SIGHUP reloads.
- * While the chat has no operator, the last line of the start is a link for the first one.
+ * `synod run`: runs and supervises this host's servers, balancers and gateway, each in its own process; a single-server cluster
+ * uses one process for all. A process that crashes or hangs is restarted. SIGHUP reloads.
+ * As long as the chat has no admin, startup ends by printing an invitation link for the first one.
  */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -21,13 +21,13 @@ import type { EndingSignal } from './lifetime';
 import { REPORTS, type Report } from './monitor';
 import { Supervised, synod, watchOver } from './supervise';
 
-/** A process that misses so many looks is stuck. They are counted, so that a pause of this process makes nobody seem so. */
+/** A child is hung after `STUCK_LOOKS` checks without a report. Counting checks, not time, tolerates a pause of this process. */
 const LOOK_MS = 5000;
 const STUCK_LOOKS = 4;
-/** How long a process is given to become ready before the next step. Without a majority it never does. */
+/** How long to wait for the children to become ready before continuing anyway. Without a quorum they never do. */
 const READY_MS = 30_000;
 const POLL_MS = 50;
-/** At the first start these mean that the cluster runs already. */
+/** At a child's first start, these exit statuses (port or data folder in use) mean that the cluster is already running. */
 const TAKEN = [EXIT.system, EXIT.locked];
 const GATEWAY = 'gateway';
 /** The name of the process that runs all parts. */
@@ -58,9 +58,9 @@ class Host {
   private readonly parts = new Map<string, Part>();
   private readonly config: ClusterConfig;
   private readonly wanted: readonly HostPart[];
-  /** What the servers and balancers were started with. */
+  /** The result of `stateOfFiles` when the servers and balancers were last started. */
   private loaded: string;
-  /** Set when it ends. */
+  /** The exit status; set once shutdown has begun. */
   private status: number | undefined;
   private reloading = Promise.resolve();
 
@@ -75,7 +75,7 @@ class Host {
 
   async start(): Promise<void> {
     const notify = process.env.NOTIFY_SOCKET ? systemdNotify(log) : undefined;
-    // systemd would take the signs of life of any one child for those of all.
+    // Hide the notify socket from the children: systemd would take one child's notifications as those of the whole service.
     delete process.env.NOTIFY_SOCKET;
     process.env[REPORTS] = '1';
     const inOneProcess = onlyServerOf(this.config, this.wanted);
@@ -89,7 +89,7 @@ class Host {
     if (notify) keepNotifying(notify, () => this.health(), systemTimers, process.env.WATCHDOG_USEC);
   }
 
-  /** The gateway ends first, as it still has to tell the servers how far its clients have read. */
+  /** Stops the children. The gateway goes first, because it still has to send its clients' read markers to the servers. */
   stop(signal: EndingSignal, status = 128 + constants.signals[signal]): void {
     this.status ??= status;
     const gateway = this.parts.get(GATEWAY);
@@ -120,7 +120,7 @@ class Host {
     if (!this.isEnding) log.info('reloaded');
   }
 
-  /** The gateway restarts only with the cluster, and after it, so that its clients reconnect once. */
+  /** Reloads the separate processes. The gateway restarts only if the servers do, and after them, so that its clients reconnect once. */
   private async reloadParts(config: ClusterConfig, wanted: readonly HostPart[], hasChanged: boolean): Promise<void> {
     if (hasChanged) await this.restartCluster(config);
     if (this.isEnding) return;
@@ -145,7 +145,7 @@ class Host {
     for (const { name, kind, flags } of wanted) this.add(name, commandOf(kind, flags));
   }
 
-  /** All at once, as those of a new version may not talk to the old ones. */
+  /** Restarts this host's servers and balancers all at once, because a new version may be incompatible with the old one. */
   private async restartCluster({ storage }: ClusterConfig): Promise<void> {
     if (storage === 'memory') return log.warn('the servers stay as they are, as a restart would lose their data');
     log.info('the configuration or the version has changed: servers and balancers start again');
@@ -154,7 +154,7 @@ class Host {
     await this.until(() => parts.every(({ isReady }) => isReady), READY_MS);
   }
 
-  /** @param isNeeded whether all end if it cannot run. A reload must not end what has worked */
+  /** Starts a child. @param isNeeded whether its permanent failure stops all others; false for a child added by a reload */
   private add(name: string, command: readonly string[], isNeeded = true): void {
     const part = new Part(name, command);
     this.parts.set(name, part);
@@ -199,14 +199,14 @@ class Host {
   }
 }
 
-/** One process, and the next ones in its place. */
+/** A supervised child process and its health, tracked across restarts. */
 class Part {
   readonly process: Supervised;
   isReady = false;
-  /** Whether it is stopped because other processes take its place. */
+  /** True if this shared process is being stopped to be replaced by one process for each part. */
   isSplit = false;
   private child: ChildProcess | undefined;
-  /** Undefined until its first report: a start may take long. */
+  /** The number of checks since the last healthy report. Undefined during startup, which may take long. */
   private silentLooks: number | undefined;
 
   constructor(
@@ -236,7 +236,7 @@ class Part {
 
   private onReport({ isAlive, isReady, isServerReady }: Report): void {
     this.isReady = isReady;
-    // Reading a long journal may hold a server up, so it is watched from when it has served.
+    // Replaying a long journal may block a server, so hang detection starts only after it has been ready once.
     if (isReady || (isAlive && (isServerReady || this.silentLooks !== undefined))) this.silentLooks = 0;
   }
 
@@ -247,13 +247,16 @@ class Part {
   }
 }
 
-/** The id of the cluster's only server, if it belongs here. Not of one without a disk, whose data a crash of the gateway would take. */
+/**
+ * The ID of the cluster's only server, if it runs here. Not with in-memory storage, which a gateway crash in the same process
+ * would lose.
+ */
 function onlyServerOf({ servers, storage }: ClusterConfig, parts: readonly HostPart[]): number | undefined {
   const isHere = parts.some(({ kind }) => kind === 'server');
   return isHere && servers.length === 1 && storage === 'disk' ? servers[0]?.id : undefined;
 }
 
-/** Changes with the configuration, and with the version that is installed. */
+/** A string that changes whenever the configuration file or the installed version does. */
 function stateOfFiles({ file }: ClusterConfig): string {
   return [file, path.join(ROOT, 'package.json')].map((one) => readFileSync(one, 'utf8')).join();
 }

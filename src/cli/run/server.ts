@@ -1,10 +1,10 @@
 /**
  * `synod server`: runs one server of the cluster until a signal stops it.
  *
- * If its journal is damaged, or its history differs from that of a majority, it repairs itself: it moves the damaged data
- * aside and continues as a server that lost its memory, which gets what it lacks from the others. That is safe only while
- * a majority of other servers still votes, because they have everything that was committed. Otherwise it stops, and a
- * person has to see what can be saved.
+ * If its journal is damaged, or its history differs from that of a majority, the server repairs itself: it moves the damaged data
+ * aside, restarts as a server that has lost its state, and fetches what is missing from the others. That is safe only while the
+ * other voting servers form a majority, because they then have everything that was committed. Otherwise it exits, and an operator
+ * has to salvage the data.
  */
 
 import path from 'node:path';
@@ -105,19 +105,19 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   return startRepairing(async (damage) => {
     if (damage) watch(STARTING);
     running = await start(damage);
-    // The file may have changed meanwhile.
+    // The configuration file may have changed while the server was starting.
     running.setServers(config.servers);
     watch(watched(running, disk));
     return running;
   });
 }
 
-/** A cluster that makes its own keys has no `synod init` to name its first operator. That is whoever starts it. */
+/** The public key of the user who starts the server. With --keygen there was no `synod init`, so this user is the first admin. */
 function starterOf(flags: ServerFlags): string | undefined {
   try {
     return flags.keygen ? keyText(signerFor({}).key) : undefined;
   } catch (error) {
-    // A service may have no home folder. Then the key of a server makes the first operator.
+    // A service account may have no home folder for a key. The first admin is then created with a server key.
     if (error instanceof ConfigError) return undefined;
     throw error;
   }
@@ -131,8 +131,8 @@ function watched(running: RunningServer, disk: DiskProbe | undefined): Watched {
 }
 
 /**
- * Starts a server, and starts it again if its data turn out to be damaged, now or later.
- * @param start gets the error if the data are damaged, and must not use them then
+ * Starts a server, and restarts it whenever its data turn out to be damaged, at startup or later.
+ * @param start receives the error if the data are damaged, and must then not use them
  */
 async function startRepairing(start: (damage?: Error) => Promise<Running>): Promise<Running> {
   let running = await start().catch((error) => {
@@ -183,7 +183,7 @@ export function isDamage(error: unknown): error is StorageError | HistoryError {
 }
 
 /**
- * Whether a server may continue without its data.
+ * Whether a server may discard its data: only if the other voters form a majority without it.
  * @param voters how many other servers vote
  */
 export function mayRepair(voters: number, servers: number): boolean {
@@ -205,7 +205,7 @@ async function repair(
   const disk = new FolderDisk(dataDir);
   if (await restoreOwner(dataDir, identityOf(config, { id })))
     return log.warn(`${dataDir}/owner.json was damaged; wrote it again, as the journal says whose data it is`);
-  // Leave the folder alone if it does not say that it belongs to this server.
+  // Never repair a folder unless its owner.json names this server of this cluster.
   const owner = await ownerOf(disk);
   if (!owner) throw withoutOwner(dataDir, damage);
   if (owner.cluster !== config.cluster || owner.server !== id) throw damage;
@@ -225,7 +225,7 @@ async function repair(
   log.warn(`${damage.message}; moved it to ${dataDir}/${aside}, and getting what is missing from the other servers`);
 }
 
-/** A cluster that makes its own keys runs on one host, with its gateways. */
+/** Derives the gateway key from the local secret, creating that if needed. With --keygen, the gateways run on this host too. */
 function ownGatewayKey(config: ClusterConfig): string {
   const file = gatewaySecretFile(config);
   makeGatewaySecret(file);

@@ -15,7 +15,7 @@ import { announce, setLogFormat } from '../../lib/log';
 import { ROOT } from '../../lib/version';
 import { type EndingSignal, isEnding, onForemanGone, onServiceSignal } from './lifetime';
 
-/** After these exit statuses it would not help to start again. */
+/** Exit statuses after which the child is not restarted, because that would not help. */
 const FINAL: readonly number[] = [EXIT.ok, EXIT.usage, EXIT.removed];
 /** The environment variable that tells a child that it is supervised. */
 const SUPERVISED = 'SYNOD_SUPERVISED';
@@ -41,8 +41,8 @@ const HEAPS = { MALLOC_ARENA_MAX: '2' };
  */
 const NODE_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=300'];
 /**
- * A gateway has thousands of sessions, so its heap is not small, and must not grow as much. Its requests live for a round of the log, and
- * in a small semi-space they would be copied several times. Its cores are busy without helper threads.
+ * Node flags for a gateway. With thousands of sessions its heap is large, so it must grow by a smaller factor. Requests live for
+ * one consensus round, and a small semi-space would copy them several times. Parallel scavenging is off as the cores are busy.
  */
 const GATEWAY_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=40', '--no-parallel-scavenge'];
 
@@ -57,7 +57,7 @@ export type CommandLine = readonly [program: string, ...args: string[]];
  * @returns the child's last exit status
  */
 export function supervise(args: readonly string[], commandLine: CommandLine = synod(args)): Promise<number> {
-  // Its own lines go where those of the command go.
+  // Log in the same format as the supervised command, because both write to the same stream.
   if (/ --log[ =]json( |$)/.test(args.join(' '))) setLogFormat('json');
   const child = new Supervised('synod supervise', args.join(' '), commandLine);
   return watchOver(
@@ -69,8 +69,8 @@ export function supervise(args: readonly string[], commandLine: CommandLine = sy
 }
 
 /**
- * Handles the signals of a process that runs others, until they have ended.
- * @param start is not called if the process that started this one is already gone
+ * Passes shutdown and reload signals to `stop` and `reload` in a supervising process, until `ended` resolves.
+ * @param start starts the children; not called if this process's parent is already gone
  * @returns the exit status
  */
 export async function watchOver(
@@ -84,7 +84,7 @@ export async function watchOver(
     const nowMs = performance.now();
     if (signalledAtMs !== undefined && nowMs - signalledAtMs < SAME_SIGNAL_MS) return;
     signalledAtMs = nowMs;
-    // The children have no terminal, so they would take SIGHUP for a reload.
+    // Forward SIGHUP as SIGTERM: the children have no terminal, so they would treat SIGHUP as a reload.
     stop(signal === 'SIGHUP' ? 'SIGTERM' : signal);
   };
   const stopListening = onServiceSignal(onEnd, () => signalledAtMs ?? reload());
@@ -94,9 +94,9 @@ export async function watchOver(
 }
 
 export interface SupervisedOptions {
-  /** More exit statuses that are final at the first start. */
+  /** Additional exit statuses that prevent a restart, but only on the child's first run. */
   readonly finalAtFirst?: readonly number[];
-  /** Gets each new process. */
+  /** Called with the child process at each start and restart. */
   readonly onStart?: (child: ChildProcess) => void;
 }
 
@@ -109,11 +109,11 @@ export class Supervised {
   private child: ChildProcess | undefined;
   private restart: NodeJS.Timeout | undefined;
   private kill: NodeJS.Timeout | undefined;
-  /** What follows when the present process has ended. */
+  /** What to do when the current process exits: restart with backoff (`run`), restart at once (`replace`), or nothing (`stop`). */
   private wish: 'run' | 'replace' | 'stop' = 'run';
   private hasRestarted = false;
 
-  /** @param part who speaks in the log */
+  /** @param part the component name in the supervisor's log lines */
   constructor(
     private readonly part: string,
     private readonly name: string,
@@ -181,7 +181,7 @@ export class Supervised {
   }
 }
 
-/** What Node is started with for a synod command. */
+/** The Node flags for the process of a synod command. */
 export function nodeFlagsOf([command]: readonly string[]): readonly string[] {
   return command === 'gateway' || command === 'run' ? GATEWAY_FLAGS : NODE_FLAGS;
 }
@@ -204,7 +204,7 @@ export function spawnBound([program, ...args]: CommandLine, output: number | 'in
   });
 }
 
-/** The environment of a process that ends with this one. Variables that are already set stay as they are. */
+/** The environment for a supervised child. A malloc setting that is already in the environment takes precedence. */
 export function childEnv(): NodeJS.ProcessEnv {
   return { ...HEAPS, ...process.env, [SUPERVISED]: '1' };
 }
@@ -215,9 +215,9 @@ export function childEnv(): NodeJS.ProcessEnv {
  */
 export function exitWithParent(): void {
   const endCleanly = () => {
-    // Unless it is ending already: a second signal would end it at once.
+    // Send no SIGTERM if shutdown has begun: a second signal would end this process at once.
     if (!isEnding()) process.kill(process.pid, 'SIGTERM');
-    // A supervisor needs the first half of this time to end its child.
+    // Twice the timeout, because this process may itself be a supervisor that needs `END_WITHIN_MS` to stop its child.
     setTimeout(() => process.kill(process.pid, 'SIGKILL'), 2 * END_WITHIN_MS).unref();
   };
   if (process.env[SUPERVISED] === undefined) return onForemanGone(endCleanly);
@@ -229,12 +229,10 @@ export function exitWithParent(): void {
 
 const FIRST_PAUSE_MS = 250;
 const LONGEST_PAUSE_MS = 5000;
-/** After a process that ran this long, the pauses start over. */
+/** The restart backoff is reset after a process has run for this long. */
 const HEALTHY_AFTER_MS = 10_000;
 
-/**
- * How long to wait before a crashed process is started again. The pause grows while it crashes soon after its start.
- */
+/** Exponential backoff for restarting a process that keeps crashing soon after its start. */
 export class RestartPause {
   private nextMs = FIRST_PAUSE_MS;
 

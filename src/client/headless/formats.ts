@@ -23,15 +23,15 @@ import { inertLine } from '../text/sanitize';
 
 /** How lines are read and printed. Each returned text includes its line breaks; '' prints nothing. */
 export interface LineFormat {
-  /** @param room the current room @returns what the line asks for, and an id for the answer */
+  /** Parses a line of input. @param room the current room @returns the requested action, and an ID to echo in its result */
   parse(line: string, room: string): { readonly action: Action; readonly id: string };
-  /** @param nick the user's nick before the event @param recent the lines before it */
+  /** Formats an event. @param nick the user's nick before the event @param recent earlier messages, for quoting in replies */
   show(event: ClientEvent, nick: string, recent?: RecentLines): string;
   /** @param about as for `helpLines` */
   help(about: string): string;
-  /** Says that typed lines go to another room from now on. */
+  /** Formats the notice that input now goes to `room`. */
   switched(room: string): string;
-  /** Runs one of the commands that otherwise only windows have. */
+  /** Runs a client-side command of the full-screen window, such as /ignore. @returns the text to print */
   windowCommand?(command: WindowCommand, nick: string): string;
   /** Whether errors are printed like other events, and not on standard error. */
   readonly errorsAreEvents: boolean;
@@ -58,7 +58,7 @@ export interface IgnoreList {
   change(ignored: readonly string[]): Pick<IgnoreList, 'ignored'> | { readonly problem: string };
 }
 
-/** @param now milliseconds since the epoch. Lines of the same day get no date */
+/** @param now milliseconds since the epoch; no date heading is printed until a message from another day appears */
 export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
   const page = new Page(now);
   let { ignored } = ignoreList;
@@ -83,7 +83,7 @@ export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
   };
 }
 
-/** Prints the date before the first line of each day. */
+/** Inserts a date heading before the first message of each day. */
 class Page {
   constructor(private lastTime: number) {}
 
@@ -141,7 +141,7 @@ function linesOf(
     case 'sent':
     case 'cancelled':
     case 'restored':
-    case 'place': // Nobody can ask for these here.
+    case 'place': // The line-based client never requests these events.
     case 'markers':
     case 'typing':
     case 'upload':
@@ -152,7 +152,7 @@ function linesOf(
   }
 }
 
-/** Marks lines that nobody has posted. */
+/** Prefixes the client's own notices with `--`, to distinguish them from posted messages. */
 function remarks(lines: readonly string[]): readonly string[] {
   return lines.map((line) => `-- ${line}`);
 }

@@ -1,6 +1,4 @@
-/**
- * A client without a screen: posts the lines that it reads, and prints what happens. `formats.ts` decides how the lines look.
- */
+/** The line-based client (--plain, --json): posts the lines that it reads, and prints events as `formats.ts` formats them. */
 
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
@@ -21,7 +19,7 @@ import { inertLine } from '../text/sanitize';
 import type { LineFormat } from './formats';
 import { Output, readLines } from './streams';
 
-/** What a stream has if it is a terminal. */
+/** The properties that a stream has if it is a terminal. */
 interface MaybeTerminal {
   readonly isTTY?: boolean;
   readonly fd?: number;
@@ -31,20 +29,20 @@ export interface HeadlessOptions extends Omit<ConnectOptions, 'onEvent' | 'ready
   readonly room: string;
   /** More rooms to join. */
   readonly otherRooms?: readonly string[];
-  /** Whether it joins nothing, and shows all rooms that the person is in: a bot cannot choose its rooms. */
+  /** If true, joins no room and prints all rooms that the account is in. For bots, which cannot join rooms themselves. */
   readonly readsAllRooms?: boolean;
   readonly format: LineFormat;
   readonly input: Readable & MaybeTerminal;
   /** Whether lines that begin with a slash are commands, and not text. */
   readonly commands: boolean;
   readonly output: Writable & MaybeTerminal;
-  /** Prints an error for a person. */
+  /** Prints a human-readable error. */
   readonly complain: (line: string) => void;
-  /** Gets the person's attention, because somebody mentioned them or wrote to them alone. */
+  /** Notifies the user of a mention or a direct message. */
   readonly call?: (() => void) | undefined;
-  /** Words that count as the user's nick does for that. */
+  /** Keywords that notify the user like a mention of their nick. */
   readonly highlights?: readonly string[];
-  /** Whether to stay after the input has ended. */
+  /** Whether to keep running after the input has ended. */
   readonly stay: boolean;
   /** How long to wait for confirmations after the end of the input, milliseconds. */
   readonly timeoutMs: number;
@@ -53,22 +51,22 @@ export interface HeadlessOptions extends Omit<ConnectOptions, 'onEvent' | 'ready
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** How long to wait until the end of the session is in the log, milliseconds. */
+/** How long to wait for the servers to commit the session's close. */
 const CLOSE_MS = 1000;
-/** With this many posts without an outcome, no more input is read. */
+/** Backpressure: reading the input pauses at this many unconfirmed posts. */
 const MANY_POSTS = 8192;
-/** How many lines are remembered, for quotations and for commands that name no line. */
+/** How many recent messages are cached, for quoting in replies and for commands that default to the latest message. */
 const RECENT_LINES = 1000;
 
-/** The question for the levels, which say when to call the person. Its answer is not printed. */
+/** Tags the internal query for the rooms' notification levels, so that its result is not printed. */
 const LEVELS: Origin = { id: 'levels', line: 0 };
 
-/** A command that the person may have to confirm. */
+/** A destructive command that the user may have to confirm by entering it again. */
 interface TypedDeletion {
   readonly typed: string;
   readonly room: string;
   readonly line: number;
-  /** Whether the person has read how many lines the command deletes. */
+  /** Whether the warning about the command's effect has been printed. */
   readonly hasWarned: boolean;
 }
 
@@ -83,7 +81,7 @@ class Headless {
   private readonly currentRoom: CurrentRoom;
   private readonly outcome = new Outcome();
   private readonly recent = new RecentLines(RECENT_LINES);
-  /** The nick that the user has read last. */
+  /** The user's nick as of the last printed event. */
   private nick: string;
   private hasFoundServer = false;
   private hasFoundBalancer = false;
@@ -91,15 +89,15 @@ class Headless {
   private hasHintedAtCommands = false;
   private hasShownWaiting = false;
   private deleting: TypedDeletion | undefined;
-  /** By folded name. */
+  /** The notification level of each room, by case-folded room name. */
   private levels: ReadonlyMap<string, Level> = new Map();
   private calledAtMs = Number.NEGATIVE_INFINITY;
-  /** Ends the wait for confirmations. */
+  /** The timeout for outstanding confirmations after the input has ended. */
   private patience: NodeJS.Timeout | undefined;
   /** Whether there is no more input. */
   private leaving = false;
   private closing = false;
-  /** The exit status after a signal, however the session ends. */
+  /** An exit status set by a signal, a timeout or an output error. It overrides the session's own status. */
   private forcedStatus: number | undefined;
   private finish: (status: number) => void = () => {};
   private readonly timers: NodeJS.Timeout[] = [];
@@ -166,7 +164,7 @@ class Headless {
         return this.client.invite(action.invitation, origin);
       case 'quit':
         return this.leave();
-      case 'retry': // Line modes refuse these.
+      case 'retry': // The parsers of --plain and --json never return these actions.
       case 'cancel':
         return;
       case 'problem':
@@ -195,7 +193,7 @@ class Headless {
     lastOwn: () => this.recent.last(room, this.client.person),
   });
 
-  /** If a command deletes lines, the person has to read how many, and enter the command again. */
+  /** At a terminal, marks a destructive command as confirmed only if the user has seen its warning and entered it again. */
   private withConfirmation(command: Command, typed: string, line: number): Command {
     const before = this.deleting;
     this.deleting = undefined;
@@ -207,7 +205,7 @@ class Headless {
   }
 
   private post(command: Command, { id, line }: Origin): void {
-    // This comes first, because the command may be refused at once.
+    // Record the join before posting it, because the command may be refused synchronously.
     if (command.type === 'join') this.currentRoom.join(command.room, line);
     this.client.post(command, id, line);
     if (this.client.unconfirmed >= MANY_POSTS) this.options.input.pause();
@@ -226,7 +224,7 @@ class Headless {
       this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));
       if (event.id === LEVELS.id) return this.maybeClose();
     }
-    // A script must not take what was written to its person.
+    // Only at a terminal: a script must not mark its user's direct messages as read.
     if (this.options.output.isTTY) this.showToReader(event);
     if (event.type === 'ended') return this.onEnded(event.status);
     // The wait starts again with each confirmation.
@@ -238,7 +236,7 @@ class Headless {
     this.maybeClose();
   }
 
-  /** Somebody reads the output. They get what others wrote to them meanwhile, and it counts as read. */
+  /** For a human reader: fetches recent direct messages at the first login, and marks printed direct messages as read. */
   private showToReader(event: ClientEvent): void {
     if (event.type === 'welcome' && !this.hasShownWaiting) {
       this.hasShownWaiting = true;
@@ -270,7 +268,7 @@ class Headless {
     this.outcome.onError(error);
     this.currentRoom.onRefused(error.line ?? 0);
     if (this.options.format.errorsAreEvents) this.print(error);
-    // The others are reported at the end, as a number of unconfirmed posts.
+    // Unconfirmed posts are not reported one by one, but as a count at exit.
     else if (error.code !== UNCONFIRMED) this.complain(complaintOf(error));
   }
 
@@ -278,7 +276,7 @@ class Headless {
     this.finishWith(status === EXIT.ok ? this.outcome.status : status);
   }
 
-  /** Ends, and prints the reason for a failure unless the person has already read each error. */
+  /** Finishes with `status`. Prints the reason for a failure, unless each error was already printed on standard error. */
   private finishWith(status: number): void {
     if (this.forcedStatus !== undefined) return this.finish(this.forcedStatus);
     const isKnown = status === EXIT.failure && !this.options.format.errorsAreEvents;
@@ -291,7 +289,7 @@ class Headless {
     else if (!this.options.stay) this.leave();
   }
 
-  /** Ends after everything is confirmed and answered, because there is no more input. */
+  /** Handles the end of the input: exits once all commands are confirmed and all queries answered, or at the timeout. */
   private leave(): void {
     if (this.leaving) return;
     this.leaving = true;
@@ -327,7 +325,7 @@ class Headless {
     this.endWith(EXIT.unconfirmed, UNCONFIRMED, `${open} in ${this.options.timeoutMs / 1000} s`);
   }
 
-  /** What has no outcome yet, in words; '' if there is nothing. */
+  /** Describes the unconfirmed commands or unanswered queries for an error message; '' if there are none. */
   private openInWords(): string {
     const { unconfirmedLines: posts, unconfirmed: commands, unanswered: questions } = this.client;
     if (posts > 0) return `${counted(posts, 'post')} not confirmed`;
@@ -362,7 +360,7 @@ class Headless {
     return [input, output].some(({ isTTY, fd }) => isTTY === true && fd !== undefined && !isatty(fd));
   }
 
-  /** Posts what was already read, and ends. It is no error if the reader of the output has ended (`synod chat … | head`). */
+  /** On an output error, posts what was already read and exits. EPIPE is not a failure (`synod chat … | head`). */
   private onNoOutput(error: NodeJS.ErrnoException): void {
     if (this.hasLostTerminal()) return this.onSignal('SIGHUP');
     if (error.code !== 'EPIPE') {
@@ -404,7 +402,7 @@ class Headless {
 }
 
 interface PendingJoin {
-  /** The line of the input with the join. */
+  /** The number of the input line that requested the join. */
   readonly line: number;
   readonly room: string;
   /** The room to return to if the join is refused. */
@@ -438,7 +436,7 @@ class CurrentRoom {
     this.current = room;
   }
 
-  /** The command in this line of the input was refused. */
+  /** Rolls back the join from this input line, if there was one, because it was refused. */
   onRefused(line: number): void {
     const refused = this.pending.find((join) => join.line === line);
     if (!refused) return;
@@ -448,7 +446,7 @@ class CurrentRoom {
     if (this.current === room) this.current = before;
   }
 
-  /** All commands have an outcome. */
+  /** Called when no command is outstanding, so that no join can be refused any more. */
   onSettled(): void {
     this.pending = [];
   }
@@ -462,20 +460,20 @@ class Outcome {
 
   onError(error: ErrorEvent): void {
     if (error.code === UNCONFIRMED) this.unconfirmed += 1;
-    // It is no failure in itself that a session was replaced.
+    // Losing the session to a replacement does not count as a refused command.
     else if (!SESSION_GONE.includes(error.code)) {
       this.refused += 1;
       this.lastRefusal = complaintOf(error);
     }
   }
 
-  /** The exit status if the session ends as asked. */
+  /** The exit status if the session closes normally. */
   get status(): number {
     if (this.unconfirmed > 0) return EXIT.unconfirmed;
     return this.refused > 0 ? EXIT.failure : EXIT.ok;
   }
 
-  /** Why the command ends with this status. */
+  /** The message that explains a failing exit status. */
   reason(status: number): string {
     if (status === EXIT.unconfirmed) return `${counted(this.unconfirmed, 'post')} not confirmed`;
     const more = this.refused > 1 ? ` (and ${this.refused - 1} more before)` : '';
@@ -483,7 +481,7 @@ class Outcome {
   }
 }
 
-/** An error with the line of the input that it is about. */
+/** Formats an error, prefixed with the number of the input line that caused it. */
 function complaintOf({ line, message }: ErrorEvent): string {
   return line === undefined ? message : `line ${line}: ${message}`;
 }

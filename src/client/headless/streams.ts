@@ -2,14 +2,14 @@
 import { isUtf8 } from 'node:buffer';
 import type { Readable, Writable } from 'node:stream';
 
-/** The most bytes of one line. A longer line is refused as a whole. */
+/** The maximum length of an input line. A longer line is rejected, not truncated. */
 export const MAX_LINE_BYTES = 256 * 1024;
 const LINE_FEED = 0x0a;
 
 export interface LineHandlers {
   /** @param number the number of the line, from 1 */
   onLine(line: string, number: number): void;
-  /** A line was refused; or the input cannot be read any more, which has the number 0. */
+  /** Called for a rejected line, or with `number` 0 if reading the input failed. */
   onBadLine(code: 'line-too-long' | 'not-utf8' | 'input-failed', message: string, number: number): void;
   onEnd(): void;
 }
@@ -46,7 +46,7 @@ export function readLines(input: Readable, handlers: LineHandlers): void {
 class LineBuffer {
   private parts: Buffer[] = [];
   private bytes = 0;
-  /** The number of the line. All lines count, as in an editor. */
+  /** The number of the last finished line. Empty and rejected lines count too, so that it matches an editor's numbering. */
   private number = 0;
 
   constructor(private readonly handlers: LineHandlers) {}
@@ -88,12 +88,12 @@ export class Output {
     private readonly stream: Writable,
     private readonly onFailed: (error: NodeJS.ErrnoException) => void,
   ) {
-    // The other listeners would end the process before the session is closed.
+    // Detach the stream's other error listeners, which would exit the process before the session is closed.
     this.otherListeners = stream.listeners('error') as ((error: Error) => void)[];
     stream.removeAllListeners('error').on('error', this.onError);
   }
 
-  /** A promise that resolves when a slow reader has caught up; undefined if it is not slow. */
+  /** A promise that resolves when the output buffer has drained; undefined if the buffer is not full. */
   get drained(): Promise<void> | undefined {
     return this.waiting?.drained;
   }
@@ -111,7 +111,7 @@ export class Output {
     this.stream.once('drain', release);
   }
 
-  /** Waits a short time for a slow reader, and then gives the stream back. */
+  /** Waits briefly for the output to drain, then restores the stream's original error listeners. */
   async end(): Promise<void> {
     let late: NodeJS.Timeout | undefined;
     const patience = new Promise<void>((resolve) => {
