@@ -1,13 +1,13 @@
 /** Opens a link in the person's browser. */
 import { spawn } from 'node:child_process';
 
-/** A program that fails in this time has not opened the link, milliseconds. */
+/** If a browser command exits with an error within this time, the next command is tried. */
 const FAILS_MS = 3000;
 
 /**
- * Tries the commands in `BROWSER`, then the system's own one.
+ * Opens a URL with the commands in `BROWSER`, falling back to `xdg-open` and `open`.
  * @param address a link from `linksIn`
- * @param onDone gets what to tell the person: only the address if nothing opened it
+ * @param onDone receives a notice for the user; just the URL if no command could open it
  */
 export function openInBrowser(address: string, env: NodeJS.ProcessEnv, onDone: (text: string) => void) {
   const { BROWSER = '' } = env;
@@ -19,7 +19,7 @@ export function openInBrowser(address: string, env: NodeJS.ProcessEnv, onDone: (
   const next = () => {
     const [program, ...args] = commands.shift() ?? [];
     if (program === undefined) return onDone(address);
-    // Without the terminal, which belongs to the window.
+    // Run the browser detached and without standard streams, so that it cannot write over the chat window.
     const browser = spawn(program, args, { env, detached: true, stdio: 'ignore' });
     const onExit = (status: number | null) => status !== 0 && next();
     browser.on('error', next);

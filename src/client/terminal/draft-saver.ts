@@ -1,9 +1,9 @@
-/** Saves the drafts for the next window: soon after a change, and at the end. */
+/** Saves unsent drafts for the next run of the terminal client, shortly after each change and at exit. */
 import { type Drafts, draftsOf } from '../model/drafts';
 import { unsentIn } from './input/editor';
 import { editorOf, type WindowState } from './state';
 
-/** How long a change may wait to be saved, milliseconds. A process that is killed may lose the changes of this time. */
+/** The longest delay between a change to a draft and saving it. A killed process can lose the changes of this interval. */
 const SAVE_MS = 500;
 
 export function draftsToSave(state: WindowState): Drafts {
@@ -45,7 +45,7 @@ export class DraftSaver {
     if (text === this.saved) return;
     const problem = this.save(drafts);
     if (problem === '') this.saved = text;
-    // A full disk is reported once, not after each word.
+    // Report a recurring error, such as a full disk, only once and not at every save.
     if (problem !== '' && problem !== this.lastProblem) this.onProblem(problem);
     this.lastProblem = problem;
   }

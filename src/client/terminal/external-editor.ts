@@ -1,7 +1,4 @@
-/**
- * Opens a draft in the person's own editor, as a file that nobody else can read. The caller has to give up the terminal before,
- * and can take it again afterwards.
- */
+/** Edits a draft in $VISUAL or $EDITOR, through a file that only the user can read. The caller must release the terminal first. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +11,7 @@ import type { EditedDraft } from './input/on-key';
 const GRACE_MS = 500;
 /** How much later than the editor this process may get a signal that the terminal sends to both, milliseconds. */
 const SAME_SIGNAL_MS = 100;
-/** No UTF-16 unit takes more than three bytes. One byte more shows that the file is too long. */
+/** The read limit for the edited file: up to three bytes per UTF-16 unit, plus one byte to detect a file that is too long. */
 const MAX_FILE_BYTES = 3 * MAX_DRAFT_UNITS + 1;
 
 export type EditedText = Pick<EditedDraft, 'text' | 'problem'>;
@@ -90,7 +87,7 @@ export class ExternalEditor {
       child.on('error', ({ message }) => settle(message));
       child.on('exit', (status, signal) => {
         const problem = status === 0 ? '' : `ended with ${signal ?? `status ${status}`}`;
-        // Ctrl-C may reach this process after it has ended the editor. It must not end the window, too.
+        // Ctrl-C may kill the editor before it reaches this process. Wait, so that the late SIGINT does not close the chat too.
         if (signal) setTimeout(settle, SAME_SIGNAL_MS, problem);
         else settle(problem);
       });

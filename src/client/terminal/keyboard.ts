@@ -9,38 +9,35 @@ import type { Key, Mouse } from './input/keys';
 
 /** An escape character with no other character after it for this long is the Escape key, milliseconds. */
 const ESCAPE_MS = 50;
-/** What the terminal sends when it gets or loses the focus. */
+/** The escape sequences that a terminal sends when it gains (true) or loses (false) the focus. */
 const FOCUS: Readonly<Record<string, boolean>> = { '\u001b[I': true, '\u001b[O': false };
-/** The most bytes of a paste. No message may have so many. */
+/** A paste is truncated at this length, which is more than any message may have. */
 const MAX_PASTE = 1024 * 1024;
 const [PASTE_START, PASTE_END] = ['\u001b[200~', '\u001b[201~'];
 /**
- * Some terminals do not mark pastes (findings/screen-and-dvtm.sh): each line would be sent. Nobody types five lines
- * between two reads, so they are a paste, and what follows without a pause belongs to it.
+ * Detects a paste in terminals without bracketed paste (findings/screen-and-dvtm.sh), where each line would otherwise be posted.
+ * Five lines in one read cannot be typed, so they start a paste, which ends after `PAUSE_MS` without input.
  */
 const FIVE_LINES = /^\r*(?:[^\r]+\r+){5}/;
 const PAUSE_MS = 50;
 
-/** Titles, colours and answers that a terminal sends, up to their end. */
+/** Matches a terminal's control strings (OSC, DCS and the like), such as title and colour reports, with their terminator. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the sequences are made of them
 const STRINGS = /\u001b[\]P^_X][^\u0007\u001b]*(?:\u0007|\u001b\\)/g;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: as above
 const SEQUENCES = /\u001b\[(?!\[)[0-?]*[ -/]*[@-~]/g;
-/** Sequences that Node's decoder knows. It would take the rest of any other one for typed text. */
+/** The escape sequences that Node's key decoder recognizes. It would report the tail of any other as typed text. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: as above
 const KNOWN = /^\u001b\[(?:\d\d?(?:;\d)?[~^$]|\d{3}~|(?:(?:\d;)?\d)?[A-Za-z])$/;
 /** Enter with Shift or Alt, from terminals that distinguish it from Enter. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: as above
 const LINE_BREAK = /^\u001b\[(?:27;[234];13~|13;[234]u)$/;
-/**
- * A button or the wheel: its number, the column and the row. Terminals that do not know the first form send them as three
- * characters.
- */
+/** Matches a mouse report with its button, column and row: in SGR encoding, or as three characters in the older X10 encoding. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: as above
 const MOUSE = /\u001b\[(?:<(\d+);(\d+);(\d+)([Mm])|M([\s\S]{3}))/g;
 const WHEEL: Readonly<Record<number, Mouse['type']>> = { 64: 'wheel-up', 65: 'wheel-down' };
 const LEFT = 0;
-/** In the second form, this is the number of any button that is released. */
+/** The button number with which the X10 mouse encoding reports the release of any button. */
 const RELEASED = 3;
 const ALT_ENTER = '\u001b\r';
 
@@ -50,11 +47,11 @@ export interface KeyboardHandlers {
   onPaste(text: string): void;
   /** The terminal got or lost the focus. */
   onFocus(focused: boolean): void;
-  /** The terminal is gone. */
+  /** Called when the terminal has closed. */
   onEnd(): void;
 }
 
-/** Switches the raw mode on and off, and reads while it is on. */
+/** Reads keys, mouse events and pastes from the terminal, which is in raw mode between `start` and `stop`. */
 export class Keyboard {
   private readonly keys = new PassThrough();
   /** The paste that is being read. */
@@ -69,7 +66,7 @@ export class Keyboard {
     private readonly input: ReadStream,
     private readonly handlers: KeyboardHandlers,
   ) {
-    // The decoder reads this one option of a readline interface.
+    // Pass a stand-in for a readline interface: the key decoder reads only this option from it.
     emitKeypressEvents(this.keys, { escapeCodeTimeout: ESCAPE_MS } as never);
     this.keys.on('keypress', (_: string | undefined, key: Key) => {
       if (key.name === 'paste-start') this.pasted = '';
@@ -77,7 +74,7 @@ export class Keyboard {
       else if (this.pasted === undefined) this.onKey(key);
       else if (this.pasted.length < MAX_PASTE) this.pasted += key.sequence ?? '';
     });
-    // These listeners stay: a terminal that is gone reports an error for everything, even for leaving the raw mode.
+    // Never remove these listeners: a closed terminal emits an error for every operation, even for leaving raw mode.
     input.on('error', this.onEnd);
     input.on('end', this.onEnd);
   }
@@ -96,8 +93,8 @@ export class Keyboard {
   }
 
   /**
-   * Stops reading without changing the terminal's mode. For a terminal that is gone or belongs to another program: the system
-   * stops a background process that sets the mode. Node restores the mode when the process ends.
+   * Stops reading without leaving raw mode, for a terminal that is closed or used by another program: a background process that
+   * sets the mode is suspended by the kernel. Node restores the mode at exit.
    */
   abandon(): void {
     this.reading = false;
@@ -121,7 +118,7 @@ export class Keyboard {
     this.keys.write(Buffer.from(text, 'latin1'));
   };
 
-  /** Reports what the mouse did, and leaves it out. In a paste, nobody clicked. */
+  /** Passes the mouse reports in the input to `onMouse` and removes them. Input within a paste is left unchanged. */
   private withoutMouse(chunk: string): string {
     if (this.pasted !== undefined || chunk.includes(PASTE_START)) return chunk;
     return chunk.replace(MOUSE, (_, ...[button, column, row, end, short]: string[]) => {
@@ -134,7 +131,7 @@ export class Keyboard {
       const { pressed } = this;
       if (wheel) this.handlers.onMouse({ type: wheel, ...at });
       else if (end === 'm' || what === RELEASED) {
-        // A hand may slip by a cell.
+        // Still a click if the pointer moved by one column between press and release.
         const isClick = pressed?.row === at.row && Math.abs(pressed.column - at.column) <= 1;
         if (pressed) this.handlers.onMouse({ type: isClick ? 'click' : 'drag', ...pressed });
         this.pressed = undefined;
@@ -160,8 +157,8 @@ export class Keyboard {
 }
 
 /**
- * Leaves out what is neither text nor a known key, such as reports of the terminal. A sequence that comes in two parts
- * stays as it is. @param chunk bytes, one in each character
+ * Removes escape sequences that are not known keys, such as terminal reports. A sequence split across two reads is kept.
+ * @param chunk raw bytes, decoded as Latin-1
  */
 export function keysIn(chunk: string): string {
   if (!chunk.includes('\u001b')) return chunk;

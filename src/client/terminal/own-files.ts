@@ -1,4 +1,4 @@
-/** Files on the person's own disk: those that they send, and those that they save. */
+/** Local file access for the terminal client: reads files to upload, and saves downloads. */
 import { constants, existsSync } from 'node:fs';
 import { open, rm, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -8,16 +8,16 @@ import { errorCode } from '../../lib/files';
 import { fileProblem } from '../../lib/system-errors';
 import type { FileToSend } from '../session/transfers';
 
-/** How many numbers are tried for a name that is taken. */
+/** If a download's file name exists already, numeric suffixes are tried up to this number. */
 const MAX_COPIES = 1000;
 
-/** A path as it is typed, or as a terminal pastes a file that is dropped on it: with `~`, quotes or backslashes. */
+/** Resolves `~`, quotes and backslash escapes in a path that was typed, or pasted by dropping a file on the terminal. */
 export function pathOf(typed: string): string {
   const bare = /^(['"])(.*)\1$/s.exec(typed)?.[2]?.replaceAll("'\\''", "'") ?? typed.replace(/\\(.)/g, '$1');
   return existsSync(typed) ? typed : bare.replace(/^~(?=\/|$)/, homedir);
 }
 
-/** The file is opened for each part, so nothing has to be closed. @throws Error with one line for the person */
+/** Prepares a file for upload. Each read reopens it, so the caller has nothing to close. @throws Error with a user-facing message */
 export async function fileAt(file: string): Promise<Pick<FileToSend, 'name' | 'bytes' | 'read'>> {
   const failed = (cause: unknown): never => {
     throw new Error(fileProblem(file, 'cannot be read', cause));
@@ -30,7 +30,7 @@ export async function fileAt(file: string): Promise<Pick<FileToSend, 'name' | 'b
   const read = async (offset: number, length: number) => {
     const handle = await open(file, constants.O_RDONLY | constants.O_NONBLOCK).catch(failed);
     try {
-      // A log may grow meanwhile.
+      // Compare inodes, not sizes: a log file may legitimately grow during the upload.
       if ((await handle.stat()).ino !== before.ino) throw new Error('it was replaced while it was sent');
       const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, offset);
       return buffer.subarray(0, bytesRead);
@@ -43,9 +43,9 @@ export async function fileAt(file: string): Promise<Pick<FileToSend, 'name' | 'b
 }
 
 /**
- * Saves a file. It never replaces another one, and leaves no half.
- * @param place a folder or a new file; '' for the folder of downloads, or else the current one
- * @returns where it is @throws Error with one line for the person
+ * Saves a download. Never overwrites a file, and deletes the partial file after a failure.
+ * @param place a folder or a new file's path; '' for the Downloads folder if it exists, else the working directory
+ * @returns the path of the saved file @throws Error with a user-facing message
  */
 export async function saveFile(place: string, name: string, content: AsyncIterable<Uint8Array>): Promise<string> {
   const downloads = process.env.XDG_DOWNLOAD_DIR || path.join(homedir(), 'Downloads');

@@ -1,7 +1,6 @@
 /**
- * Paints a view on the terminal. It uses only two parts of neo-blessed: the screen buffer and the drawing of changed cells.
- * Input, layout, tags and wrapping of neo-blessed count in UTF-16 units, so one line of somebody else could shift all lines
- * after it.
+ * Paints a view on the terminal. Of neo-blessed, only the screen buffer and the drawing of changed cells are used. Its input,
+ * layout, tags and wrapping count UTF-16 units instead of cells, so one message could misalign all rows after it.
  */
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
@@ -13,7 +12,7 @@ import type { View } from './view/view';
 
 type Notification = Extract<WindowEffect, { readonly type: 'notify' }>;
 
-/** Decides how many cells a character takes. Blessed's own table is older than most emoji. */
+/** Blessed's function for the width of a character. It is overridden, because blessed's table predates most emoji. */
 interface BlessedUnicode {
   charWidth(text: string | number, at?: number): number;
 }
@@ -26,7 +25,7 @@ interface Internals {
   leave(): void;
   enter(): void;
   alloc(): void;
-  /** What the screen should show, and what it shows now. */
+  /** The desired screen content (`lines`), and what was last drawn (`olines`). */
   readonly lines: Cells[];
   readonly olines: Cells[];
   readonly tput: { brokenACS: boolean };
@@ -37,17 +36,17 @@ interface Internals {
 /** Turns on bracketed paste and reports of the focus, and saves the title of the terminal's window. */
 const MODES_ON = '\u001b[?2004h\u001b[?1004h\u001b[22;2t';
 const MODES_OFF = '\u001b[?2004l\u001b[?1004l\u001b[23;2t';
-/** Clicks and the wheel, with cells beyond the 223rd. Nothing else, so that the terminal still selects text with Shift. */
+/** Enables reports of clicks and the wheel, in SGR encoding for columns past 223. Motion is not tracked, so Shift still selects text. */
 const MOUSE_ON = '\u001b[?1000h\u001b[?1006h';
 const MOUSE_OFF = '\u001b[?1006l\u001b[?1000l';
 const LINK = '\u001b]8;';
 const NO_LINK = `${LINK};\u001b\\`;
 const NO_CODES = '\u001b[m';
-/** Blessed has no attribute for dim text. It has one for blinking, which the window does not use: the output replaces it. */
+/** Blessed has no dim attribute, so dim text is stored as blinking, which is otherwise unused. `replaceCodes` converts it back. */
 const BLINKING = '\u001b[5m';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: blessed's own colours
 const BLINKING_CODE = /(?<=\u001b\[(?:[14];)*)5(?=(?:;\d+)*m)/g;
-/** Likewise, italics take the place of invisible text. */
+/** Blessed has no italic attribute, so italic text is stored as invisible. `replaceCodes` converts it back. */
 const INVISIBLE = '\u001b[8m';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: blessed's own colours
 const INVISIBLE_CODE = /(?<=\u001b\[(?:[12457];)*)8(?=(?:;\d+)*m)/g;
@@ -56,40 +55,40 @@ const PLAIN = (0x1ff << 9) | 0x1ff;
 const CLEAR = '\u001b[m\u001b[H\u001b[2J';
 const CURSOR_MOVE_BYTES = 4;
 /**
- * Blessed knows no links. In each cell of one stand the link's number and the character, between these marks: so a cell changes
- * with its link. The output replaces the marks.
+ * Blessed has no hyperlinks, so each cell of a link stores the link's number and its character between these marks. A changed
+ * link thus redraws the cell. `replaceCodes` turns the marks into OSC 8 sequences.
  */
 const [LINK_NUMBER, LINK_TEXT, LINK_STOP] = ['\u0001', '\u0002', '\u0004'];
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the marks above
 const LINK_MARKS = /\u0004?\u0001(\d+)\u0002|\u0004/g;
-/** After so many links their numbers begin anew. */
+/** When the table of links grows past this size, it is cleared and the screen is redrawn. */
 const MAX_LINKS = 1000;
-/** Blessed writes nothing for a cell with this character. It stands in the second cell of a wide character. */
+/** The placeholder in the second cell of a wide character. Blessed outputs nothing for it. */
 const COVERED = '\u0003';
 
-/** For a terminal that reports no size or a single cell, such as a serial line, or a container before its first resize. */
+/** The fallback size if the terminal reports none or a single cell, as a serial line or a newly started container may. */
 const USUAL_SIZE: Size = { columns: 80, rows: 24 };
-/** The largest size that is used. Each cell takes memory, and a terminal may report anything. */
+/** The reported terminal size is capped at this, because each cell takes memory and a terminal may report any size. */
 const LARGEST_SIZE: Size = { columns: 1000, rows: 500 };
 
 export interface PainterOptions {
   readonly output: Writable & Partial<{ columns: number; rows: number }>;
   readonly unicode: boolean;
-  /** Whether the terminal may get links. */
+  /** Whether to send OSC 8 hyperlinks to the terminal. */
   readonly links: boolean;
 }
 
 export class Painter {
   private readonly screen: Widgets.Screen & Internals;
   private view: View | undefined;
-  /** Whether another program has the terminal. */
+  /** True between `restore` and `take`, while another program uses the terminal. */
   private isGiven = false;
   /** The title that was set for the terminal's window; '' for none. */
   private title = '';
   private hasMouse = false;
-  /** The lines that are shown instead of the view's cells, as they were written, or CLEAR; undefined if the cells are shown. */
+  /** The output last written for the F3 view, or `CLEAR` if it must be rewritten; undefined while the normal view is shown. */
   private bare: string | undefined;
-  /** The sequences that begin the links on the screen, by their numbers. */
+  /** The OSC 8 sequence that opens each link on the screen, indexed by link number. */
   private links: string[] = [];
 
   constructor(private readonly options: PainterOptions) {
@@ -97,7 +96,7 @@ export class Painter {
       const code = typeof text === 'number' ? text : text.codePointAt(text.indexOf(LINK_TEXT) + 1 + at);
       return cellsOfCharacter(String.fromCodePoint(code ?? 32));
     };
-    // Blessed reads the size from the stream at each resize, so the size is corrected before.
+    // Blessed reads the size from the stream at each resize, so clamp it in a listener that runs before blessed's.
     const { output } = options;
     output.prependListener('resize', this.boundSize);
     this.boundSize();
@@ -110,7 +109,7 @@ export class Painter {
       forceUnicode: options.unicode,
       warnings: false,
     } as Widgets.IScreenOptions) as unknown as Widgets.Screen & Internals;
-    // In tmux, characters of the line-drawing set would appear as letters.
+    // Disable the alternate character set for line drawing, whose characters would appear as letters in tmux.
     this.screen.tput.brokenACS = true;
     const canvas = blessed.box({ parent: this.screen, top: 0, left: 0, width: '100%', height: '100%' });
     canvas.render = () => this.fill() as never;
@@ -144,7 +143,7 @@ export class Painter {
     this.screen.program.flush();
   }
 
-  /** Writes lines for the terminal to wrap. It then knows which rows belong together when somebody selects them. */
+  /** Paints the F3 view. The terminal wraps the lines itself, so that a selected long line is copied without extra line breaks. */
   private paintBare(lines: readonly string[]): void {
     const { columns, rows } = this.size;
     const text = `${columns} ${rows}${CLEAR}${lines.join('\r\n')}`;
@@ -196,20 +195,20 @@ export class Painter {
     output.rows = Math.min(size.rows, LARGEST_SIZE.rows);
   };
 
-  /** Keeps blessed from painting by itself after a resize, while the terminal shows something else. */
+  /** Stops blessed from repainting after a resize while another program or the F3 view is on the screen. */
   private keepQuiet(): void {
     const { screen } = this;
     const [alloc, render] = [screen.alloc.bind(screen), screen.render.bind(screen)];
     screen.alloc = () => {
       if (this.isGiven) return;
       alloc();
-      // That clears the terminal, so its lines have to be written again, even if its size is the same.
+      // `alloc` clears the terminal, so the F3 view must be rewritten even if the size has not changed.
       this.bare &&= CLEAR;
     };
     screen.render = () => this.isGiven || this.bare !== undefined || render();
   }
 
-  /** Makes blessed write what it does not know: dim text, italics and links. */
+  /** Rewrites blessed's output to add the features that it lacks: dim text, italics and links. */
   private replaceCodes(): void {
     const { program } = this.screen;
     const write = program._write.bind(program);
@@ -293,7 +292,7 @@ export class Painter {
     while (x < end) x = this.fillCell(line, x, end, PLAIN, ' ');
   }
 
-  /** The marks for a link in its cells; '' for none. */
+  /** Registers a link's OSC 8 sequence, and returns the prefix with its number to store in its cells; '' for no link. */
   private numberOf(sequence: string): string {
     if (sequence === NO_LINK || !this.options.links) return '';
     const known = this.links.indexOf(sequence);
@@ -313,7 +312,7 @@ export class Painter {
 
   /** @returns the column for the next symbol */
   private fillCell(line: Cells, x: number, end: number, attributes: number, symbol: string, link = ''): number {
-    // A character and its marks share the same cells.
+    // A character and its combining marks share the same cells.
     const cells = cellsOf(symbol);
     if (x + cells > end) return end;
     for (let at = 0; at < cells; at += 1) {
@@ -344,7 +343,7 @@ export class Painter {
   }
 }
 
-/** Splits a text into characters, each with the marks that are drawn into its cells. */
+/** Splits a text into characters, each together with the zero-width combining marks that follow it. */
 function symbolsOf(text: string): readonly string[] {
   const symbols: string[] = [];
   for (const character of text) {
@@ -361,8 +360,8 @@ function terminalName(): string {
 }
 
 /**
- * Whether a terminal may get links (OSC 8). Most terminals without them ignore the sequence, but some print it: GCC leaves it out
- * for the same ones. tmux passes links on from 3.4, and ignores them before; GNU screen never does.
+ * Whether to send hyperlinks (OSC 8). Most terminals without support ignore the sequence, but some print it; GCC excludes the
+ * same ones. tmux passes links on since 3.4 and ignores them before; GNU screen never passes them on.
  */
 export function takesLinks({ TERM = '', COLORTERM = '', VTE_VERSION, TMUX, STY }: NodeJS.ProcessEnv): boolean {
   if (STY) return false;
@@ -382,18 +381,18 @@ export function clipboardSequence(text: string): string {
 const BELL = '\u0007';
 
 /**
- * The sequence that makes a terminal notify its user: the bell, or a desktop notification. For the latter, terminals that only
- * know OSC 777 get that, and all others OSC 9. Some know both and would show two.
- * @param environment tells which terminal it is
+ * The escape sequence for a notification: the bell, or a desktop notification. The latter uses OSC 777 for terminals that support
+ * only that, and OSC 9 otherwise. Sending both would show two notifications in some terminals.
+ * @param environment used to identify the terminal
  */
 export function notificationSequence({ how, title, text }: Notification, environment: NodeJS.ProcessEnv): string {
   if (how === 'off') return '';
   if (how === 'bell') return BELL;
   const { TERM = '', TMUX, VTE_VERSION } = environment;
   const knows777Only = TERM.startsWith('rxvt') || VTE_VERSION !== undefined;
-  // A semicolon ends the title.
+  // In OSC 777 a semicolon ends the title, so replace those inside it.
   const words = knows777Only ? `777;notify;${title.replaceAll(';', ',')};${text}` : `9;${title}: ${text}`;
   const sequence = `\u001b]${words}${BELL}`;
-  // tmux passes on sequences that it does not know only in this envelope.
+  // tmux forwards sequences that it does not support only if they are wrapped in its passthrough sequence.
   return TMUX ? `\u001bPtmux;${sequence.replaceAll('\u001b', '\u001b\u001b')}\u001b\\` : sequence;
 }

@@ -1,4 +1,4 @@
-/** What the window knows beyond the chat's model: its size, the editors of the drafts, and what covers the conversation. Pure. */
+/** The terminal window's state on top of the shared chat model: its size, the draft editors, and the open overlay. Pure. */
 import { setDraft } from '../model/drafts';
 import type { Effect, Updated } from '../model/effects';
 import type { ChatModel } from '../model/model';
@@ -16,29 +16,27 @@ export interface Size {
 export interface WindowState {
   readonly chat: ChatModel;
   readonly size: Size;
-  /** By the `draftId` of their rooms. A room gets one when the person first types there. */
+  /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
   readonly editors: ReadonlyMap<number, Editor>;
   readonly kills: KillRing;
-  /** What covers the conversation. */
+  /** The pane that covers the messages (help, cluster status, inbox or search results), if one is open. */
   readonly overlay: Overlay | undefined;
-  /** Which line of the last search was last opened. */
+  /** The index of the search result that was last opened. */
   readonly foundAt: number;
-  /**
-   * The room whose lines are shown without anything around them, as it was when F3 was pressed: new lines would end a selection.
-   */
+  /** The snapshot of the room that the F3 view shows. It is frozen, because new messages would clear the user's text selection. */
   readonly bareRoom: RoomModel | undefined;
-  /** The latest report on the servers, for F2, and when it came. */
+  /** The latest cluster status report, for the F2 pane, and when it arrived. */
   readonly servers: { readonly event: ClusterEvent; readonly time: number } | undefined;
   /** The digits of a room's number typed after Alt-J; undefined if none is being typed. */
   readonly roomNumber: string | undefined;
-  /** Whether Ctrl-C was pressed once: pressed again, it leaves. */
+  /** True after a first Ctrl-C, so that a second one quits. */
   readonly quitWarned: boolean;
 }
 
-/** What `window.ts` carries out: the effects of the model that need more than the window's state, and those of a terminal. */
+/** The effects that `window.ts` performs: the chat model's effects that need I/O, plus terminal-specific ones. */
 export type WindowEffect =
   | Exclude<Effect, { readonly type: 'help' | 'reveal' | 'found' }>
-  /** Leave without waiting any longer. */
+  /** Quit at once, without waiting for pending posts. */
   | { readonly type: 'quit' }
   /** Ctrl-Z: give the terminal back to the shell. */
   | { readonly type: 'suspend' }
@@ -49,13 +47,13 @@ export type WindowEffect =
 
 export type WindowUpdated = Updated<WindowState, WindowEffect>;
 
-/** The editor of a room's draft. The model has the last word on text and cursor: it may have completed a word, for example. */
+/** Returns the editor of a room's draft, synced to the chat model, which owns text and cursor (it may have completed a word). */
 export function editorOf({ chat, editors }: WindowState, { draftId, draft, cursor } = chat.current): Editor {
   const editor = editors.get(draftId);
   return editor ? followDraft(editor, draft, cursor) : editorWith(draft, cursor);
 }
 
-/** Changes the editor of a room, and with it the draft. Forgets the editors of closed rooms. */
+/** Stores a room's editor and copies its draft to the chat model. Also drops the editors of closed rooms. */
 export function withEditor(state: WindowState, editor: Editor, room = state.chat.current): WindowState {
   if (editor === editorOf(state, room)) return state;
   const chat = setDraft(state.chat, draftIn(editor), cursorIn(editor), room);

@@ -1,4 +1,4 @@
-/** How the window changes the chat's model, and answers its questions about rows. Pure. */
+/** Connects the window to the chat model: applies model updates, scrolls, and computes which messages are visible. Pure. */
 
 import { andThen, noEffects, type Updated } from '../model/effects';
 import { scrollTo } from '../model/fetch-messages';
@@ -14,7 +14,7 @@ import { editorOf, type WindowEffect, type WindowState, type WindowUpdated } fro
 import { paneOf } from './view/layout';
 import { firstVisible, lastVisible, scrollBy, scrolledTo } from './view/room-view';
 
-/** Takes a changed model, and carries out the effects that only change the window. */
+/** Stores an updated chat model, applies its effects that only change window state, and returns the remaining effects. */
 export function withChat(before: WindowState, changed: ChatModel | Updated): WindowUpdated {
   const { model: chat, effects: wanted } = 'effects' in changed ? changed : noEffects(changed);
   let state = followDrafts(before.chat, { ...before, chat });
@@ -32,7 +32,7 @@ export function withNotice(state: WindowState, text: string): WindowUpdated {
   return withChat(state, notice(state.chat, text));
 }
 
-/** What the model did to the draft becomes an undo step, and the draft of a closed room goes into the kill ring. */
+/** Records the model's change to the draft as an undo step, and puts the draft of a closed room into the kill ring. */
 function followDrafts(before: ChatModel, state: WindowState): WindowState {
   const { current, orphanedDraft } = state.chat;
   const isOrphaned = orphanedDraft && orphanedDraft !== before.orphanedDraft;
@@ -41,7 +41,7 @@ function followDrafts(before: ChatModel, state: WindowState): WindowState {
   return { ...next, editors: new Map(state.editors).set(current.draftId, editorOf(state)) };
 }
 
-/** Shows the last search, at the line that was last opened. */
+/** Opens the results of the last search, with the last opened result selected. */
 function showFound(state: WindowState): WindowState {
   const at = state.chat.search?.lines.length ? state.foundAt : 0;
   return { ...state, foundAt: at, overlay: { type: 'found', at, top: Math.max(0, at - 1) } };
@@ -51,7 +51,7 @@ function showFound(state: WindowState): WindowState {
 function reveal(state: WindowState, key: string): WindowState {
   const chat = changeRoom(state.chat, key, (room) => {
     const { lines, highlighted = 0, scrolled: { notices = [] } = {} } = room;
-    // Notices that came with it stay out of sight, at the end of the room.
+    // Leave out the newly added notices, which stay below the visible rows at the end of the room.
     const earlier = { ...room, lines: lines.first(lines.length - notices.length) };
     const scrolled = scrolledTo(earlier, findMessage(lines, highlighted) ?? 0, paneOf(state));
     return { ...room, scrolled: scrolled && { ...scrolled, below: scrolled.below + notices.length, notices } };
@@ -59,7 +59,7 @@ function reveal(state: WindowState, key: string): WindowState {
   return { ...state, chat };
 }
 
-/** Picks the message before or after the one that is picked, and keeps it in view. After the last one none is. */
+/** Selects the previous or next message and scrolls it into view. Moving past the last message scrolls to the end. */
 export function pickNext(state: WindowState, by: -1 | 1): WindowUpdated {
   const { chat } = state;
   const { lines, highlighted, scrolled = { below: 0, hidden: 0, notices: [] } } = chat.current;
@@ -96,7 +96,7 @@ export function visibleIn(state: WindowState): VisibleMessages {
     const room = chat.current;
     const pane = paneOf({ ...state, chat });
     const last = lastVisible(room, scrolled, pane);
-    // Each line has at least one row, so a line that is further away cannot be visible.
+    // Each message takes at least one row, so if the read marker is more than a pane's height back, it cannot be visible.
     return last - (room.readThrough ?? 0) > pane.height ? undefined : [firstVisible(room, scrolled, pane), last];
   };
 }

@@ -1,6 +1,6 @@
 /**
- * The window's logic: takes a state and an event, and returns a new state and effects. Pure. What the session reports goes to the
- * chat's model, and what the person does goes to `input/`. `view/` turns the result into rows.
+ * The window's reducer: takes a state and an event, and returns a new state and effects. Pure. Session events go to the chat
+ * model, and user input goes to `input/`. `view/` renders the resulting state as rows.
  */
 
 import { fold } from '../../chat/names';
@@ -32,7 +32,7 @@ export type WindowEvent =
   /** The result of an effect `edit-draft`. */
   | ({ readonly type: 'draft-edited'; readonly time: number } & EditedDraft)
   | { readonly type: 'resize'; readonly size: Size }
-  /** A second has passed. `nextTryMs`: milliseconds until the client looks for the cluster again, if that is planned. */
+  /** Sent once a second. `nextTryMs` is the time until the next attempt to reconnect, if one is scheduled. */
   | { readonly type: 'tick'; readonly time: number; readonly nextTryMs: number | undefined }
   /** The terminal got or lost the focus. */
   | { readonly type: 'focus'; readonly focused: boolean }
@@ -43,7 +43,7 @@ export type WindowEvent =
       readonly result: Preferences | { readonly problem: string };
       readonly time: number;
     }
-  /** What failed outside the window, such as a file. */
+  /** A notice from the code that performs effects, such as a failure to save a file. */
   | { readonly type: 'notice'; readonly text: string; readonly time: number };
 
 export function openWindow(how: Opening, size: Size, time: number): WindowUpdated {
@@ -101,7 +101,7 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
   }
 }
 
-/** Reports on the servers are for F2, or are printed as wide as the pane is. All else is for the model. */
+/** Passes a session event to the chat model. A cluster report instead goes to the F2 pane, or is printed as a notice. */
 function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
   if (event.type === 'cluster') {
     const shown = onCluster(state, event);
@@ -129,7 +129,7 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
   return withChat(event.type === 'error' ? onClusterError(state, event.id) : state, onEvent(state.chat, event));
 }
 
-/** A line was deleted. The frozen lines of F3 may have it; if it was the person's own, so may the history of their input. */
+/** Purges a deleted message from the frozen F3 view and, if the user wrote it, drops the room's input history. */
 function withoutCopies(state: WindowState, event: RoomEvent): WindowState {
   const { chat, bareRoom } = state;
   const room = findRoom(chat, event.room);

@@ -1,15 +1,14 @@
 /**
- * The files that a window leaves for the next one, in the person's folder for state: its drafts, and its session with the posts
- * that have no outcome.
+ * The files that a chat window saves in the user's state folder for its next run: the drafts, and the outbox, which holds the
+ * session and its unconfirmed posts.
  *
- * The name of a file contains the process that writes it. When that process has ended, the next window renames the file to its
- * own name. So no two windows take the same file, and no lock is left behind. Hosts and containers may share the folder, and
- * cannot see each other's processes. So each window touches its files regularly, and a file that was not touched for a while is
- * taken over.
+ * A file's name identifies the process that writes it. After that process has exited, the next window claims the file by renaming
+ * it, so no two windows claim the same file and no lock is left behind. Hosts and containers may share the folder but cannot see
+ * each other's processes. Each window therefore touches its files as a heartbeat, and a stale file may be claimed too.
  *
- * A file is replaced as a whole, so the process may be killed at any moment. It is not synced, so after a loss of power it may
- * be older, or gone. Then posts of the last seconds may be lost if they were not sent. None is posted twice: the log then knows
- * more commands of the session than the file does, and the session ends.
+ * Files are replaced atomically, so the process may be killed at any moment. They are not fsynced, so after a power loss a file
+ * may be outdated or missing, and unsent posts of the last seconds may be lost. No post is duplicated: the log then has more of
+ * the session's commands than the file does, and the session ends.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
@@ -24,13 +23,13 @@ import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../session/limits';
 import { SavedSession } from '../session/saved-session';
 import { MAX_DRAFT_UNITS } from './input/draft';
 
-/** Files of other versions are not read. */
+/** The version of the file format. Files of other versions are not read. */
 const VERSION = 4;
 const FILE_MODE = 0o600;
-/** How often a window touches its files, and after what time without a touch they are taken over. Milliseconds. */
+/** How often a window touches its files as a heartbeat, and after how long without one another window may claim them. */
 export const TOUCH_MS = 5000;
 const SILENT_MS = 30_000;
-/** The last part of the name of a file that is being written. */
+/** The suffix of the temporary file that is written and then renamed. */
 const UNFINISHED = '.next';
 
 export interface FileKind<Content> {
@@ -39,16 +38,16 @@ export interface FileKind<Content> {
   /** A larger file is not read. */
   readonly maxBytes: number;
   readonly schema: Schema<Content>;
-  /** Whether the person would miss the content. If not, the file may be deleted. */
+  /** Whether the content is worth keeping for the user. If it is not, the file may be deleted. */
   readonly isWorth: (content: Content) => boolean;
   readonly warnings: {
-    /** The file cannot be read. */
+    /** The warning for a file that cannot be read. */
     readonly damaged: string;
-    /** More than one window has left a file. */
+    /** The warning for files left by more than one earlier window. */
     readonly more: string;
-    /** A window that may still run on another host has a file. */
+    /** The warning for a file whose window may still be running on another host. */
     readonly elsewhere: string;
-    /** The file cannot be written. */
+    /** The warning for a file that cannot be written. */
     readonly notSaved: string;
   };
 }
@@ -59,7 +58,7 @@ export const OUTBOX_FILE: FileKind<SavedSession> = {
   maxBytes: 8 * MAX_SAVED_BYTES,
   schema: SavedSession,
   isWorth: ({ settled, done, commands }) => {
-    // Nobody misses read markers, or commands that join rooms.
+    // Unconfirmed joins and read markers alone are not worth keeping.
     return commands.some(({ type }, at) => {
       return type !== 'join' && type !== 'read' && !done.includes(settled + at + 1);
     });
@@ -94,7 +93,7 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
   },
 };
 
-/** The file of this window. */
+/** This window's drafts file or outbox file. */
 export interface WindowFile<Content> {
   readonly file: string;
   /** The content that an earlier window left. */
@@ -107,12 +106,12 @@ export interface WindowFile<Content> {
   touch(): void;
 }
 
-/** The folder `synod` in the folder for state of the XDG Base Directory Specification. */
+/** The folder `synod` in $XDG_STATE_HOME, by default in ~/.local/state. */
 export function stateFolder(environment: NodeJS.ProcessEnv = process.env): string {
   return path.join(xdgFolder(environment, 'XDG_STATE_HOME', '.local/state'), 'synod');
 }
 
-/** A part of file names, which is different for each key and cluster. */
+/** A hash of the cluster and the user's key, used in file names to keep different users and clusters apart. */
 export function ownerOf(cluster: string, endpoint: string, key: Uint8Array): string {
   const hash = createHash('sha256').update(`${cluster}\0${endpoint}\0`).update(key);
   return hash.digest('hex').slice(0, 16);
@@ -165,7 +164,7 @@ export function encodeFile<Content>({ schema }: Pick<FileKind<Content>, 'schema'
   return `${JSON.stringify({ version: VERSION, content: toRow(schema, content) })}\n`;
 }
 
-/** The text of a file is not what a window of this version writes. */
+/** Thrown if a file is damaged or has another format version. */
 class UnreadableFile extends Error {
   constructor(
     message: string,
@@ -206,7 +205,7 @@ interface LeftFile<Content> {
   readonly content: Content;
 }
 
-/** @returns an empty list if the file cannot be used; then a warning is added, unless another window has taken the file */
+/** Reads a file that an earlier window left. @returns [] if it is unusable, adding a warning unless it has vanished */
 function read<Content>(file: string, kind: FileKind<Content>, warnings: string[]): readonly LeftFile<Content>[] {
   try {
     if (statSync(file).size > kind.maxBytes) setAside(file, 'it is too large', kind, warnings);
@@ -216,7 +215,7 @@ function read<Content>(file: string, kind: FileKind<Content>, warnings: string[]
       if (error.isLater) warnings.push(`${kind.warnings.damaged}: ${file}: ${error.message}`);
       else setAside(file, error.message, kind, warnings);
     } else if (errorCode(error) !== 'ENOENT') warnings.push(notSaved(file, kind, error));
-    // If the file is gone, another window was faster.
+    // ENOENT needs no warning: another window has claimed the file first.
   }
   return [];
 }
@@ -226,7 +225,7 @@ function setAside(file: string, why: string, kind: Pick<FileKind<unknown>, 'warn
   warnings.push(`${kind.warnings.damaged} (${why}); the file is put aside: ${file}.damaged`);
 }
 
-/** @param file a file that another window may still write */
+/** Whether a file has content worth keeping. Never changes the file, because another window may still be writing it. */
 function hasWorth<Content>(file: string, kind: FileKind<Content>): boolean {
   try {
     return statSync(file).size <= kind.maxBytes && kind.isWorth(decodeFile(kind, readFileSync(file, 'utf8')));
@@ -235,7 +234,7 @@ function hasWorth<Content>(file: string, kind: FileKind<Content>): boolean {
   }
 }
 
-/** @returns false if another window was faster */
+/** Claims a file by renaming it. @returns false if another window claimed it first */
 function take(from: string, to: string): boolean {
   try {
     renameSync(from, to);
@@ -260,7 +259,7 @@ function write<Content>(file: string, content: Content | undefined, kind: FileKi
   }
 }
 
-/** Updates the file's time. Ignores a missing file: nothing was saved, or another window took it during a suspension. */
+/** Updates the file's mtime. A missing file is ignored: nothing was saved, or another window claimed it while this one was suspended. */
 function touch(file: string): void {
   const seconds = thisMachine.clock.wallMs() / 1000;
   try {
@@ -274,26 +273,26 @@ function notSaved(file: string, { warnings }: Pick<FileKind<unknown>, 'warnings'
 
 // ---- Which process a file belongs to ------------------------------------------------------------------------------
 
-/** The mark of the process in the name of a file; undefined if the file is not of this kind and owner. */
+/** Extracts the process identifier from a file name; undefined if the name does not start with this kind and owner. */
 function markIn(file: string, name: string): string | undefined {
   if (!file.startsWith(`${name}-`)) return undefined;
   return /^([0-9a-f]+-\d+-\d+)\.json(?:\.next)?$/.exec(file.slice(name.length + 1))?.[1];
 }
 
-/** Whether the process of a file has ended, or is this one. */
+/** Whether a file may be claimed: its writer is this process, has exited, or cannot be checked and has stopped touching it. */
 function isAbandoned(file: string, mark: string): boolean {
   if (mark === processMark(process.pid)) return true;
   const state = stateOfProcess(mark);
   return state === 'gone' || (state === 'unknown' && isSilent(file));
 }
 
-/** Whether a file was not touched for long. If the clocks of two hosts differ by more, one may take the other's files. */
+/** Whether a file was not touched for `SILENT_MS`. With more clock skew than that, one host may claim another's live files. */
 function isSilent(file: string): boolean {
   const touchedMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   return Math.abs(thisMachine.clock.wallMs() - touchedMs) > SILENT_MS;
 }
 
-/** Whether the process was killed while it wrote the file. */
+/** Whether this is the temporary file of a write that has not completed. */
 function isUnfinished(file: string): boolean {
   return file.endsWith(UNFINISHED);
 }

@@ -30,19 +30,19 @@ import { view } from './view/view';
 
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
 export interface WindowClient extends SessionOfView {
-  /** How many own lines have no outcome. */
+  /** The number of the user's messages that are neither confirmed nor refused yet. */
   readonly unconfirmedLines: number;
-  /** Milliseconds until the client looks for the cluster again; undefined if that is not planned. */
+  /** Milliseconds until the next attempt to reconnect; undefined if none is scheduled. */
   readonly nextTryMs: number | undefined;
-  /** The file that keeps posts without an outcome for the next window; '' for none. */
+  /** The path of the outbox file, which keeps unconfirmed posts for the next run; '' if there is none. */
   readonly savedIn: string;
   readonly transfers: Pick<Transfers, 'upload' | 'download'>;
-  /** The person has touched the terminal. */
+  /** Reports user activity, for idle detection. */
   active(): void;
   dispose(): void;
 }
 
-/** The person's own files. */
+/** Writes the user's local files: preferences and drafts. */
 export interface Personal {
   /**
    * Changes a preference in the configuration file.
@@ -64,17 +64,17 @@ export type WindowOptions = Opening & Personal & Omit<ConnectOptions, 'onEvent' 
 const DRAW_MS = 33;
 /** How long leaving waits for the last posts to be confirmed, milliseconds. */
 const CLOSE_MS = 3000;
-/** A terminal does not say whether it has taken the text. */
+/** The notice after copying. It is conditional because a terminal does not acknowledge a clipboard write. */
 const COPIED = 'copied, if your terminal allows that (tmux: set -g set-clipboard on); F3 lets you select it';
-/** How long leaving waits after a signal, milliseconds. */
+/** How long to wait for the session to close after a signal. */
 const SIGNAL_MS = 500;
-/** How long to wait after Ctrl-Z. If the process still runs by then, it cannot be stopped. Milliseconds. */
+/** Delay before the window resumes after Ctrl-Z, in case the process was not actually suspended. */
 const STOPPED_MS = 100;
 /** How often times on the screen are updated, milliseconds. */
 const TICK_MS = 1000;
-/** How long events of the cluster may keep the event loop busy before keys get their turn, milliseconds. */
+/** How long cluster events may occupy the event loop before it yields to keyboard input. */
 const BUSY_MS = 8;
-/** To save a larger file takes a moment. */
+/** Saving a file larger than this shows a "saving" notice first, because it takes a while. */
 const SLOW_BYTES = 1024 * 1024;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 
@@ -110,11 +110,11 @@ class ChatWindow {
   private uploads = 0;
   /** The uploads that were under way when the person left. */
   private unsent: readonly UploadEvent[] = [];
-  /** Whether the terminal belongs to the shell or to the person's editor for a while. */
+  /** Whether the terminal is temporarily released to the shell or the external editor. */
   private suspended = false;
-  /** Whether the terminal was given back for good. */
+  /** Whether the terminal has been restored for good, at exit. */
   private restored = false;
-  /** The exit status of a signal that ends the window. */
+  /** The exit status (128 + signal number), once a signal has started the shutdown. */
   private stopped: number | undefined;
   private finish: (status: number) => void = () => {};
 
@@ -137,7 +137,7 @@ class ChatWindow {
     this.client = parts.connect(
       (event) => {
         this.handle({ type: 'client', event, time: parts.wallMs() });
-        // An unconfirmed post is only the consequence of another error.
+        // Keep the root cause for the exit message: an unconfirmed post only results from another error.
         if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event.message;
         if (event.type === 'ended') this.finish(this.stopped ?? event.status);
       },
@@ -184,14 +184,15 @@ class ChatWindow {
     process.on('SIGTSTP', this.onStop);
     process.on('SIGCONT', onContinued);
     process.on('exit', onExit);
-    // The terminal is restored before Node prints the error.
+    // Prepend these listeners, so that the terminal is restored before Node prints an uncaught error.
     process.prependListener('uncaughtExceptionMonitor', onExit);
     process.prependListener('unhandledRejection', onExit);
-    // Only the window handles errors of the terminal while it has it.
+    // Detach other error listeners of standard output while the window is open, so that only the window handles a closed
+    // terminal.
     const others = process.stdout.listeners('error') as ((error: Error) => void)[];
     process.stdout.removeAllListeners('error').on('error', this.onNoTerminal);
     return () => {
-      // After a signal the listeners stay: another signal, or the lost terminal, must not interrupt what is left to do.
+      // After a signal, keep the listeners, so that another signal or a terminal error cannot interrupt the remaining cleanup.
       if (this.stopped !== undefined) return;
       process.stdout.off('error', this.onNoTerminal);
       for (const listener of others) process.stdout.on('error', listener);
@@ -204,7 +205,7 @@ class ChatWindow {
     };
   }
 
-  /** Closes the session. Does not wait long for that. */
+  /** Closes the session and exits within `SIGNAL_MS`, or at once on a second signal. */
   private onSignal(signal: NodeJS.Signals): void {
     // Ctrl-C is meant for the editor, but reaches every process on the terminal.
     if (this.editor.isRunning && (signal === 'SIGINT' || signal === 'SIGQUIT')) return;
@@ -218,7 +219,7 @@ class ChatWindow {
   private tick(): void {
     const { chat, overlay } = this.state;
     const showsTimes = isTroubled(chat) || overlay?.type === 'cluster';
-    // What is unread here may have been read elsewhere.
+    // Keep ticking while there are unread messages, because they may have been read on another device.
     if (!showsTimes && !hasUnread(chat) && chat.markersInTicks === 0) return;
     this.handle({ type: 'tick', time: this.parts.wallMs(), nextTryMs: this.client.nextTryMs });
   }
@@ -302,12 +303,12 @@ class ChatWindow {
     this.handle({ type: 'notice', text, time: this.parts.wallMs() });
   }
 
-  /** Ends without waiting for the log. The exit status says whether all posts are in it. */
+  /** Exits without waiting for confirmations. The exit status says whether all posts were committed. */
   private leave(): void {
     this.finish(this.client.unconfirmedLines > 0 ? EXIT.unconfirmed : EXIT.ok);
   }
 
-  /** Draws after a short time, and only once for everything that happens until then. */
+  /** Schedules a draw after `DRAW_MS`, coalescing all changes until then. */
   private drawSoon(): void {
     if (this.suspended || this.restored) return;
     this.drawing ??= setTimeout(() => {
@@ -326,7 +327,7 @@ class ChatWindow {
     this.handle({ type: 'draft-edited', room, ...edited, time: this.parts.wallMs() });
   }
 
-  /** Gives the terminal to another program. Ctrl-Z there stops this process, too. */
+  /** Releases the terminal to another program. The SIGTSTP handler is removed, so that Ctrl-Z there suspends this process too. */
   private giveBack(): void {
     this.suspended = true;
     this.stopDrawing();
@@ -335,16 +336,16 @@ class ChatWindow {
     process.off('SIGTSTP', this.onStop);
   }
 
-  /** Ctrl-Z: gives the terminal back, and stops this process with all others that the shell started together with it. */
+  /** Ctrl-Z: releases the terminal, and suspends this process's whole process group. */
   private suspend(): void {
     if (this.suspended || this.restored) return;
     this.giveBack();
     process.kill(0, 'SIGTSTP');
-    // If there is no shell that could resume the process, it is not stopped, and the window comes back at once.
+    // Without a job-control shell, SIGTSTP does not suspend the process, so reopen the window after a short delay.
     this.after(STOPPED_MS, () => this.resume());
   }
 
-  /** Takes the terminal again. Somebody else may have stopped this process and used the terminal since. */
+  /** Reacquires and reinitializes the terminal. Also needed after an external SIGSTOP, as another program may have used it since. */
   private resume(): void {
     if (this.restored || this.editor.isRunning) return;
     if (this.suspended) process.on('SIGTSTP', this.onStop);
@@ -353,7 +354,7 @@ class ChatWindow {
     this.keyboard.stop();
     this.keyboard.start();
     this.painter.take();
-    // This process has missed changes of the terminal's size. This signal makes Node check the size.
+    // The terminal may have been resized meanwhile. SIGWINCH makes Node read its size again.
     process.kill(process.pid, 'SIGWINCH');
     this.handle({ type: 'resize', size: this.painter.size });
   }
@@ -388,7 +389,7 @@ function unconfirmedInWords(lines: number, savedIn: string): string {
   return savedIn === '' ? posts : `${posts}. The next window sends them from ${savedIn}`;
 }
 
-/** Without colours if NO_COLOR is set and not empty (no-color.org). `/theme` can still choose another theme. */
+/** The preferences, with the colourless theme if NO_COLOR is set and not empty (no-color.org). `/theme` can override that. */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
   return process.env.NO_COLOR ? { ...preferences, theme: 'none' } : preferences;
 }
@@ -397,7 +398,7 @@ function complain(message: string): void {
   writeError(`synod chat: ${inertLine(message)}\n`);
 }
 
-/** Makes pauses in a flood of events from the cluster, so that keys are handled in between. */
+/** Yields to the event loop during a flood of cluster events, so that keyboard input is still handled. */
 export class Pauses {
   private busySince = 0;
 

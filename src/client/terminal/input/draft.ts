@@ -1,6 +1,6 @@
 /**
- * A text with a cursor in it, the ways to edit it, and its rows on the screen. Pure. Counts in graphemes, so that no character
- * is ever cut: both sides of the cursor together are always the graphemes of the whole text.
+ * A draft is a text with a cursor. Pure functions edit it and wrap it into screen rows. Positions count graphemes, so that the
+ * cursor never splits a character.
  */
 import { cellsOf, graphemes, printableLine } from '../view/cells';
 
@@ -30,7 +30,7 @@ export function draftOf(text: string, cursor = text.length): Draft {
   return splitAt(graphemes(text), cursor);
 }
 
-/** Inserts text at the cursor: a typed character, or a whole paste. Text that would make the draft too long is left out. */
+/** Inserts typed or pasted text at the cursor. Does nothing if the draft would exceed `MAX_DRAFT_UNITS`. */
 export function insertText(draft: Draft, text: string): Draft {
   return replaceRange(draft, draft.before.length, draft.before.length, text);
 }
@@ -124,19 +124,19 @@ function isWord(grapheme: string | undefined): boolean {
   return grapheme !== undefined && /[\p{L}\p{N}_]/u.test(grapheme);
 }
 
-/** A row of the screen: the graphemes from `start` to before `end`. None of them is a line break. */
+/** One screen row of a wrapped text: the graphemes from `start` to `end`, exclusive, without any line break. */
 export interface TextRow {
   readonly start: number;
   readonly end: number;
 }
 
-/** A place on the screen: a row, and the cells before it in that row. */
+/** A screen position: the row, and the column in terminal cells, both from 0. */
 export interface Place {
   readonly row: number;
   readonly column: number;
 }
 
-/** The rows of a text, none of them wider than `width` cells. */
+/** Wraps a text, given as graphemes, into rows of at most `width` cells. */
 export function rowsOfText(text: readonly string[], width: number): readonly TextRow[] {
   const rows: TextRow[] = [];
   let start = 0;
@@ -159,7 +159,7 @@ export function rowsOfText(text: readonly string[], width: number): readonly Tex
   return [...rows, { start, end: text.length }];
 }
 
-/** The place of a cursor with `position` graphemes before it. Between two rows, it is at the start of the later one. */
+/** The screen position of a cursor after `position` graphemes. At a wrap point, it is at the start of the later row. */
 export function placeOf(text: readonly string[], rows: readonly TextRow[], position: number): Place {
   const row = rows.findLastIndex(({ start }) => start <= position);
   return { row, column: cellsOf(printedRow(text, { start: rows[row]?.start ?? 0, end: position })) };
@@ -168,7 +168,7 @@ export function placeOf(text: readonly string[], rows: readonly TextRow[], posit
 /** The position in a row that is closest to a column, in graphemes from the start of the text. */
 export function positionAt(text: readonly string[], rows: readonly TextRow[], { row, column }: Place): number {
   const { start, end } = rows[row] as TextRow;
-  // The position behind the last grapheme of a wrapped row is the start of the next row.
+  // In a wrapped row, stop before the last grapheme: the position after it is displayed at the start of the next row.
   const last = rows[row + 1]?.start === end ? end - 1 : end;
   let at = start;
   let cells = 0;

@@ -1,6 +1,6 @@
 /**
- * The input line of a room: the draft, its undo steps, the lines entered before, and what keys do to them. Pure: takes a key
- * and returns a new state. The keys are those of Emacs, as in shells.
+ * The line editor for a room's input: its draft, undo stack and input history. Pure: takes a key and returns a new state. The key
+ * bindings are those of Emacs, as in shells.
  */
 import { inertWithTabs } from '../../text/sanitize';
 import {
@@ -25,25 +25,25 @@ import { chordOf, type Key, typedBy } from './keys';
 
 export interface Editor extends Draft {
   readonly lastAction: LastAction;
-  /** Earlier drafts to return to, and drafts that were undone. The last one of each comes next. */
+  /** The undo and redo stacks. The top of each is its last element. */
   readonly undos: readonly Step[];
   readonly redos: readonly Step[];
   /** Lines entered before, the oldest first. */
   readonly history: readonly string[];
-  /** Which line of the history is shown; `history.length` if it is the draft. */
+  /** The index of the history entry being shown; `history.length` while the draft is shown. */
   readonly historyAt: number;
   /** The draft, while a line of the history is shown instead. */
   readonly unsent: string;
-  /** A question to the person. While there is one, keys answer it and do not change the draft. */
+  /** The open prompt (history search or paste confirmation), if any. While it is open, keys go to it instead of the draft. */
   readonly question: HistorySearch | PasteQuestion | undefined;
 }
 
-/** A draft, and the line of the history that it came from. */
+/** An undo step: a draft, and the index of the history entry that was shown with it. */
 export interface Step extends Draft {
   readonly historyAt: number;
 }
 
-/** What the last key did, if the next key may continue it. */
+/** The last editing action, kept because the next key may continue it, as with repeated kills or typing. */
 export type LastAction =
   | { readonly type: 'none' | 'typing' | 'erasing' | 'killing' }
   /** Ctrl-X was pressed, which gives the next key another meaning. */
@@ -53,7 +53,7 @@ export type LastAction =
   /** `column`: the column in which the moves up or down started. */
   | { readonly type: 'vertical-move'; readonly column: number };
 
-/** What a key may change. */
+/** The editor and the kill ring after a key. */
 export interface Edited {
   readonly editor: Editor;
   readonly kills: KillRing;
@@ -61,7 +61,7 @@ export interface Edited {
 
 const MAX_HISTORY = 500;
 const MAX_STEPS = 200;
-/** The most UTF-16 units of the whole history, and of all undo steps. */
+/** Size limits, in UTF-16 units, for the whole input history and for each undo or redo stack. */
 const MAX_HISTORY_UNITS = 262_144;
 const MAX_STEP_UNITS = 262_144;
 
@@ -78,29 +78,29 @@ export const EMPTY_EDITOR: Editor = {
   question: undefined,
 };
 
-/** An editor without a past. */
+/** Creates an editor with this draft, and without history or undo steps. */
 export function editorWith(draft: string, cursor: number): Editor {
   return draft === '' ? EMPTY_EDITOR : { ...EMPTY_EDITOR, ...draftOf(draft, cursor) };
 }
 
-/** The draft as the model has it: the line, and after it a paste that waits for an answer. */
+/** The draft text to store in the chat model: the input, followed by any paste that awaits confirmation. */
 export function draftIn(editor: Editor): string {
   return joined(textOf(editor), waitingPaste(editor));
 }
 
-/** In UTF-16 units. */
+/** The cursor's offset in UTF-16 units. */
 export function cursorIn({ before }: Editor): number {
   return before.join('').length;
 }
 
-/** Takes the model's draft if that has changed, as one undo step. A paste that waited is then part of it. */
+/** Syncs the editor to the chat model's draft, as one undo step. Closes a paste prompt, as that draft already includes the paste. */
 export function followDraft(editor: Editor, draft: string, cursor: number): Editor {
   if (draft === draftIn(editor) && cursor === cursorIn(editor)) return editor;
   const question = editor.question?.type === 'paste' ? undefined : editor.question;
   return changeDraft({ ...editor, question }, draftOf(draft, cursor));
 }
 
-/** What would be lost with the editor. While a line of the history is shown, that is the draft below it. */
+/** The unsent text to save. While a history entry is shown: the stashed draft, plus the entry if it was edited. */
 export function unsentIn(editor: Editor): string {
   const { history, historyAt, unsent } = editor;
   if (historyAt === history.length) return draftIn(editor);
@@ -116,12 +116,12 @@ function joined(...parts: readonly string[]): string {
   return parts.filter((part) => part !== '').join('\n');
 }
 
-/** A position in a draft, in graphemes from the start. */
+/** Computes where a key moves or deletes to, as a position in graphemes from the start of the draft. */
 type Target = (draft: Draft) => number;
 
 const back: Target = ({ before }) => before.length - 1;
 const forward: Target = ({ before }) => before.length + 1;
-/** The start or the end of the line. From there, a further step goes over the line break. */
+/** The start or end of the line. If the cursor is already there, one position further, across the line break. */
 const toLineStart: Target = (draft) => (lineStart(draft) < draft.before.length ? lineStart(draft) : back(draft));
 const toLineEnd: Target = (draft) => (lineEnd(draft) > draft.before.length ? lineEnd(draft) : forward(draft));
 
@@ -211,16 +211,16 @@ export function enterLine(editor: Editor): Editor {
   return { ...EMPTY_EDITOR, history, historyAt: history.length };
 }
 
-/** Makes the next key start something new, instead of continuing the last action. */
+/** Ends the current run of typing, erasing or killing, so that the next key does not continue it. */
 export function endAction(editor: Editor): Editor {
   return editor.lastAction.type === 'none' ? editor : { ...editor, lastAction: NO_ACTION };
 }
 
-/** Changes the draft, with an undo step back. Several typed characters in a row are one step, and so are erased ones. */
+/** Changes the draft and records an undo step. A run of typed characters is one step, and so is a run of erased ones. */
 function changeDraft(editor: Editor, { before, after }: Draft, action: LastAction = NO_ACTION): Editor {
   const next = { ...editor, before, after, lastAction: action };
   const mayContinue = action.type === 'typing' || action.type === 'erasing';
-  // A key that changed nothing must not count as the first of a row: the next change would have no undo step.
+  // A key that changed nothing must not start a run, or the next change would join that run and get no undo step.
   if (textOf(next) === textOf(editor)) return mayContinue ? { ...next, lastAction: editor.lastAction } : next;
   const isInARow = mayContinue && action.type === editor.lastAction.type;
   return { ...next, undos: isInARow ? editor.undos : withStep(editor.undos, editor), redos: [] };
@@ -292,7 +292,7 @@ function keyTable<T>(rows: readonly (readonly [chords: readonly string[], what: 
   return new Map(rows.flatMap(([chords, what]) => chords.map((chord): [string, T] => [chord, what])));
 }
 
-/** The newest items, in the same order: at most `most` of them, with at most `mostUnits` units together. */
+/** Keeps the last items of a list, in order, within a limit on their number and a limit on their total size. */
 function newest<T>(all: readonly T[], most: number, mostUnits: number, unitsOf: (item: T) => number): readonly T[] {
   let first = all.length;
   for (let units = 0; first > Math.max(0, all.length - most); first -= 1) {
@@ -302,7 +302,7 @@ function newest<T>(all: readonly T[], most: number, mostUnits: number, unitsOf: 
   return all.slice(first);
 }
 
-// The kill ring: texts that were cut, to be inserted again in any room.
+// The kill ring, as in Emacs: cut texts that can be inserted again. It is shared by all rooms.
 
 export interface KillRing {
   /** The oldest first. */
@@ -323,7 +323,7 @@ export function addKill({ texts }: KillRing, text: string): KillRing {
   return { texts: kept, at: kept.length - 1 };
 }
 
-/** Adds to the last text, because several cuts in a row make one text. @param side of the cursor on which the new text was */
+/** Merges a cut into the newest entry, as consecutive cuts form one text. @param side which side of the cursor it was cut from */
 function extendKill({ texts }: KillRing, text: string, side: 'before' | 'after'): KillRing {
   const last = texts.at(-1) ?? '';
   return addKill({ texts: texts.slice(0, -1), at: 0 }, side === 'before' ? text + last : last + text);
@@ -334,9 +334,9 @@ function rotateKillRing({ texts, at }: KillRing): KillRing {
   return { texts, at: at > 0 ? at - 1 : texts.length - 1 };
 }
 
-// Questions that keys answer: what to do with a long paste, and which line of the history to take.
+// The editor's prompts: the confirmation of a long paste, and the search in the input history.
 
-/** A long paste that waits for a decision. */
+/** A long paste that waits for the user to insert, send or discard it. */
 export interface PasteQuestion {
   readonly type: 'paste';
   readonly text: string;
@@ -352,32 +352,31 @@ export interface HistorySearch {
   readonly isExhausted: boolean;
 }
 
-/** The result of a key that answers a question. */
+/** The result of a key that a prompt has handled. */
 export interface Answer {
   readonly editor: Editor;
   /** Messages to post, each exactly as it is. */
   readonly messages: readonly string[];
 }
 
-/** A paste with more lines than this raises a question. */
+/** A paste with more lines than this needs confirmation. */
 const MAX_UNASKED_LINES = 4;
-/** The most messages that one paste can send. Nobody means to send more at once. */
+/** The most messages that one paste can be sent as. A larger number is almost certainly a mistake. */
 export const MAX_PASTED_MESSAGES = 200;
 /** The longest search query, in UTF-16 units. */
 const MAX_QUERY_UNITS = 256;
-/** A pasted tab becomes spaces: servers and terminals disagree about tabs. */
 
-/** Text from elsewhere, ready for the draft: without colours and other control characters. */
+/** Sanitizes pasted or externally edited text: normalizes line breaks, and removes colours and control characters except tabs. */
 export function cleanText(text: string): string {
   return inertWithTabs(text.replace(/\r\n?/g, '\n'));
 }
 
-/** The draft that another program wrote to a file. Files end with a line break, messages do not. */
+/** Converts a file from the external editor to a draft, dropping the line break at the end of the file. */
 export function draftInFile(file: string): string {
   return cleanText(file).replace(/\n$/, '');
 }
 
-/** Inserts a paste, or asks about a long one. A second paste before the answer is added to the first. */
+/** Inserts a paste, or opens a confirmation prompt if it is long. A paste during that prompt is appended to the pending one. */
 export function paste(editor: Editor, text: string): Editor {
   const { question } = editor;
   if (question?.type === 'paste') return { ...editor, question: { type: 'paste', text: question.text + text } };
@@ -405,14 +404,14 @@ export function draftUnits(editor: Editor): number {
   return textOf(editor).length + waitingPaste(editor).length;
 }
 
-/** The draft, or the line that a search found. */
+/** The text to display in the input: the draft, or the current match during a history search. */
 export function visibleDraft(editor: Editor): Draft {
   const { question, history } = editor;
   const line = question?.type === 'search' ? history[question.at] : undefined;
   return question?.type === 'search' && line !== undefined ? draftOf(line, matchIn(line, question.query)) : editor;
 }
 
-/** Ends a search: the line that was found becomes the draft. A paste keeps waiting for its answer. */
+/** Ends a history search, making its match the draft. A paste prompt stays open. */
 export function acceptMatch(editor: Editor): Editor {
   const { question, history } = editor;
   if (question?.type !== 'search') return editor;
@@ -422,7 +421,7 @@ export function acceptMatch(editor: Editor): Editor {
   return { ...recallLine(done, question.at), before, after };
 }
 
-/** @returns undefined if nothing is asked, or if the key is no answer and has its usual meaning */
+/** Passes a key to the open prompt. @returns undefined if there is no prompt, or if it does not handle this key */
 export function answerQuestion(editor: Editor, key: Key): Answer | undefined {
   const { question } = editor;
   if (question?.type === 'paste') return answerPaste(editor, question, key);
@@ -436,7 +435,7 @@ function answerPaste(editor: Editor, question: PasteQuestion, key: Key): Answer 
     case 'return':
     case 'enter':
       return { editor: insertPaste(done, question.text), messages: [] };
-    // With Alt: a plain letter may have been typed ahead, and would send everything.
+    // Sending needs Alt-S, because a plain letter typed ahead would send the whole paste by accident.
     case 'M-s': {
       const messages = pastedMessages(question);
       return messages.length > MAX_PASTED_MESSAGES ? { editor, messages: [] } : { editor: done, messages };
@@ -444,7 +443,7 @@ function answerPaste(editor: Editor, question: PasteQuestion, key: Key): Answer 
     case 'escape':
     case 'C-g':
       return { editor: done, messages: [] };
-    // Tab would change the draft, and Ctrl-D would leave because the draft is empty.
+    // Swallow these keys: Tab would change the draft, and Ctrl-D would quit if the draft is empty.
     case 'tab':
     case 'C-d':
       return { editor, messages: [] };

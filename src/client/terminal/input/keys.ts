@@ -12,20 +12,20 @@ export interface Key {
   readonly shift?: boolean;
 }
 
-/** What somebody does with the mouse. `drag`: they want to select text. The cell is counted from 0. */
+/** A mouse event. `drag` is an attempt to select text. Row and column count from 0. */
 export interface Mouse {
   readonly type: 'click' | 'drag' | 'wheel-up' | 'wheel-down';
   readonly row: number;
   readonly column: number;
 }
 
-/** What Ctrl-_ sends. The decoder has no name for it. Many terminals send it for Ctrl-/, too. */
+/** The byte that Ctrl-_ sends, and in many terminals Ctrl-/ too. Node's key decoder has no name for it. */
 const CTRL_UNDERSCORE = '\u001f';
 
 /** The key's name with `C-` for Ctrl and `M-` for Alt: `C-a`, `M-b`, `C-left`, `up`; '' for a key that only types. */
 export function chordOf({ name, sequence = '', ctrl, meta }: Key): string {
   if (sequence === CTRL_UNDERSCORE) return 'C-_';
-  // The decoder reports a single Escape as Escape with Alt.
+  // Node's key decoder reports a lone Escape with `meta` set, so ignore the modifiers.
   if (name === 'escape') return name;
   const bare = name ?? (meta ? sequence.slice(1) : '');
   return bare === '' ? '' : `${ctrl ? 'C-' : ''}${meta ? 'M-' : ''}${bare}`;

@@ -1,4 +1,4 @@
-/** What the person does: press keys, paste text, edit a draft in their own editor. Pure. */
+/** Updates the window's state for user input: key presses, pastes, and drafts returned from the external editor. Pure. */
 
 import { fold, isConversation } from '../../../chat/names';
 import type { Preferences } from '../../../config/preferences';
@@ -59,20 +59,20 @@ const NEXT_TIMESTAMPS: Readonly<Record<Preferences['timestamps'], Preferences['t
 export function onKey(state: WindowState, key: Key): WindowUpdated {
   const { name = '' } = key;
   if (!state.bareRoom) return giveKey(state, key);
-  // Many terminals send Up and Down for the wheel.
+  // In the F3 view, Up and Down scroll too, because many terminals send them for the mouse wheel.
   const rows = { pageup: pageOf(state), pagedown: -pageOf(state), up: 1, down: -1 }[name];
   if (rows !== undefined) return andThen(scroll(state, rows), (next) => noEffects(showBare(next)));
-  // Any other key does what it always does, where the person sees it.
+  // Any other key leaves the F3 view and then has its usual effect, so that the user sees the result.
   const back = { ...state, bareRoom: undefined };
   return name === 'f3' || name === 'escape' ? noEffects(back) : giveKey(back, key);
 }
 
-/** F3: shows the lines of the room alone, to be selected with the mouse. */
+/** F3: shows only the room's messages, without panes, so that they can be selected with the mouse. */
 function showBare(state: WindowState): WindowState {
   return { ...state, bareRoom: state.chat.current };
 }
 
-/** Gives a key to the first part that uses it: an overlay, a question, the completion, the window, or the draft. */
+/** Passes a key to the first handler that uses it: an overlay, a prompt, completion, the window, or the draft's editor. */
 function giveKey(before: WindowState, key: Key): WindowUpdated {
   if (key.ctrl === true && key.name === 'c') return onCtrlC(before);
   const state = { ...before, quitWarned: false };
@@ -91,7 +91,7 @@ function giveKey(before: WindowState, key: Key): WindowUpdated {
   return noEffects(onDraftKey(accepted, key));
 }
 
-/** The first Ctrl-C only warns, so that no draft is lost. The second one leaves, and the third one does not wait. */
+/** The first Ctrl-C only warns, to protect drafts. The second quits, and the third quits without waiting for pending posts. */
 function onCtrlC(state: WindowState): WindowUpdated {
   if (state.chat.quitting) return { model: state, effects: [{ type: 'quit' }] };
   return state.quitWarned ? withChat(state, quit(state.chat)) : noEffects({ ...state, quitWarned: true });
@@ -107,7 +107,7 @@ function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
   };
 }
 
-/** Keys that answer a question of the editor. The lines of a paste are posted as they are, even if they start with `/`. */
+/** Handles a key for the editor's open prompt. Pasted lines are posted verbatim, even if they start with `/`. */
 function onAnswerKey(state: WindowState, key: Key): WindowUpdated | undefined {
   const answer = answerQuestion(editorOf(state), key);
   if (!answer) return undefined;
@@ -149,7 +149,7 @@ function onCompletionKey(state: WindowState, { name, ctrl, meta, shift }: Key): 
   return name === 'escape' && chat.menu ? withChat(state, cancelCompletion(chat)) : undefined;
 }
 
-/** @returns undefined if the key is for the draft */
+/** Handles the window's own shortcuts. @returns undefined if the key should go to the draft's editor */
 function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
   const { chat } = state;
   const chord = chordOf(key);
@@ -219,7 +219,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
   }
 }
 
-/** Up in an empty draft begins to edit the person's last line, unless they have entered a command since. */
+/** Up in an empty draft starts editing the user's last message, unless they have entered a command since. */
 function editLastLine(state: WindowState): WindowUpdated | undefined {
   const { chat } = state;
   const { current, person } = chat;
@@ -230,10 +230,10 @@ function editLastLine(state: WindowState): WindowUpdated | undefined {
   return withChat(state, beginCommand(pick(chat, undefined), lineCommand('Edit')));
 }
 
-/** Runs the draft and adds it to the history. Without a draft, loads missing lines. */
+/** Enter: submits the draft and adds it to the input history. With an empty draft, loads the nearest gap in the messages. */
 function onEnter(state: WindowState): WindowUpdated {
   const editor = editorOf(state);
-  // A paste still waits for its answer.
+  // Ignore Enter while a paste awaits confirmation.
   if (editor.question) return noEffects(state);
   const { draft, draftId } = state.chat.current;
   if (isInCodeBlock(draft)) return noEffects(onDraftKey(state, { name: 'return', meta: true }));
@@ -245,12 +245,12 @@ function onEnter(state: WindowState): WindowUpdated {
   return withChat(isRefused ? state : entered, done);
 }
 
-/** How many rows PgUp and PgDn scroll. One row of the old page stays visible, so that the eye finds its place again. */
+/** How many rows PgUp and PgDn scroll. One row of the previous page stays visible for orientation. */
 function pageOf(state: WindowState): number {
   return Math.max(1, layoutOf(state).height - 2);
 }
 
-/** Shows the next room with a mention, or else with unread lines. The present room comes last. */
+/** Shows the next room with a mention, or else with unread messages. The current room is considered last. */
 function showNextUnread(chat: ChatModel): Updated {
   const rooms = roomsOf(chat);
   const at = rooms.indexOf(chat.current);
@@ -258,11 +258,11 @@ function showNextUnread(chat: ChatModel): Updated {
   const next = all.find((room) => countsOf(room).mentions > 0) ?? all.find((room) => countsOf(room).unread > 0);
   if (!next) return noEffects(chat);
   const shown = showRoom(chat, next.key);
-  // In a scrolled room the unread lines are out of sight.
+  // If that room is scrolled up, its unread messages are off screen, so jump to the first one.
   return next.scrolled ? goToFirstUnread(shown) : noEffects(shown);
 }
 
-/** Joins the room of the picked invitation, or else of the latest one that the person has not taken. */
+/** Alt-G: joins the room of the selected invitation, or else of the latest invitation to a room that is not open yet. */
 function takeInvitation(chat: ChatModel): Updated {
   const viewer = viewerOf(chat);
   const all = roomsOf(chat)
@@ -283,7 +283,7 @@ function takeInvitation(chat: ChatModel): Updated {
   return run(read, postCommand({ type: 'join', room: taken.invitation }));
 }
 
-/** Shows other timestamps, in this window only. */
+/** Cycles to the next timestamp format, without saving it as a preference. */
 function nextTimestamps(chat: ChatModel): ChatModel {
   const { preferences } = chat;
   return { ...chat, preferences: { ...preferences, timestamps: NEXT_TIMESTAMPS[preferences.timestamps] } };
@@ -291,7 +291,7 @@ function nextTimestamps(chat: ChatModel): ChatModel {
 
 function onDraftKey(state: WindowState, key: Key): WindowState {
   const editor = editorOf(state);
-  // The person has to answer a question first, and this key is no answer.
+  // While a prompt is open, ignore the keys that it did not handle.
   if (editor.question) return state;
   const edited = edit(editor, state.kills, key, inputWidth(state.size));
   return edited ? { ...withEditor(state, edited.editor), kills: edited.kills } : withEditor(state, endAction(editor));

@@ -1,4 +1,4 @@
-/** The mouse: the wheel scrolls, and a click shows a room, a line of a list, or a link. Pure. */
+/** Mouse handling: the wheel scrolls, and a click opens a room, an inbox item, a search result or a link. Pure. */
 
 import { noEffects } from '../../model/effects';
 import { roomsOf, showRoom } from '../../model/rooms';
@@ -31,7 +31,7 @@ export function onMouse(state: WindowState, { type, row, column }: Mouse): Windo
 
 function onClick(state: WindowState, row: number, column: number): WindowUpdated {
   const { chat } = state;
-  // Glyphs of both sets are equally wide.
+  // Only positions matter here, so the view can be computed with ASCII glyphs, which are as wide as the Unicode ones.
   const { layout, conversation } = view(state, ASCII_GLYPHS);
   const at = row - 1 - layout.banner;
   if (at < 0 || at >= layout.height) return noEffects(state);

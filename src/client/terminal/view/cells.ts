@@ -1,12 +1,9 @@
-/**
- * Text in the cells of a terminal: splits it into characters as people count them, measures their width, and truncates or wraps
- * text.
- */
+/** Text in terminal cells: splits it into graphemes, measures its width, and truncates or wraps it. */
 import stringWidth from 'string-width';
 import { LINK_END, LINK_START } from '../../text/links';
 import { inert, inertLine } from '../../text/sanitize';
 
-/** The most marks on one letter that are kept. More would run over the lines above and below. */
+/** The most combining marks that are kept on one letter. More would overflow into the rows above and below. */
 const MAX_MARKS = 4;
 const FLAG_LETTERS = 0x1f1e6;
 /** How many UTF-16 units the segmenter gets at once. It is slow with long texts. */
@@ -14,12 +11,12 @@ const PIECE_UNITS = 64;
 /** Text in which each UTF-16 unit is a grapheme: Latin letters, punctuation, and the symbols that the window draws. */
 const NEVER_JOINED = /^[\n -\u02ff\u2010-\u2027\u2190-\u2bff]*$/;
 
-/** Made when it is first needed, as that takes a while. */
+/** Created lazily, because constructing a segmenter is slow. */
 let segmenter: Intl.Segmenter | undefined;
 
-/** The characters as a person counts them: a letter with its accents is one, and so is a flag. */
+/** Splits a text into graphemes (user-perceived characters): a letter with its accents is one, and so is a flag. */
 export function graphemes(text: string): readonly string[] {
-  // The segmenter is slow.
+  // Fast path for simple text, because the segmenter is slow.
   if (NEVER_JOINED.test(text)) return text.split('');
   const all: string[] = [];
   let length = PIECE_UNITS;
@@ -27,7 +24,7 @@ export function graphemes(text: string): readonly string[] {
     segmenter ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' });
     const end = at + length + (isInsideCharacter(text, at + length) ? 1 : 0);
     const found = [...segmenter.segment(text.slice(at, end))].map(({ segment }) => segment);
-    // The last character may continue in the next piece.
+    // Drop the last grapheme, which may continue in the next chunk.
     if (end < text.length) found.pop();
     length = found.length === 0 ? length * 2 : PIECE_UNITS;
     for (const grapheme of found) {
@@ -43,7 +40,7 @@ function isInsideCharacter(text: string, at: number): boolean {
   return (text.codePointAt(at - 1) ?? 0) > 0xffff;
 }
 
-/** Makes text of others ready to be shown: it cannot control the terminal, and all terminals agree on its width. */
+/** Sanitizes untrusted text for display, so that it cannot control the terminal and has the same width in all terminals. */
 export function printable(text: string): string {
   return normalizeWidth(inert(text));
 }
@@ -54,8 +51,8 @@ export function printableLine(text: string): string {
 }
 
 /**
- * Text that every terminal gives the same width. An emoji that is made of several (a family, a skin colour) becomes the first
- * of them, a flag its letters. Characters that draw nothing are left out. A mark without a letter gets a circle.
+ * Rewrites text so that all terminals give it the same width. A composite emoji (a family, a skin tone) becomes its first part,
+ * and a flag its two letters. Invisible characters are removed. A combining mark without a letter gets a dotted circle.
  */
 export function normalizeWidth(text: string): string {
   return isAscii(text) ? text : graphemes(text.normalize('NFC')).map(normalizeGrapheme).join('');
@@ -126,13 +123,14 @@ export function padTo(text: string, width: number): string {
 
 /**
  * Breaks a text into rows of at most `width` cells, between words where possible.
- * @param margin stands before each row but the first; loses its leading spaces if the rows are short. Inside a link it is blank
+ * @param margin the prefix of each row but the first. Its leading spaces are dropped if rows are narrow; within a link it is
+ * blank
  */
 export function wrap(text: string, width: number, margin: string): readonly string[] {
   return breakRows(text, width, margin, false);
 }
 
-/** Like `wrap`, for text that continues a line: the margin stands before the first row, too. */
+/** Like `wrap`, but the first row is prefixed with the margin too. */
 export function wrapContinued(text: string, width: number, margin: string): readonly string[] {
   return breakRows(text, width, margin, true);
 }

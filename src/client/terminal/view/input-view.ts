@@ -1,4 +1,4 @@
-/** The rows at the bottom of the window: the draft, and above it the question that keys answer. Pure. */
+/** Renders the input area at the bottom of the window: the draft, and above it any open prompt. Pure. */
 
 import { type Place, placeOf, printedRow, rowsOfText, type TextRow } from '../input/draft';
 import {
@@ -21,7 +21,7 @@ export interface InputView {
 
 /** The most visible rows of the draft. They never take more than a third of the window. */
 const MAX_ROWS = 8;
-/** The cells before each row of the draft. After the row, one more cell stays free for the cursor. */
+/** The width of the prefix of each draft row, in cells. One more cell at the end of the row is reserved for the cursor. */
 const MARGIN = 2;
 
 /** How many cells a row of the draft has. */
@@ -48,14 +48,14 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   };
 }
 
-/** A prompt before the first row, and marks where more rows are hidden. */
+/** The prefix of a draft row: `>` for the first row, or an arrow if more rows are hidden above or below. */
 function marginOf(rows: readonly TextRow[], at: number, first: number, height: number, glyphs: Glyphs): string {
   const isMoreAbove = at === first && first > 0;
   const isMoreBelow = at === first + height - 1 && at < rows.length - 1;
   return `${moreMark(isMoreAbove, isMoreBelow, glyphs) || (at === 0 ? '>' : ' ')} `;
 }
 
-/** The question and what each key does; no rows if nothing is asked. */
+/** Renders the open prompt with its key hints; no rows if there is no prompt. */
 function questionRows(state: WindowState, editor: Editor): readonly string[] {
   const { columns } = state.size;
   const texts = questionTexts(state, editor);
@@ -64,7 +64,7 @@ function questionRows(state: WindowState, editor: Editor): readonly string[] {
   return [`${SGR.bold}${text}${SGR.reset}`];
 }
 
-/** The question in several lengths, the longest first. The first one that fits is shown. */
+/** The prompt's text in several lengths, longest first. The first one that fits is shown. */
 function questionTexts({ roomNumber }: WindowState, { question }: Editor): readonly string[] {
   if (roomNumber !== undefined) return roomNumberTexts(roomNumber);
   if (!question) return [];

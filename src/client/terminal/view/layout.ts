@@ -18,9 +18,9 @@ export interface Layout {
   readonly height: number;
 }
 
-/** If the conversation would have fewer columns, the list of people is hidden, and then the list of rooms. */
+/** The minimum width of the message pane. To keep it, the list of people is hidden first, and then the list of rooms. */
 const MIN_CONVERSATION = 60;
-/** The columns of a list, and of the line beside it. */
+/** The width of a side list (rooms or people), and of the vertical line beside it. */
 const LIST_WIDTH = 16;
 const SEPARATOR = 1;
 /** One row for the title, one for the status line. */
@@ -33,7 +33,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   const { panes } = preferences;
   // An overlay covers all panes.
   const lists = state.overlay ? 0 : Math.floor((columns - MIN_CONVERSATION) / (LIST_WIDTH + SEPARATOR));
-  // A conversation of two has nobody to list.
+  // Direct messages have no list of people.
   const hasPeople = current.key !== NO_ROOM && !isConversation(current.key);
   const rooms = lists >= 1 && panes !== 'off' ? LIST_WIDTH : 0;
   const people = lists >= 2 && panes === 'on' && hasPeople ? LIST_WIDTH : 0;
@@ -44,7 +44,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   return { rooms, people, conversation, banner, height };
 }
 
-/** The pane of the conversation, and everything that decides how lines are shown in it. */
+/** The size of the message pane, with all settings that affect how messages are rendered in it. */
 export function paneOf(state: WindowState, { conversation: width, height }: Layout = layoutOf(state)): Pane {
   const { preferences, time: now, position, person } = state.chat;
   const { timestamps, joins } = preferences;

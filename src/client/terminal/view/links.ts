@@ -1,7 +1,7 @@
-/** Turns marked links into sequences by which a terminal opens the whole address from any of its rows. Pure. */
+/** Turns marked links into OSC 8 hyperlinks, so that a click on any row of a wrapped URL opens the whole URL. Pure. */
 import { addressOf, LINK_START, MARKED } from '../../text/links';
 
-/** A sequence for a style, or for the start or end of a link. */
+/** Matches an escape sequence that sets a style, or that starts or ends a hyperlink. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours and links
 export const CODES = /(\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\)/;
 
@@ -14,7 +14,7 @@ export function withLinks(rows: readonly string[]): readonly string[] {
   const text = rows.join('\n');
   if (!text.includes(LINK_START)) return rows;
   const linked = text.replace(MARKED, (_, link: string) => {
-    // Between two rows are a line break and the margin of the second one.
+    // Split a wrapped link at each line break and the indent after it, which are not part of the URL.
     const parts = link.split(/(\n *)/);
     const start = open(addressOf(parts.filter((_part, at) => at % 2 === 0).join('')));
     return parts.map((part, at) => (at % 2 === 0 ? `${start}${part}${CLOSE}` : part)).join('');

@@ -1,4 +1,4 @@
-/** The menu of a completion. Pure. */
+/** Renders the Tab completion menu. Pure. */
 import type { Menu } from '../../model/completion';
 import { printableLine, truncate } from './cells';
 import { type Glyphs, moreMark, SGR } from './style';

@@ -1,4 +1,4 @@
-/** The text of a message as rows: its Markdown is drawn, and a long one is folded. Pure. */
+/** Renders a message's text as rows, formatting its Markdown and collapsing it if it is long. Pure. */
 
 import type { ThemeName } from '../../../config/preferences';
 import { formatBytes } from '../../../lib/format';
@@ -11,28 +11,28 @@ import { cellsOf, graphemes, printable, wrap, wrapContinued } from './cells';
 import { withLinks } from './links';
 import { CODE_STYLES, type Glyphs, SGR } from './style';
 
-/** Where a message stands. */
+/** The layout parameters for rendering a message. */
 export interface Frame {
-  /** Stands before its first row. */
+  /** The prefix of the first row: timestamp, state mark and nick. */
   readonly head: string;
-  /** Stands before the others, and ends with the glyph `continued` and a space. */
+  /** The prefix of all further rows. It ends with the glyph `continued` and a space. */
   readonly margin: string;
   readonly width: number;
   readonly glyphs: Glyphs;
   readonly isUnfolded: boolean;
 }
 
-/** While a text is wrapped, one character without a width stands for each style: this one, plus the flags below. */
+/** During wrapping, a style change is encoded as one zero-width character, whose code is `PLAIN` plus the flags below. */
 const PLAIN = 0x80;
 const [BOLD, ITALIC, CODE, DIM] = [1, 2, 4, 8];
 const STYLE_MARKS = /[\u0080-\u008f]/g;
-/** The rows of a message that is longer than this are kept, in UTF-16 units. */
+/** The rendered rows are cached for messages of at least this many UTF-16 units. */
 const KEPT_FROM_UNITS = 200;
 const kept = new WeakMap<Said, Map<string, readonly string[]>>();
-/** A message is counted, drawn and picked with different frames. */
+/** Cache entries per message. Measuring, drawing and highlighting a message each use a different `Frame`. */
 const MAX_FRAMES = 4;
 
-/** The rows of a message, with marks for their styles. `withStyles` replaces these. */
+/** Renders a message as rows with placeholder characters for styles, which `withStyles` turns into escape sequences. */
 export function messageRows(said: Said, frame: Frame): readonly string[] {
   if (said.text.length < KEPT_FROM_UNITS) return rowsOf(said, frame);
   const known = kept.get(said) ?? new Map<string, readonly string[]>();
@@ -43,7 +43,7 @@ export function messageRows(said: Said, frame: Frame): readonly string[] {
   return rows;
 }
 
-/** @param after what each style returns to */
+/** Replaces style placeholders with escape sequences. @param after the row's base style, which is restored after each reset */
 export function withStyles(row: string, theme: ThemeName, after: string): string {
   return row.replace(STYLE_MARKS, (mark) => {
     const flags = mark.charCodeAt(0) - PLAIN;
@@ -69,7 +69,7 @@ function rowsOf(said: Said, frame: Frame): readonly string[] {
     });
   const { file } = said;
   if (file) {
-    // A name is no Markdown.
+    // If the text is just the file name, drop it: the name is shown below, and must not be parsed as Markdown.
     if (said.text === file.name) lines.length = 0;
     lines.push({
       text: `${styled(printable(file.name), BOLD)} ${styled(`${formatBytes(file.bytes)}, /save or /open`, DIM)}`,
@@ -78,7 +78,7 @@ function rowsOf(said: Said, frame: Frame): readonly string[] {
     });
     if (file.url && !said.text.includes(file.id)) lines.push({ text: markLinks(file.url), before: '', indent: '' });
   }
-  // A list or a quotation of several lines begins below the nick, so that its marks are in one column.
+  // A multi-line list or quotation starts below the nick, so that its bullets or bars line up.
   const [top] = lines;
   const isBeside = top !== undefined && !top.isCode && (top.before === '' || lines.length === 1);
   const first = isBeside ? top.before + top.text : '';
@@ -93,7 +93,7 @@ function rowsOf(said: Said, frame: Frame): readonly string[] {
   return carryStyles(withLinks(rows), frame.glyphs);
 }
 
-/** A line before it is wrapped. `before` stands before its first row, and `indent` before the others. */
+/** A line before wrapping. `before` is the prefix of its first row, and `indent` that of the others. */
 interface TextLine {
   readonly text: string;
   readonly before: string;
@@ -136,7 +136,7 @@ function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
   return blocks.flatMap((block) => [...(block.isSpaced ? [{ ...bare, text: '' }] : []), ...ownLines(block)]);
 }
 
-/** A link shows where it leads: a terminal may show that nowhere else. */
+/** Renders a span. A link's URL is printed after its label, because a terminal may have no other way to reveal it. */
 function spanText({ text, bold, italic, code, href }: Span, at: number, all: readonly Span[]): string {
   const address =
     href !== undefined && href !== text && all[at + 1]?.href !== href ? ` (${markLinks(printable(href))})` : '';
@@ -147,7 +147,7 @@ function styled(text: string, flags: number): string {
   return flags === 0 ? text : String.fromCharCode(PLAIN + flags) + text + String.fromCharCode(PLAIN);
 }
 
-/** Code keeps its spaces. A line that is too long goes on after the usual mark, and each new line has a mark of its own. */
+/** Wraps a line of code, keeping its spaces. Its first row is prefixed with the glyph `code`, and further rows with `continued`. */
 function codeRows({ text, before, indent }: TextLine, { margin, width, glyphs }: Frame): readonly string[] {
   const start = cellsOf(margin + before) < width / 2 ? margin + before : margin.trimStart();
   const parts = [''];
@@ -164,7 +164,7 @@ function codeRows({ text, before, indent }: TextLine, { margin, width, glyphs }:
   return parts.map((part, at) => (at === 0 ? start.replace(glyphs.continued, glyphs.code) : next) + styled(part, CODE));
 }
 
-/** Ends a style with its row, and begins it again behind the margin of the next one. */
+/** Closes an open style at the end of each row, and reopens it after the margin of the next row. */
 function carryStyles(rows: readonly string[], { continued }: Glyphs): readonly string[] {
   const plain = String.fromCharCode(PLAIN);
   let style = plain;

@@ -1,6 +1,4 @@
-/**
- * The panes that cover the conversation: help on F1, servers on F2, the inbox on F4, and what a search has found. Their rows, and the keys that scroll and close them. Pure.
- */
+/** Rendering and key handling for the panes that cover the messages: help (F1), cluster (F2), inbox (F4) and search results. Pure. */
 
 import { roomLabel } from '../../../chat/names';
 import { counted, formatDuration } from '../../../lib/format';
@@ -31,7 +29,7 @@ export interface ListOverlay {
 
 export interface HelpOverlay {
   readonly type: 'help';
-  /** Whether the pane lists the commands that only operators may use, instead of all others. */
+  /** Whether the pane lists the commands reserved for admins and moderators, instead of the ordinary ones. */
   readonly operators: boolean;
   /** Rows above the first visible one. */
   readonly top: number;
@@ -39,12 +37,12 @@ export interface HelpOverlay {
 
 export interface ClusterOverlay {
   readonly type: 'cluster';
-  /** Whether the servers were asked and have not answered yet. */
+  /** Whether a cluster status query is in flight. */
   readonly isAsked: boolean;
   readonly top: number;
 }
 
-/** Stands before the further rows of a wrapped line. */
+/** The indent for the continuation rows of a wrapped line. */
 const MARGIN = ' '.repeat(4);
 /** The cells for the name of a room in the inbox. */
 const NAME_CELLS = 16;
@@ -59,10 +57,10 @@ const CLOSING_KEYS = new Set(['escape', 'f1', 'f2', 'f4']);
 /** Keys that leave the overlay open when pressed with Ctrl: repaint, and suspend. */
 const KEEPING_KEYS = new Set(['l', 'z']);
 
-/** The id of the question about the state of the servers. */
+/** The ID of the F2 pane's status query, which distinguishes its result from that of a typed command. */
 const ID = 'cluster pane';
 
-/** F2 asks for the state of the servers, and asks again on every tick while the pane is open. */
+/** Opens the F2 pane and queries the cluster status. The query is repeated on every tick while the pane is open. */
 export function openCluster(state: WindowState): WindowUpdated {
   return askCluster({ ...state, overlay: { type: 'cluster', isAsked: false, top: 0 } });
 }
@@ -73,12 +71,12 @@ export function askCluster(state: WindowState): WindowUpdated {
   return { model: { ...state, overlay: { ...overlay, isAsked: true } }, effects: [ask({ type: 'cluster' }, ID)] };
 }
 
-/** @returns undefined if the question did not come from here */
+/** Stores a cluster report for the F2 pane. @returns undefined if the report answers some other query */
 export function onCluster(state: WindowState, event: ClusterEvent): WindowState | undefined {
   return event.id === ID ? mayAskAgain({ ...state, servers: { event, time: state.chat.time } }) : undefined;
 }
 
-/** Changes nothing if the error is about something else. */
+/** Lets the F2 pane query again after its status query has failed. Errors with another ID are ignored. */
 export function onClusterError(state: WindowState, id: string | undefined): WindowState {
   return id === ID ? mayAskAgain(state) : state;
 }
@@ -103,7 +101,7 @@ export function onOverlayKey(
   return by === 0 ? undefined : scrollOverlay(state, overlay, by);
 }
 
-/** Closes a list, and shows one of its items. @returns undefined: it has no such item */
+/** Closes the inbox or the search results, and jumps to the item at index `at`. @returns undefined if there is no such item */
 export function openListed(state: WindowState, { type }: ListOverlay, at: number): WindowUpdated | undefined {
   const { chat } = state;
   const [item, found] = [inboxItems(chat)[at], foundItems(chat)[at]];
@@ -147,7 +145,7 @@ function rowsBy(name: string, page: number): number {
   }
 }
 
-/** Closes the overlay after a key that did something below it, where nobody would see the result. @param before the key */
+/** Closes the overlay after a key that acted on the room below it, so that the result is visible. @param before the state before the key */
 export function uncover(before: WindowState, state: WindowState, { name = '', ctrl }: Key): WindowState {
   const isOld = state.overlay !== undefined && state.overlay === before.overlay;
   return isOld && !(ctrl && KEEPING_KEYS.has(name)) ? { ...state, overlay: undefined } : state;
@@ -199,7 +197,7 @@ function inboxRows({ chat }: WindowState, chosen: number, width: number): readon
   return rows.length > 0 ? rows : [truncate(' no mentions, and no unread conversations', width)];
 }
 
-/** One row for each line, with its matches marked. Below them stands how many there are. */
+/** Renders one row for each search result, with its matches highlighted, and the number of results below them. */
 function foundRows({ chat }: WindowState, chosen: number, width: number): readonly string[] {
   const { search, time } = chat;
   const items = foundItems(chat);
@@ -223,7 +221,7 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
   return [...rows, ...wrap(`  ${printableLine(words)}`, width, MARGIN)];
 }
 
-/** The latest report on the servers. Above it stands what is wrong with the connection to them. */
+/** The lines of the F2 pane: any connection problem, followed by the latest cluster report. */
 function serverLines({ chat: { link, troubleSince, time }, servers }: WindowState, width: number): readonly string[] {
   const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
   const trouble = link.server === 0 ? [`no server serves you${since}: ${printableLine(link.reason)}`] : [];

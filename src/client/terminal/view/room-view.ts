@@ -1,6 +1,6 @@
 /**
- * A room as rows of its pane: which rows are visible, and what scrolling changes. Rows are built from the last one upwards, and
- * no more of them than the pane can show. Pure.
+ * Renders a room's messages as the rows of its pane, and computes scroll positions. Rows are built from the bottom up, and only
+ * as many as the pane can show. Pure.
  */
 
 import type { Badge } from '../../../chat/feature';
@@ -41,32 +41,32 @@ export interface Appearance {
   readonly nicks?: readonly string[];
 }
 
-/** The pane of the conversation, and everything that decides how many rows its lines take. */
+/** The size of the message pane, with all settings that affect how many rows a message takes. */
 export interface Pane extends Viewer {
-  /** The number of the person who looks. */
+  /** The ID of the user who views the pane. */
   readonly person: number;
   readonly width: number;
   readonly height: number;
-  /** The present time, milliseconds since the epoch. Lines of today need no date. */
+  /** The current time, in milliseconds since the epoch. Today's messages need no date heading. */
   readonly now: number;
-  /** What stands before each line, such as the time. */
+  /** What each message is prefixed with: nothing, the time, or its log position. */
   readonly timestamps: Preferences['timestamps'];
-  /** Whether lines that say who joined or left are shown. */
+  /** Whether join and leave events are shown. */
   readonly joins: Preferences['joins'];
-  /** The highest position that was seen. All positions before lines are as wide as this one. */
+  /** The highest log position seen. Positions shown before messages are padded to its width. */
   readonly position: number;
 }
 
-/** The least number of cells for a position before a line. */
+/** The minimum width of the log position shown before a message, in cells. */
 const POSITION_WIDTH = 4;
-/** Stands before the window's own notices. */
+/** The prefix of notices, which the client generates itself. */
 const NOTICE_MARK = '-- ';
 const ERROR_MARK = '!! ';
 /** The cells of the mark before a message, and of the space after it. */
 const MARK_WIDTH = 2;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles
 const STYLES = /\u001b\[\d+m/g;
-/** Used to count rows. Their number does not depend on colours and glyphs. */
+/** A placeholder appearance for counting rows, whose number does not depend on colours or glyphs. */
 const ANY_APPEARANCE: Appearance = { glyphs: ASCII_GLYPHS, theme: 'none' };
 
 export function visibleRows(room: RoomModel, appearance: Appearance, pane: Pane): readonly string[] {
@@ -95,7 +95,7 @@ export function visibleRows(room: RoomModel, appearance: Appearance, pane: Pane)
   );
 }
 
-/** The lines of a room as they were written: as many as fit on a screen where long ones go on in the next row. */
+/** The lines of the F3 view: as many messages as fit on the screen, as raw text for the terminal to wrap. */
 export function bareLines({ lines, scrolled }: RoomModel, pane: Pane, { columns, rows }: Size): readonly string[] {
   const shown: string[] = [];
   let left = rows;
@@ -108,7 +108,7 @@ export function bareLines({ lines, scrolled }: RoomModel, pane: Pane, { columns,
   return shown;
 }
 
-/** Only the window's own words are bold or dim, so that no text can look like a line of somebody else. */
+/** Renders one entry of the F3 view. Only client-generated text is bold or dim, so that a message cannot fake another author. */
 function bareLine(line: Line, pane: Pane): readonly string[] {
   if (line.type === 'outage') return [];
   if (line.type === 'notice')
@@ -125,7 +125,7 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
   );
 }
 
-/** Says what comes before the first line, and how to see it. */
+/** The text of the row above the oldest loaded message: whether there are earlier ones, and how to load them. */
 function aboveInWords(room: RoomModel): string {
   if (room.name === NO_ROOM) return 'join a room: /join NAME';
   const oldest = firstLogLine(room.lines);
@@ -141,17 +141,17 @@ function aboveInWords(room: RoomModel): string {
   }
 }
 
-/** The last row of a scrolled pane: how many lines are below it (also those that are not loaded), and how many are new. */
+/** The last row of a scrolled pane: how many messages are below it, including unloaded ones, and how many are unread. */
 function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number): string {
   const { echoes, unread } = room;
   const count = below + missingBelow(room, below) + echoes.length - notices.length;
-  // If only further rows of the last visible line are below, the count is 0.
+  // The count is 0 if only the remaining rows of the last visible message are below.
   const lines = count > 0 ? `${counted(count, 'line')} below` : 'more below';
   const words = ` ${lines}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
   return `${SGR.reverse}${truncate(words, width)}${SGR.reset}`;
 }
 
-/** How many messages below are not loaded. */
+/** Counts the messages below the visible part of the room that are not loaded. */
 function missingBelow({ lines }: RoomModel, below: number): number {
   let before = logLineBefore(lines, lines.length - below);
   let missing = 0;
@@ -164,7 +164,7 @@ function missingBelow({ lines }: RoomModel, below: number): number {
   return missing;
 }
 
-/** New notices, shown over the last rows of a scrolled pane: at the end of the room nobody would see them. */
+/** Renders new notices over the last rows of a scrolled pane, because the end of the room, where they belong, is off screen. */
 function noticeRows({ notices }: Scrolled, { continued }: Glyphs, width: number, most: number): readonly string[] {
   if (notices.length === 0) return [];
   const rows = notices.flatMap((text) => printable(text).split('\n'));
@@ -180,7 +180,7 @@ function noticeRows({ notices }: Scrolled, { continued }: Glyphs, width: number,
 export function scrollBy(room: RoomModel, by: number, pane: Pane): Scrolled | undefined {
   const moved = by > 0 ? scrollUp(room, by, pane) : scrollDown(room, room.scrolled, -by, pane);
   if (!moved || by <= 0) return moved;
-  // The pane stays full as long as there are lines to fill it.
+  // Do not scroll so far up that the pane has empty rows while there are messages to fill them.
   const missing = pane.height - 1 - rowsUpTo(room, moved, pane);
   return missing > 0 ? scrollDown(room, moved, missing, pane) : moved;
 }
@@ -218,7 +218,7 @@ function scrolledOrEnd(below: number, hidden: number): Scrolled | undefined {
 /** How many rows there are up to the last visible one. Stops counting at the height of the pane. */
 function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
   const { lines } = room;
-  // The row above the first line counts, too.
+  // Start at 1 to count the row above the oldest message (`aboveInWords`).
   let rows = 1 - hidden;
   for (let index = lines.length - 1 - below; index >= 0 && rows < pane.height; index -= 1) {
     rows += heightOf(room, index, pane);
@@ -226,7 +226,7 @@ function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): num
   return rows;
 }
 
-/** Scrolls so that a line is the first visible one; undefined if the end of the room is then visible, too. */
+/** The scroll position at which entry `at` is the first visible one; undefined if the end of the room would be visible too. */
 export function scrolledTo(room: RoomModel, at: number, pane: Pane): Scrolled | undefined {
   const { lines } = room;
   let rows = 0;
@@ -255,7 +255,7 @@ export function firstVisible(room: RoomModel, { below, hidden }: Scrolled, pane:
 /** The index of the last message that is visible with all its rows. */
 export function lastVisible(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
   const at = room.lines.length - 1 - below;
-  // At least one row of this line is visible.
+  // Scrolling always leaves one row of the bottom entry visible, so an entry of one row is never cut off.
   const isCut = hidden > 0 && at >= 0 && heightOf(room, at, pane) > 1;
   return logLineBefore(room.lines, isCut ? at : at + 1)?.index ?? 0;
 }
@@ -264,7 +264,7 @@ function heightOf(room: RoomModel, index: number, pane: Pane): number {
   return rowsOf(room, index, ANY_APPEARANCE, pane).length;
 }
 
-/** The rows of a line, after what separates it from the line before: a new day, a gap, the divider. */
+/** Renders one entry of the room, preceded by its separators: a date heading, a gap notice, or the unread divider. */
 function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pane): readonly string[] {
   const line = room.lines.at(index) as Line;
   const isHighlighted = line.type === 'message' && line.index === room.highlighted;
@@ -278,7 +278,7 @@ function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pa
   ];
 }
 
-/** Above a reply: the start of the line that it answers. */
+/** Renders the row above a reply, which quotes the start of the message that it replies to. */
 function quoteRows(room: RoomModel, line: Line, { glyphs }: Appearance, pane: Pane): readonly string[] {
   if (line.type !== 'message' || line.target === undefined) return [];
   const quoted = printableLine(quotation(line.target, answeredBy(room, line), pane.ignored));
@@ -290,7 +290,7 @@ function separators(room: RoomModel, index: number, pane: Pane): readonly string
   const { width, now } = pane;
   const { lines } = room;
   const line = lines.at(index) as Line;
-  // The first line gets a date only if it is not of today.
+  // The first entry gets a date heading only if it is not from today.
   const before = index > 0 ? lines.at(index - 1)?.time : undefined;
   const rows: string[] = [];
   const add = (text: string, style = SGR.dim) => rows.push(`${style}${truncate(` -- ${text}`, width)}${SGR.reset}`);
@@ -333,7 +333,7 @@ function lineRows(
       return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(eventText(line)), appearance, width);
     case 'message': {
       const mark = isHighlighted ? glyphs.highlighted : glyphs.committed;
-      // Marks of own messages are brighter, because people look for them.
+      // The state mark of the user's own messages is not dimmed, because users check it to see that a post arrived.
       const markStyle = isHighlighted || isOwn(pane, line) ? '' : SGR.dim;
       const post = postRows({ before, mark, markStyle, isUnfolded }, line, appearance, pane, {
         row: isHighlighted ? SGR.bold : line.deleted ? SGR.dim : '',
@@ -359,7 +359,7 @@ function lineRows(
   }
 }
 
-/** What later events have added to a message. The person's own part is in brackets. A picked message has it in words. */
+/** Renders a message's badges, such as reactions, with the user's own in brackets. A selected message shows their full titles. */
 function badgeRows(badges: readonly Badge[], appearance: Appearance, pane: Pane, isPicked: boolean): readonly string[] {
   if (badges.length === 0) return [];
   const short = ({ label, isOwn: own }: Badge) => (own ? `[${label}]` : label);
@@ -368,7 +368,7 @@ function badgeRows(badges: readonly Badge[], appearance: Appearance, pane: Pane,
   return rows.map((row) => `${SGR.dim}${row}${SGR.reset}`);
 }
 
-/** Loud if lines were lost or posted twice, so that nobody overlooks it. */
+/** The style of an outage notice: white on red if messages were lost or duplicated, and bold otherwise. */
 function outageStyle({ lost, doubled }: OutageEvent): string {
   return lost + doubled > 0 ? SGR.loud : SGR.bold;
 }
@@ -378,7 +378,7 @@ function echoRows(echo: Echo, appearance: Appearance, pane: Pane): readonly stri
   return postRows(head, echo, appearance, pane, { row: SGR.dim, nick: '' });
 }
 
-/** What stands before the nick: the timestamp, and a mark for the state of the post. */
+/** The prefix before the nick: the timestamp, and a mark for the state of the post. */
 interface Head {
   readonly before: string;
   readonly mark: string;
@@ -386,9 +386,7 @@ interface Head {
   readonly isUnfolded?: boolean;
 }
 
-/**
- * The rows of a post, with the nick in its colour. Further rows start with a mark, so that they cannot pass for another post.
- */
+/** Renders a post with its nick in colour. Continuation rows start with a mark, so that they cannot pass for another post. */
 function postRows(
   { before, mark, markStyle = '', isUnfolded = false }: Head,
   said: Said,
@@ -412,7 +410,7 @@ function postRows(
   const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${style.row}`);
   const nickStyle = colourOf(nick, appearance.theme, appearance.nicks) + style.nick;
   const colouredHead = `${before}${styled(markStyle, mark)} ${start}${styled(nickStyle, who)}`;
-  // In a very narrow pane the nick may be broken. Then it has no colour.
+  // In a very narrow pane the nick may be wrapped across rows. It is then left uncoloured.
   const colouredTop = top.startsWith(head) ? colouredHead + top.slice(head.length) : top;
   const { continued } = appearance.glyphs;
   const dimMark = styled(SGR.dim, continued);
@@ -425,13 +423,13 @@ function postRows(
     .map((row) => (style.row === '' ? row : `${style.row}${row}${SGR.reset}`));
 }
 
-/** What stands before and after the nick: `* bob waves`, `-bob- done`, `bob: hi`. */
+/** The text before and after the nick, as in `* bob waves`, `-bob- done` and `bob: hi`. */
 function aroundNick({ action, notice }: Said): readonly [string, string] {
   if (action) return ['* ', ''];
   return notice ? ['-', '-'] : ['', ':'];
 }
 
-/** The rows of a notice. Its own line breaks are only indented; wrapped rows start with the mark for a continued line. */
+/** Renders a notice. Rows after a line break in its text are only indented; wrapped rows start with the continuation mark. */
 function textRows(
   head: string,
   text: string,
@@ -447,7 +445,7 @@ function textRows(
   return withLinks(rows).map((row) => `${style}${row}${SGR.reset}`);
 }
 
-/** Stands before the further rows of a post: a mark in the place where another post has its nick. */
+/** The prefix of a post's continuation rows, with the continuation mark in the column where a nick would start. */
 function marginOf({ glyphs }: Appearance, pane: Pane): string {
   return `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${glyphs.continued} `;
 }

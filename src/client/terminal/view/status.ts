@@ -1,7 +1,4 @@
-/**
- * What the banner and the status line say: what is wrong with the connection or the history, or else that the window is up to
- * date. Pure.
- */
+/** Renders the banner and the status line, which report connection problems and missing messages, or that all is up to date. Pure. */
 
 import { counted, formatDuration } from '../../../lib/format';
 import { typingWords } from '../../model/attention';
@@ -30,17 +27,17 @@ const HINT = 'F1 help';
 /** Windows with fewer rows have no banner. The status line shows its text instead. */
 export const BANNER_FROM_ROWS = 8;
 
-/** Whether something is wrong that the person must know. */
+/** Whether there is a problem to show: the client is not online, or a missing-messages alarm has not been dismissed. */
 export function isTroubled({ link, alarm, alarmHidden }: ChatModel): boolean {
   return link.state !== 'online' || (alarm !== undefined && !alarmHidden);
 }
 
-/** Whether the banner shows the alarm, and not a problem with the connection. */
+/** Whether the banner shows the missing-messages alarm. A connection problem takes precedence over it. */
 export function isAlarmShown({ link, alarm, alarmHidden }: ChatModel): boolean {
   return link.state === 'online' && alarm !== undefined && !alarmHidden;
 }
 
-/** Whether the window still connects for the first time. That takes a moment and is no alarm yet. */
+/** Whether the first connection attempt is still within its grace period, during which it is not styled as a problem. */
 function isConnecting({ connecting, time }: ChatModel): boolean {
   return connecting !== undefined && time < connecting.until;
 }
@@ -54,7 +51,7 @@ export function bannerRow({ chat, size }: WindowState): string {
   return `${troubleStyle(chat)}${padTo(` ${troubleText(chat, '')}`, size.columns)}${SGR.reset}`;
 }
 
-/** Begins with what matters most, because the end may be cut off. @param posts how many are not confirmed, in words, or '' */
+/** Describes the problem, most important part first, as it may be truncated. @param posts e.g. "2 not confirmed", or '' */
 function troubleText(chat: ChatModel, posts: string): string {
   const { link, troubleSince, nextTry, time, alarm, connecting } = chat;
   const waiting = posts === '' ? '' : ` (${posts})`;
@@ -71,8 +68,8 @@ function troubleText(chat: ChatModel, posts: string): string {
 }
 
 /**
- * The status line. A problem is shown in loud colours, and comes first if there is no banner for it.
- * @param where who and in which room the person is
+ * Renders the status line. If there is no banner, a problem is shown here instead, first and in alert colours.
+ * @param where the user's nick and current room
  */
 export function statusRow({ chat, size, quitWarned }: WindowState, where: string, hasBanner: boolean): string {
   const { columns } = size;
@@ -102,7 +99,7 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   return row(SGR.reverse, `${padTo(shown, Math.max(0, left))} ${right}`);
 }
 
-/** Whether the window has every line of the log that is for this person, in few words; '' if the banner says it. */
+/** Says whether all rooms' messages are loaded without gaps, or how many are missing; '' while the client is not online. */
 function completenessOf(chat: ChatModel): string {
   if (chat.link.state !== 'online') return '';
   const missing = roomsOf(chat).reduce((sum, room) => sum + missingIn(room), 0);
@@ -110,7 +107,7 @@ function completenessOf(chat: ChatModel): string {
   return `${counted(missing, 'line')} not loaded`;
 }
 
-/** Counts by list, so that rooms without changes are not counted again each time the window is drawn. */
+/** Caches `missingIn` by the identity of the message list, so that unchanged rooms are not recounted at each draw. */
 const counts = new WeakMap<List<Line>, { readonly deletedThrough: number; readonly missing: number }>();
 
 /** How many messages are missing between loaded ones. Deleted messages do not count. */

@@ -26,22 +26,22 @@ function isBackground(code: number): boolean {
 
 /** The special characters of the window. There is one set for terminals with Unicode, and one for those without. */
 export interface Glyphs {
-  /** Marks for the state of a post: waiting to be sent, on its way, in the log, refused. */
+  /** Marks for the state of a post: waiting to be sent, sent but unconfirmed, committed, and refused. */
   readonly queued: string;
   readonly sent: string;
   readonly committed: string;
   readonly failed: string;
-  /** Stands before each further row of a line, so that no text can look like a line of somebody else. */
+  /** The prefix of a message's continuation rows, so that their text cannot pass for somebody else's message. */
   readonly continued: string;
-  /** Stands before the quotation above a reply. */
+  /** The prefix of the quotation above a reply. */
   readonly quoted: string;
-  /** Stand before a line of code, a quotation, and an item of a list. */
+  /** The prefixes of a line of code, a block quotation, and a list item. */
   readonly code: string;
   readonly quotation: string;
   readonly bullet: string;
-  /** Stands behind the name of a private room. */
+  /** The suffix of a private room's name. */
   readonly private: string;
-  /** Marks the message that was picked, or that `/goto` found. */
+  /** Marks the selected message, or the target of `/goto`. */
   readonly highlighted: string;
   /** Marks a room with an unsent draft. */
   readonly draft: string;
@@ -112,7 +112,7 @@ function indexed(...colours: readonly number[]): readonly string[] {
   return colours.map((colour) => `\u001b[38;5;${colour}m`);
 }
 
-/** A nick has the same colour on every screen with the same theme. @param nicks as for `colourNumber` */
+/** The escape sequence for a nick's colour, the same for all users of a theme. @param nicks as for `colourNumber` */
 export function colourOf(nick: string, theme: ThemeName, nicks: readonly string[] = []): string {
   const colours = NICK_COLOURS[theme];
   return colours[colourNumber(nick, nicks, colours.length)] ?? '';

@@ -1,4 +1,4 @@
-/** The window's state as rows of text for each pane. Pure. Only the window adds colours; text of others is made safe. */
+/** Renders the window's state as rows of text for each pane. Pure. Untrusted text is sanitized, so all styles come from this code. */
 
 import { isConversation, roomLabel } from '../../../chat/names';
 import type { ThemeName } from '../../../config/preferences';
@@ -23,7 +23,7 @@ export interface View {
   readonly layout: Layout;
   readonly rooms: readonly string[];
   readonly title: string;
-  /** What is wrong; no row if nothing is wrong, or if there is no space. */
+  /** The row that describes a problem; empty if there is none, or if the window is too small. */
   readonly banner: readonly string[];
   readonly conversation: readonly string[];
   readonly people: readonly string[];
@@ -34,9 +34,9 @@ export interface View {
   /** The title of the terminal's window: safe to print, on one line. */
   readonly windowTitle: string;
   readonly coloured: boolean;
-  /** Whether the window uses the mouse. Otherwise the terminal does. */
+  /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */
   readonly mouse: boolean;
-  /** Lines to be printed instead of everything else, wrapped by the terminal. */
+  /** The lines of the F3 view, which replace all panes and are wrapped by the terminal; undefined in the normal view. */
   readonly bare: readonly string[] | undefined;
 }
 
@@ -67,7 +67,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
   };
 }
 
-/** The room and its topic; or the other person of a conversation, and whether they are here, if a room has them both. */
+/** The title row: the room and its topic. For a direct message, the other person, marked away or offline if a shared room shows that. */
 function titleOf(chat: ChatModel, glyphs: Glyphs): string {
   const { name, topic, isPrivate, level } = chat.current;
   const partner =
@@ -94,7 +94,7 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
   if (!menu) return rows;
   const last = menuRows(menu, layout.conversation, layout.height, glyphs);
   const above = layout.height - last.length;
-  // If there is too little space, the latest lines stay visible.
+  // If the menu leaves too little space, keep the latest messages visible.
   const kept = rows.slice(Math.max(0, rows.length - above));
   return [...kept, ...Array.from({ length: above - kept.length }, () => ''), ...last];
 }
@@ -113,7 +113,7 @@ function roomRows(chat: ChatModel, { rooms: width, height }: Layout, glyphs: Gly
   return visible.map((room, index) => roomRow(room, first + index, room === chat.current, width, glyphs));
 }
 
-/** The index of the first room in the list. */
+/** The index of the first visible room in the room list, which scrolls to keep the current room in view. */
 export function firstListedRoom(chat: ChatModel, height: number): number {
   const rooms = roomsOf(chat);
   const at = rooms.indexOf(chat.current);
@@ -169,7 +169,7 @@ function isAbsent({ away, offline }: Person): boolean {
   return away || offline;
 }
 
-/** For the status line: the person's nick, the room, and which other rooms have unread lines. */
+/** For the status line: the user's nick, the current room, and the numbers of other rooms with unread messages. */
 function whereabouts(chat: ChatModel, layout: Layout): string {
   const { current, nick } = chat;
   const isAway = roomsOf(chat).some(({ people }) => people.some((person) => person.nick === nick && person.away));
@@ -177,7 +177,7 @@ function whereabouts(chat: ChatModel, layout: Layout): string {
   return `${who} | ${printableLine(roomLabel(current.name))}${unlistedUnread(chat, layout)}`;
 }
 
-/** The numbers of rooms with unread lines that are not in the visible list of rooms. Those with mentions come first. */
+/** The numbers of the rooms that have unread messages and are not visible in the room list. Those with mentions come first. */
 function unlistedUnread(chat: ChatModel, { rooms: width, height }: Layout): string {
   const first = width > 0 ? firstListedRoom(chat, height) : chat.rooms.size;
   const unlisted = roomsOf(chat).flatMap((room, at) => {
