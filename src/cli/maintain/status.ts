@@ -1,4 +1,4 @@
-/** `synod status`: asks all servers and balancers for their state, and shows it with everything that is wrong. */
+/** `synod status`: requests the state of all servers and balancers, and prints it with a list of problems. */
 
 import { areOtherLogs, isBorn } from '../../chat/log-id';
 import { healthInWords, table, votes } from '../../client/text/cluster';
@@ -29,7 +29,7 @@ export interface StatusFlags extends ConfigFlags, SecurityFlags {
   readonly check?: boolean;
 }
 
-/** A server's state. Only the id is known if it did not answer, or could not be asked because a key is missing. */
+/** A server's state. Only the ID is known if it did not answer, or if no request was sent because a key is missing. */
 export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-asked' };
 
 /** The balancer of another cluster answers at the configured address. */

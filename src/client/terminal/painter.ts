@@ -259,8 +259,8 @@ export class Painter {
   }
 
   /**
-   * Makes blessed also write unchanged cells between changed ones, if moving the cursor over them would take more bytes. So
-   * words also stay in one piece in a recording of the terminal.
+   * Makes blessed also rewrite short runs of unchanged cells between changed ones, because a cursor move would take more bytes.
+   * This also keeps words contiguous in a recording of the terminal.
    */
   private closeGaps(): void {
     for (const [y, line] of this.screen.lines.entries()) {
