@@ -55,7 +55,7 @@ const command = new Command('bench')
   .option('--members <n>', 'in a crowd: people in a room', Number, 50)
   .option('--every <seconds>', 'in a crowd: how often each of them posts', Number, 20)
   .addOption(
-    new Option('--way <way>', 'how a crowd comes in: as IRC guests, with IRC passwords, or as pages')
+    new Option('--way <way>', 'how a crowd comes in: as IRC anonymous users, with IRC passwords, or as pages')
       .choices(WAYS)
       .default('irc'),
   )

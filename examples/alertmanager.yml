@@ -1,4 +1,4 @@
-# Alertmanager posts into a room, as it would into Slack. `synod hook add ops --name alerts` prints the address.
+# Alertmanager posts into a room, as it would into Slack. `synod webhook add ops --name alerts` prints the address.
 route:
   receiver: synod
   group_by: [alertname]

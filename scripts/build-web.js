@@ -54,7 +54,7 @@ const withoutRules = {
 /** The `apply` of each command and the `answer` of each query, in the order of the text. */
 function rulesIn(node) {
   const called = ts.isCallExpression(node) && node.expression.text;
-  if (called === 'command' || called === 'operatorCommand') return [node.arguments[2]];
+  if (called === 'command' || called === 'adminCommand') return [node.arguments[2]];
   if (called === 'query') return [node.arguments[2].properties.find(({ name }) => name.text === 'answer').initializer];
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));

@@ -80,7 +80,7 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   alice.write(KEY_F2);
   alice.say('there it is');
   await alice.until(/✓ alice: there it is/);
-  save('seam', alice);
+  save('outage', alice);
 }
 
 function save(name: string, window: ChatWindow): void {

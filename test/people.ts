@@ -63,7 +63,7 @@ export function openRequest(
     device: 'laptop',
     code: '',
     named: false,
-    guest: false,
+    anonymous: false,
     ...NOTHING_SEEN,
     birth: '',
     resume: false,

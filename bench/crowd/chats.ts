@@ -53,7 +53,7 @@ export class Synod extends RealCluster implements Chat {
     synod.isOpen = (await synod.command('init', '--help')).includes('--open');
     await synod.init(3, isSupervised ? 2 : 1);
     synod.configure((config) => {
-      config.people = { guests: true };
+      config.people = { anonymousUsers: true };
     });
     synod.startAll();
     synod.port = await freePorts(2);
@@ -65,7 +65,7 @@ export class Synod extends RealCluster implements Chat {
     return synod;
   }
 
-  /** Makes members of those who will come in another way than as guests. */
+  /** Makes members of those who will come in another way than as anonymous users. */
   async expect(count: number, way: Way): Promise<void> {
     this.way = way;
     if (way === 'irc') return;
@@ -80,7 +80,7 @@ export class Synod extends RealCluster implements Chat {
     const register = async (nick: string) => {
       const key = way === 'page' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
       const connect = connectOver({ ...where, sharedLink });
-      const session = new ChatSession((hooks) => connect({ nick, key, guest: false }, hooks), { onEvent: () => {} });
+      const session = new ChatSession((hooks) => connect({ nick, key, anonymous: false }, hooks), { onEvent: () => {} });
       this.keys.set(nick, key);
       await session.opened;
       await session.close();

@@ -15,12 +15,12 @@ export async function startHost(bin: string): Promise<Chat> {
   execFileSync(process.execPath, [bin, ...init]);
   const file = path.join(out, 'cluster.json');
   const config = JSON.parse(readFileSync(file, 'utf8'));
-  writeFileSync(file, JSON.stringify({ ...config, people: { ...config.people, guests: true } }));
+  writeFileSync(file, JSON.stringify({ ...config, people: { ...config.people, anonymousUsers: true } }));
   const child = spawn(process.execPath, [bin, 'run', '--config', file], { stdio: 'ignore' });
   process.once('exit', () => child.kill());
-  await untilOpen(config.door.port);
+  await untilOpen(config.gateway.port);
   return {
-    enter: (visitor) => ircSeat(config.door.port, visitor),
+    enter: (visitor) => ircSeat(config.gateway.port, visitor),
     pids: () => familyOf(child.pid as number),
     stop: async () => void (child.kill() && (await once(child, 'exit'))),
   };

@@ -17,7 +17,7 @@ export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer:
   let [joined, isDropped, onIn] = [0, false, () => {}];
   const onEvent = (event: ClientEvent) => {
     if (event.type === 'message' && event.nick !== nick) onText(event.text);
-    if (event.type === 'presence' && event.event === 'join' && event.nick === nick && ++joined === rooms.length) onIn();
+    if (event.type === 'room-event' && event.event === 'join' && event.nick === nick && ++joined === rooms.length) onIn();
   };
   const begin = ({ cluster, balancerKey, limits, heartbeatMs }: Greeting) => {
     const transport: ClientTransport = {

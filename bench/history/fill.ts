@@ -119,7 +119,7 @@ class Filling {
         device: 'bench',
         code: '',
         named: false,
-        guest: false,
+        anonymous: false,
         nick: `filler-${speaker}`,
         server: 1,
         attachment: '',

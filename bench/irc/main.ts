@@ -81,7 +81,7 @@ async function chatPair(cluster: BenchCluster): Promise<Say> {
   const wait = (key: string) => new Promise<void>((resolve) => waiting.set(key, resolve));
   const onEvent = (event: ClientEvent) => {
     if (event.type === 'message') waiting.get(event.text)?.();
-    if (event.type === 'presence' && event.event === 'join') waiting.get(event.nick)?.();
+    if (event.type === 'room-event' && event.event === 'join') waiting.get(event.nick)?.();
   };
   const [sender, reader] = [cluster.client('one', () => {}), cluster.client('other', onEvent)];
   const joined = [wait('other'), wait('one')];

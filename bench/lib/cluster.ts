@@ -70,9 +70,9 @@ export class BenchCluster extends RealCluster {
     const cluster = new BenchCluster();
     const people = Array.from({ length: PEOPLE }, newSigner);
     const unlimited = people.map(({ key }) => keyText(key));
-    await cluster.init(servers, balancers, `--storage=${storage}`, `--operator=${unlimited[0]}`);
+    await cluster.init(servers, balancers, `--storage=${storage}`, `--admin=${unlimited[0]}`);
     cluster.configure((written) => {
-      written.people = { unlimited, guests: true };
+      written.people = { unlimited, anonymousUsers: true };
       written.limits.textBytes = Math.max(DEFAULT_LIMITS.textBytes, textBytes);
       if (isUnlimited) Object.assign(written.limits, { postsPerSecond: 1_000_000, postBurst: 1_000_000 });
     });

@@ -103,7 +103,7 @@ export class Poster {
       case 'welcome':
         this.session = event.session;
         break;
-      case 'presence':
+      case 'room-event':
         if (event.event === 'join' && event.session === this.session) this.onJoined();
         break;
       case 'error':

@@ -22,9 +22,9 @@ export interface Configuration extends Record<string, unknown> {
   servers: { id: number; pub: string; rep: string; dataDir: string }[];
   access: 'open' | 'closed';
   people: {
-    firstOperator?: string;
+    firstAdmin?: string;
     unlimited?: readonly string[];
-    guests?: boolean;
+    anonymousUsers?: boolean;
   };
   limits: Record<string, number>;
 }

@@ -49,7 +49,7 @@ async function run(): Promise<void> {
   const cluster = await BenchCluster.create({ servers: 3, storage: 'disk' });
   const { file } = cluster.config;
   cluster.configure(({ people }) => {
-    people.firstOperator = keyText(readOrMakeIdentity(`${file}.pem`).key);
+    people.firstAdmin = keyText(readOrMakeIdentity(`${file}.pem`).key);
   });
   await cluster.serve();
   const port = await freePorts(1);

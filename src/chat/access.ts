@@ -9,24 +9,24 @@ export const ACCESS_MODES = ['closed', 'open'] as const;
 export const AccessRules = record({
   mode: oneOf(ACCESS_MODES),
   /** The key of a device. While the cluster has no operator, this device gets in, and its person becomes one. */
-  firstOperator: optional(PersonKey),
+  firstAdmin: optional(PersonKey),
   /** Keys of devices whose people have no limit for posts, sessions and invitations. */
   unlimited: listOf(PersonKey, MAX_KEYS),
   /** Whether anybody may come in as a guest. */
-  guests: flag,
+  anonymousUsers: flag,
   /** The key with which gateways prove that they may send pushes. It belongs to no person. */
-  doorKey: optional(PersonKey),
+  gatewayKey: optional(PersonKey),
 });
 export type AccessRules = Of<typeof AccessRules>;
 
-export const OPEN_TO_ALL: AccessRules = { mode: 'open', firstOperator: undefined, unlimited: [], guests: false };
+export const OPEN_TO_ALL: AccessRules = { mode: 'open', firstAdmin: undefined, unlimited: [], anonymousUsers: false };
 
 export function sameRules(one: AccessRules, other: AccessRules): boolean {
   return (
     one.mode === other.mode &&
-    one.firstOperator === other.firstOperator &&
-    one.doorKey === other.doorKey &&
-    one.guests === other.guests &&
+    one.firstAdmin === other.firstAdmin &&
+    one.gatewayKey === other.gatewayKey &&
+    one.anonymousUsers === other.anonymousUsers &&
     one.unlimited.join() === other.unlimited.join()
   );
 }

@@ -6,7 +6,7 @@ import type { Erasure } from './erasure';
 import type { Applied, CheckedLine, Closed, EventRun, Gap, Happening, Opened, Outcome } from './events';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
-import { type EditablePerson, endMembership, GUEST_MS, isBot, type Person } from './people';
+import { type EditablePerson, endMembership, ANONYMOUS_MS, isBot, type Person } from './people';
 import type { Refusal } from './refusals';
 import { EVENT_BYTES, markBefore } from './retention';
 import { type EditableRoom, listenersOf, newRoom, type Room } from './rooms';
@@ -168,7 +168,7 @@ export class Application implements Applied {
     if (person.away !== '') this.onChanged(person);
     const happening = {
       kind: 'join',
-      guest: person.role === 'guest' || undefined,
+      anonymous: person.role === 'anonymous' || undefined,
       bot: isBot(person) || undefined,
     } as const;
     if (author) this.addEvent(room, author, happening);
@@ -241,7 +241,7 @@ export class Application implements Applied {
     const person = this.state.people.get(key);
     if (!person) return;
     this.onChanged(person);
-    if (person.role === 'guest') this.state.editPerson(key).until = this.steady + GUEST_MS;
+    if (person.role === 'anonymous') this.state.editPerson(key).until = this.steady + ANONYMOUS_MS;
   }
 
   /** To be called before the person changes. */

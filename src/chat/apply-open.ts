@@ -12,7 +12,7 @@ import {
   isGateway,
   isMeant,
   mayStay,
-  NO_GUESTS,
+  NO_ANONYMOUS_USERS,
   NOT_INVITED,
   otherPerson,
 } from './credentials';
@@ -96,8 +96,8 @@ function refuseAdmission(application: Application, open: Open, identity: Identit
   const full = refuseSession(application, open, identity);
   if (full || identity.kind === 'reader') return full;
   if (identity.kind === 'new') {
-    const isSpared = state.isFirstOperator(open.key) || state.isUnlimited(open.key);
-    const crowded = isSpared ? undefined : refuseNewPerson(state, identity.role === 'guest');
+    const isSpared = state.isFirstAdmin(open.key) || state.isUnlimited(open.key);
+    const crowded = isSpared ? undefined : refuseNewPerson(state, identity.role === 'anonymous');
     return crowded ?? refuseNick(state, open.nick, '');
   }
   const { person } = identity;
@@ -113,15 +113,15 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   const key = person?.key ?? open.key;
   // Anybody can be many guests or readers, so they get no session once half of all are taken.
   const isPassing =
-    identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'guest';
+    identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'anonymous';
   if (isPassing && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {
     return {
       code: 'too-many-sessions',
-      message: 'the cluster is too full for guests; an operator can raise limits.clients',
+      message: 'the cluster is too full for anonymous users; an admin can raise limits.clients',
     };
   }
   // Operators can always get in, even if somebody fills the cluster.
-  const isSpared = person?.role === 'operator' || state.isFirstOperator(open.key) || isExempt(state, key);
+  const isSpared = person?.role === 'admin' || state.isFirstAdmin(open.key) || isExempt(state, key);
   if (sessions.size >= limits.sessions && !isSpared) {
     return { code: 'too-many-sessions', message: `the cluster is full: it allows ${limits.sessions} sessions` };
   }
@@ -163,7 +163,7 @@ function admit(application: Application, open: Open, identity: Identity): Person
   const person =
     identity.kind === 'known' ? state.editPerson(identity.person.key) : addPerson(application, open, identity.role);
   if (!hasDevice(person, open.key)) addDevice(application, person, open);
-  makeFirstOperator(application);
+  makeFirstAdmin(application);
   if (person.cameAs === 'command' && open.visit === undefined) {
     person.cameAs = 'chat';
     if (open.code === '' && !isMeant(state, person, open))
@@ -174,13 +174,13 @@ function admit(application: Application, open: Open, identity: Identity): Person
 }
 
 /** Makes the first operator, if the cluster has none and their device is known. */
-function makeFirstOperator(application: Application): void {
+function makeFirstAdmin(application: Application): void {
   const { state } = application;
-  const device = state.access.firstOperator ?? '';
-  const person = state.isFirstOperator(device) ? state.people.get(state.personOf(device)) : undefined;
+  const device = state.access.firstAdmin ?? '';
+  const person = state.isFirstAdmin(device) ? state.people.get(state.personOf(device)) : undefined;
   if (person?.role !== 'member' || !hasDevice(person, device)) return;
-  state.setRights(state.editPerson(person.key), 'operator');
-  application.audit(withoutCommand(person.nick, person.number), 'is the first operator');
+  state.setRights(state.editPerson(person.key), 'admin');
+  application.audit(withoutCommand(person.nick, person.number), 'is the first admin');
   // Until now this device could read without a person. Such a session would outlive its removal.
   for (const { id, person: key, device: used } of [...state.sessions.values()]) {
     if (used === device && isReader(key)) application.end(state.edit(id));
@@ -188,7 +188,7 @@ function makeFirstOperator(application: Application): void {
 }
 
 function addPerson({ state, round }: Application, open: Open, role: Role): EditablePerson {
-  const key = role === 'guest' ? madeUpKey('guest', open.session, round, state.position) : open.key;
+  const key = role === 'anonymous' ? madeUpKey('anonymous', open.session, round, state.position) : open.key;
   const person = newPerson(key, nickName(open.nick, state.limits) as string);
   return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }
@@ -200,7 +200,7 @@ function addDevice(application: Application, person: EditablePerson, { key, code
   const isNew = person.state === 'invited';
   state.endCode(person);
   state.addDevice(person, { key, name: freeDeviceName(person, device), since: time, lastUse: time });
-  if (!isNew || person.role === 'guest') return;
+  if (!isNew || person.role === 'anonymous') return;
   if (person.inviter !== '') {
     application.audit(
       withoutCommand(person.nick, person.number),
@@ -222,14 +222,14 @@ function forgetPast(state: ChatState, person: EditablePerson): void {
 /** The configuration has changed who may come in. Members stay. */
 export function applyAccess(application: Application, rules: AccessRules): void {
   const { state } = application;
-  const { mode, guests, unlimited } = rules;
+  const { mode, anonymousUsers, unlimited } = rules;
   state.setAccess(rules);
-  const text = `access is ${mode}, ${guests ? 'with' : 'without'} guests; ${unlimited.length} unlimited`;
+  const text = `access is ${mode}, ${anonymousUsers ? 'with' : 'without'} anonymous users; ${unlimited.length} unlimited`;
   application.audit(withoutCommand('configuration'), text);
-  makeFirstOperator(application);
+  makeFirstAdmin(application);
   for (const { id, person: key } of [...state.sessions.values()]) {
     const person = state.people.get(key);
     if (person ? !mayStay(rules, person) : mode === 'closed')
-      application.end(state.edit(id), person ? NO_GUESTS : NOT_INVITED);
+      application.end(state.edit(id), person ? NO_ANONYMOUS_USERS : NOT_INVITED);
   }
 }

@@ -43,16 +43,16 @@ import { clipped, Texts } from './text';
 
 /** The longest message of a refusal, in UTF-16 units. Sessions keep them with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;
-const ONLY_POSTS: Refusal = { code: 'not-allowed', message: 'a hook only posts into its room' };
+const ONLY_POSTS: Refusal = { code: 'not-allowed', message: 'a webhook only posts into its room' };
 const NO_LINES: readonly CheckedLine[] = [];
 
 /** @see ChatMachine.apply */
 export function applyBatch(application: Application, batch: Batch): void {
   const { state, round } = application;
   for (const entry of batch.entries) {
-    const hadOperator = state.operators.size > 0;
+    const hadAdmin = state.admins.size > 0;
     applyEntry(application, entry);
-    if (!hadOperator && state.operators.size > 0) endRescueLinks(application);
+    if (!hadAdmin && state.admins.size > 0) endRescueLinks(application);
   }
   if (batch.entries.some(({ type }) => type === 'erase')) application.erasure = state.takeErasure(round + 1);
 }
@@ -274,7 +274,7 @@ function applyCommand(
   const run = (one: PlainCommand): Result => {
     if (one.type === 'say')
       return applyLines(application, session, { ...one, type: 'lines', texts: Texts.of([one.text]) })[0]?.refusal;
-    if (person.role === 'hook' && !isForWebhooks(state, one)) return ONLY_POSTS;
+    if (person.role === 'webhook' && !isForWebhooks(state, one)) return ONLY_POSTS;
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
   };
   if (command.type === 'once') return applyOnce(request, command, run);

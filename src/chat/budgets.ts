@@ -180,7 +180,7 @@ export function refuseTreeShare(
   if (state.isLegacy || used + needed <= free || isExempt(state, key)) return undefined;
   const payer = payerOf(state, key);
   const own = totalOf(accountsOf(state, payer), usedBy);
-  if (own + needed <= GUARANTEED_SHARE * free || state.isOperator(payer)) return undefined;
+  if (own + needed <= GUARANTEED_SHARE * free || state.isAdmin(payer)) return undefined;
   const root = pathToRoot(state, payer).at(-1) as PersonKey;
   const accounts = treeOf(state, root).flatMap((one) => accountsOf(state, one));
   work.chargeScan(key, accounts.length - 1);

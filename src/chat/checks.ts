@@ -18,7 +18,7 @@ const MAX_NAMED = 4;
 
 /** The room with this name, if the person is in it. For a hook, any name means its room. */
 export function roomOf(state: ChatState, { rooms, role }: Person, name: string): EditableRoom | undefined {
-  const key = (role === 'hook' ? rooms.keys().next().value : state.roomNamed(name)?.key) ?? '';
+  const key = (role === 'webhook' ? rooms.keys().next().value : state.roomNamed(name)?.key) ?? '';
   return rooms.has(key) ? state.editRoom(key) : undefined;
 }
 
@@ -76,17 +76,17 @@ export function refuseRoom(application: Application, key: string, founder: Perso
   const { state } = application;
   const { roomsByKey, limits } = state;
   if (roomsByKey.has(key)) return undefined;
-  const raise = 'an operator can raise limits.rooms';
+  const raise = 'an admin can raise limits.rooms';
   const share = shareOf(founder, key);
   const usedBy = (account: PersonKey) => state.foundedBy(account);
   if (totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson && !isExempt(state, founder.key)) {
-    const who = share === founder.key ? budgetName(state, share) : 'guests';
+    const who = share === founder.key ? budgetName(state, share) : 'anonymousUsers';
     const message = `${who} have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }
   // Anybody can be many guests, so all of them together get only half. Operators can always reach people.
-  const most = founder.role === 'guest' ? Math.floor(limits.rooms / 2) : limits.rooms;
-  if (roomsByKey.size >= most && !state.isOperator(founder.key))
+  const most = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
+  if (roomsByKey.size >= most && !state.isAdmin(founder.key))
     return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };
   return refuseTreeShare(application, founder.key, {
     name: 'rooms',
@@ -117,9 +117,9 @@ export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal |
 }
 
 /** Who is not in an invite-only room, and may join it: its operators, then whoever is invited. */
-export function invitedTo({ people }: ChatState, { key, rules, operators, invited }: Room): readonly PersonKey[] {
-  if (!rules.includes('invite-only')) return [];
-  return [...new Set([...operators, ...invited])].filter((one) => {
+export function invitedTo({ people }: ChatState, { key, options, moderators, invited }: Room): readonly PersonKey[] {
+  if (!options.includes('invite-only')) return [];
+  return [...new Set([...moderators, ...invited])].filter((one) => {
     const person = people.get(one);
     return person !== undefined && person.state !== 'removed' && !person.rooms.has(key);
   });
@@ -127,37 +127,37 @@ export function invitedTo({ people }: ChatState, { key, rules, operators, invite
 
 /** Whether a person who is not in a room may join it. Operators of the cluster always may. */
 export function mayEnter(state: ChatState, room: Room, key: PersonKey): boolean {
-  if (!room.rules.includes('invite-only') || state.isOperator(key)) return true;
+  if (!room.options.includes('invite-only') || state.isAdmin(key)) return true;
   return invitedTo(state, room).includes(key);
 }
 
 /** The operators of a room who were neither removed nor forgotten. */
-function operatorsOf({ people }: ChatState, { operators }: Room): readonly PersonKey[] {
-  return operators.filter((one) => (people.get(one)?.state ?? 'removed') !== 'removed');
+function moderatorsOf({ people }: ChatState, { moderators }: Room): readonly PersonKey[] {
+  return moderators.filter((one) => (people.get(one)?.state ?? 'removed') !== 'removed');
 }
 
 /** Like `requireOperator`, for what is too grave to leave to everybody in a room without operators. */
 export function requireOwner(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
-  const isOrphan = operatorsOf(state, room).length === 0;
+  const isOrphan = moderatorsOf(state, room).length === 0;
   return isOrphan
-    ? requireClusterOperator(state, key, `${what}, as #${room.name} has none`)
-    : requireOperator(state, room, key, what);
+    ? requireAdmin(state, key, `${what}, as #${room.name} has none`)
+    : requireModerator(state, room, key, what);
 }
 
 /** Who may rename, archive or delete a room. One that new people start in belongs to the cluster. */
 export function requireKeeper(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
-  return room.rules.includes('auto-join')
-    ? requireClusterOperator(state, key, what)
+  return room.options.includes('auto-join')
+    ? requireAdmin(state, key, what)
     : requireOwner(state, room, key, what);
 }
 
 /** In a room without operators everybody may. @param what completes `only operators of #lobby may …` */
-export function requireOperator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
-  const present = operatorsOf(state, room);
-  if (present.length === 0 || present.includes(key) || state.isOperator(key)) return undefined;
+export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
+  const present = moderatorsOf(state, room);
+  if (present.length === 0 || present.includes(key) || state.isAdmin(key)) return undefined;
   const named = present.slice(0, MAX_NAMED).map((one) => state.nickOf(one));
   const who = [...named, ...(present.length > MAX_NAMED ? ['…'] : [])].join(', ');
-  return { code: 'not-operator', message: `only operators of #${room.name} (${who}) may ${what}` };
+  return { code: 'missing-role', message: `only moderators of #${room.name} (${who}) may ${what}` };
 }
 
 /** Says why a person cannot post in this room now; undefined: the person can. */
@@ -167,19 +167,19 @@ export function refuseInRoom(application: Application, key: PersonKey, room: Edi
 
 /** Says why a person cannot post in this room although they can elsewhere; undefined: they can. */
 export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
-  const { name, quiet, rules, operators, speakers } = room;
-  if (quiet.length === 0 && rules.length === 0) return undefined;
-  if (rules.includes('archived'))
-    return { code: 'archived', message: `#${name} is archived; its operators can /unarchive it` };
-  if (state.isOperator(key)) return undefined;
-  if (quiet.includes(key)) return { code: 'muted', message: `an operator of #${name} has muted you there` };
+  const { name, quiet, options, moderators, speakers } = room;
+  if (quiet.length === 0 && options.length === 0) return undefined;
+  if (options.includes('archived'))
+    return { code: 'archived', message: `#${name} is archived; its moderators can /unarchive it` };
+  if (state.isAdmin(key)) return undefined;
+  if (quiet.includes(key)) return { code: 'muted', message: `a moderator of #${name} has muted you there` };
   const owner = ownerOf(state, key);
-  if (owner && quiet.includes(owner.key) && !state.isOperator(owner.key))
-    return { code: 'muted', message: `an operator of #${name} has muted your owner, ${owner.nick}, there` };
-  const hasVoice = (one: PersonKey) => operators.includes(one) || speakers.includes(one) || state.isOperator(one);
-  if (!rules.includes('moderated') || hasVoice(key)) return undefined;
-  if (owner && state.isHook(key) && hasVoice(owner.key)) return undefined;
-  return { code: 'muted', message: `#${name} is moderated: only its operators and those whom they let speak may post` };
+  if (owner && quiet.includes(owner.key) && !state.isAdmin(owner.key))
+    return { code: 'muted', message: `a moderator of #${name} has muted your owner, ${owner.nick}, there` };
+  const hasVoice = (one: PersonKey) => moderators.includes(one) || speakers.includes(one) || state.isAdmin(one);
+  if (!options.includes('moderated') || hasVoice(key)) return undefined;
+  if (owner && state.isWebhook(key) && hasVoice(owner.key)) return undefined;
+  return { code: 'muted', message: `#${name} is moderated: only its moderators and those whom they let speak may post` };
 }
 
 /** Says why a person cannot post in these rooms now; undefined: the person can. */
@@ -191,21 +191,21 @@ export function refusePosting(application: Application, key: PersonKey, rooms: I
  * Refuses everybody who is not an operator.
  * @param what completes `only operators may …`
  */
-export function requireClusterOperator(state: ChatState, key: PersonKey, what: string): Refusal | undefined {
-  if (state.isOperator(key)) return undefined;
-  return { code: 'not-operator', message: `only operators of the cluster may ${what}` };
+export function requireAdmin(state: ChatState, key: PersonKey, what: string): Refusal | undefined {
+  if (state.isAdmin(key)) return undefined;
+  return { code: 'missing-role', message: `only admins may ${what}` };
 }
 
 /** Whether this is a bot or a hook that the person owns. Operators may run all of them. */
 export function mayRun(state: ChatState, { key }: Person, bot: Person): boolean {
-  return isBot(bot) && (bot.inviter === key || state.isOperator(key));
+  return isBot(bot) && (bot.inviter === key || state.isAdmin(key));
 }
 
 /** Refuses one more person if the cluster is full. Anybody can be many guests, so they get only half of it. */
-export function refuseNewPerson({ people, limits }: ChatState, isGuest: boolean): Refusal | undefined {
-  if (people.size < (isGuest ? limits.people / 2 : limits.people)) return undefined;
-  const what = isGuest ? 'too full for guests' : `full: it allows ${limits.people} people`;
-  return { code: 'too-many-people', message: `the cluster is ${what}; an operator can raise limits.clients` };
+export function refuseNewPerson({ people, limits }: ChatState, isAnonymous: boolean): Refusal | undefined {
+  if (people.size < (isAnonymous ? limits.people / 2 : limits.people)) return undefined;
+  const what = isAnonymous ? 'too full for anonymous users' : `full: it allows ${limits.people} people`;
+  return { code: 'too-many-people', message: `the cluster is ${what}; an admin can raise limits.clients` };
 }
 
 /** Refuses the hash of a new code if it is none, or somebody has it already. */

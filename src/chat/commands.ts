@@ -200,7 +200,7 @@ const Open = typed('open', {
   /** Whether the person must have this nick: whoever has another one is refused. */
   named: flag,
   /** Whether a new person is only a guest, and forgotten soon after leaving. */
-  guest: flag,
+  anonymous: flag,
   /** The server that serves the session from now on. */
   server: count,
   /** Different for each attachment of a session. The first 8 characters identify the server process. */

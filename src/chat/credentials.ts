@@ -11,7 +11,7 @@ export const NOT_INVITED: Refusal = {
   code: 'not-invited',
   message: 'only people who were invited get in; ask somebody in the chat for a link, and run synod chat LINK',
 };
-export const NO_GUESTS: Refusal = { code: 'no-guests', message: 'this cluster has no guests' };
+export const NO_ANONYMOUS_USERS: Refusal = { code: 'no-anonymous-users', message: 'this cluster has no anonymous users' };
 const BAD_CODE: Refusal = {
   code: 'bad-code',
   message: 'the link or code is wrong, was used already, was taken back, or is too old; ask for a new one',
@@ -24,7 +24,7 @@ const BAD_CODE: Refusal = {
  */
 export type Identity =
   | { readonly kind: 'known'; readonly person: Person }
-  | { readonly kind: 'new'; readonly role: 'guest' | 'member' }
+  | { readonly kind: 'new'; readonly role: 'anonymous' | 'member' }
   | { readonly kind: 'reader' };
 
 /** Who opens this session, or why their key and code do not let them in. */
@@ -34,12 +34,12 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   if (owner && invited && owner !== invited) return otherPerson(owner);
   // A device that has used its code may repeat it.
   const person = invited ?? (owner && hasDevice(owner, open.key) ? owner : undefined);
-  if (person) return owner && !mayStay(state.access, owner) ? NO_GUESTS : { kind: 'known', person };
+  if (person) return owner && !mayStay(state.access, owner) ? NO_ANONYMOUS_USERS : { kind: 'known', person };
   if (open.code !== '') return BAD_CODE;
   if (owner) return refuseRevoked(state, owner, open);
   const refusal = refuseStranger(state, open);
   if (refusal) return refusal;
-  return onlyReads(state, open) ? { kind: 'reader' } : { kind: 'new', role: isGuest(open) ? 'guest' : 'member' };
+  return onlyReads(state, open) ? { kind: 'reader' } : { kind: 'new', role: isAnonymous(open) ? 'anonymous' : 'member' };
 }
 
 /** Whether the client has asked for this person, or for nobody in particular. They may have taken another nick since. */
@@ -55,8 +55,8 @@ export function otherPerson({ nick }: Person): Refusal {
 function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
   const { nick } = person;
   if (!isMeant(state, person, open)) return otherPerson(person);
-  if (person.state === 'removed') return { code: 'removed', message: `an operator has removed ${nick} from this chat` };
-  const advice = 'a link from another device of yours (/devices add) or from an operator lets it in again';
+  if (person.state === 'removed') return { code: 'removed', message: `an admin has removed ${nick} from this chat` };
+  const advice = 'a link from another device of yours (/devices add) or from an admin lets it in again';
   return { code: 'device-removed', message: `this is no longer a device of ${nick}; ${advice}` };
 }
 
@@ -64,17 +64,17 @@ function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
 function refuseStranger(state: ChatState, open: Open): Refusal | undefined {
   const { access } = state;
   if (isGateway(state, open)) return undefined;
-  if (isGuest(open))
-    return mayStay(access, { role: 'guest', cameAs: cameAs(open) }) ? undefined : open.guest ? NO_GUESTS : NOT_INVITED;
-  return access.mode === 'open' || state.isFirstOperator(open.key) ? undefined : NOT_INVITED;
+  if (isAnonymous(open))
+    return mayStay(access, { role: 'anonymous', cameAs: cameAs(open) }) ? undefined : open.anonymous ? NO_ANONYMOUS_USERS : NOT_INVITED;
+  return access.mode === 'open' || state.isFirstAdmin(open.key) ? undefined : NOT_INVITED;
 }
 
-export function mayStay({ mode, guests }: AccessRules, { role, cameAs }: Pick<Person, 'role' | 'cameAs'>): boolean {
-  return role !== 'guest' || guests || (mode === 'open' && cameAs === 'passer-by');
+export function mayStay({ mode, anonymousUsers }: AccessRules, { role, cameAs }: Pick<Person, 'role' | 'cameAs'>): boolean {
+  return role !== 'anonymous' || anonymousUsers || (mode === 'open' && cameAs === 'passer-by');
 }
 
-function isGuest({ guest, visit }: Open): boolean {
-  return guest || visit === 'passer-by';
+function isAnonymous({ anonymous, visit }: Open): boolean {
+  return anonymous || visit === 'passer-by';
 }
 
 export function cameAs({ visit }: Open): Person['cameAs'] {
@@ -83,10 +83,10 @@ export function cameAs({ visit }: Open): Person['cameAs'] {
 
 /** Whether a device that the log does not know stays nobody. */
 function onlyReads(state: ChatState, { visit, key }: Open): boolean {
-  return visit === 'reading' || (visit === 'command' && !state.isFirstOperator(key));
+  return visit === 'reading' || (visit === 'command' && !state.isFirstAdmin(key));
 }
 
 /** Whether a gateway comes to send pushes. It stays nobody. */
 export function isGateway({ access }: ChatState, { visit, key }: Open): boolean {
-  return visit === 'reading' && key === access.doorKey;
+  return visit === 'reading' && key === access.gatewayKey;
 }

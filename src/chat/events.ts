@@ -215,4 +215,4 @@ function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
 }
 
 /** Why a first operator is refused in the usual course of things. */
-export const HAS_OPERATOR = 'this chat has an operator';
+export const HAS_ADMIN = 'this chat has an admin';

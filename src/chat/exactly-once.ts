@@ -54,7 +54,7 @@ export function applyOnce<Inner>(
   { key, alias = key, request, keepMs, command }: ValuesOf<typeof ONCE> & { readonly command: Inner },
   run: (command: Inner) => Result,
 ): Result | number {
-  if (person.role === 'guest') return NO_KEYS;
+  if (person.role === 'anonymous') return NO_KEYS;
   const usedKeys = state.table(UsedKeys);
   const used = usedKeys.get(person.key, key, application.steady) ?? usedKeys.get(person.key, alias, application.steady);
   if (used) {
@@ -97,7 +97,7 @@ function refuseKey(application: Application, key: PersonKey): Result {
 }
 
 /** Anybody can be many guests, and their keys would stay long after they are forgotten. */
-const NO_KEYS: Refusal = { code: 'not-allowed', message: 'a guest cannot use idempotency keys' };
+const NO_KEYS: Refusal = { code: 'not-allowed', message: 'an anonymous user cannot use idempotency keys' };
 const KEY_REUSED: Refusal = { code: 'key-reused', message: 'this key was used for another request; choose a new one' };
 
 export function applyAdvance<Inner>(

@@ -28,7 +28,7 @@ export function forgetOverdue(application: Application): void {
   const overdue = [...state.people.values()].filter((person) => isOverdue(state, person, steady));
   for (const { key, role } of overdue.slice(0, MAX_FORGOTTEN)) {
     if (work.isSpent) return;
-    if (role === 'guest') forget(application, state.editPerson(key), 'was away for too long');
+    if (role === 'anonymous') forget(application, state.editPerson(key), 'was away for too long');
     else endLink(application, state.editPerson(key));
   }
 }
@@ -49,7 +49,7 @@ export function endLinksOf(application: Application, maker: PersonKey): void {
 export function endRescueLinks(application: Application): void {
   const { state } = application;
   for (const { key, role, state: now, code, codeBy } of [...state.people.values()]) {
-    if (role === 'operator' && now === 'invited' && code !== '' && codeBy === '')
+    if (role === 'admin' && now === 'invited' && code !== '' && codeBy === '')
       endLink(application, state.editPerson(key));
   }
 }
@@ -72,7 +72,7 @@ export function forget(application: Application, person: EditablePerson, text: s
 export function dropForgotten(state: ChatState, key: string): void {
   const room = state.roomsByKey.get(key);
   const isThere = (one: PersonKey) => state.people.has(one);
-  for (const list of ['operators', 'quiet', 'speakers', 'invited'] as const) {
+  for (const list of ['moderators', 'quiet', 'speakers', 'invited'] as const) {
     if (room && !room[list].every(isThere)) state.editRoom(key)[list] = room[list].filter(isThere);
   }
 }

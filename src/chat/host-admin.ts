@@ -22,7 +22,7 @@ export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'remove-person',
   'erase-person',
   'add-bot',
-  'add-hook',
+  'add-webhook',
   'remove-bot',
   'remove-with-invitees',
   'take-over-bot',
@@ -38,7 +38,7 @@ const EXPIRED: Refusal = { code: 'device-removed', message: 'this command has wa
 /** @param code the hash of the token's secret */
 export function addHostToken(application: Application, code: string): void {
   const { state, steady } = application;
-  if (!state.people.has(HOST_ADMIN)) state.addPerson({ ...newPerson(HOST_ADMIN, HOST_ADMIN_NICK), role: 'operator' });
+  if (!state.people.has(HOST_ADMIN)) state.addPerson({ ...newPerson(HOST_ADMIN, HOST_ADMIN_NICK), role: 'admin' });
   const admin = state.editPerson(HOST_ADMIN);
   revokeHostTokens(application, admin.devices.slice(0, 1 - MAX_DEVICES));
   // These devices are never shown, so `since` can use the monotonic clock, by which they expire.

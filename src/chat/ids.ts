@@ -27,7 +27,7 @@ export type PersonKey = string;
 
 /** Has the form of a key, but no device has it. @param step differs between two keys of one session and round */
 export function madeUpKey(
-  kind: 'guest' | 'link' | 'read' | 'bot' | 'host',
+  kind: 'anonymous' | 'link' | 'read' | 'bot' | 'host',
   session: SessionId,
   round: number,
   step: number,

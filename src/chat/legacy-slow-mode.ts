@@ -47,7 +47,7 @@ export function refuseInSlowMode(
   key: PersonKey,
   rooms: Iterable<string>,
 ): Refusal | undefined {
-  if (!state.isLegacy || state.isOperator(key) || state.isHook(key)) return undefined;
+  if (!state.isLegacy || state.isAdmin(key) || state.isWebhook(key)) return undefined;
   const slow: EditableRoom[] = [];
   for (const room of rooms) if ((state.roomsByKey.get(room)?.pauseMs ?? 0) > 0) slow.push(state.editRoom(room));
   for (const { name, pauseMs, recentPosts } of slow) {

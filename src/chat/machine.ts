@@ -188,9 +188,9 @@ function nextChain(
     digest.row(toRow(SessionFacts, session)).row([known.size, known.droppedThrough]);
   }
   for (const room of rooms) {
-    const { members, marks, recentPosts, operators, quiet, speakers, invited } = room;
+    const { members, marks, recentPosts, moderators, quiet, speakers, invited } = room;
     digest.row(toRow(RoomFacts, room)).row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
-    digest.row([operators, quiet, speakers, invited]);
+    digest.row([moderators, quiet, speakers, invited]);
     // Only the last entry is new. Earlier ones went into the chain when they were the last.
     const last = recentPosts.at(-1);
     if (last) digest.row([last.key, last.time]);

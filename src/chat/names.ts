@@ -313,7 +313,7 @@ export function roomLabel(name: string): string {
 
 /** What people call a bot or a webhook. */
 export function kindOfBot({ role }: { readonly role: string }): 'bot' | 'webhook' {
-  return role === 'hook' ? 'webhook' : 'bot';
+  return role === 'webhook' ? 'webhook' : 'bot';
 }
 
 /** The rooms of a bot, as `#lobby, #ops, 3 other rooms`. */

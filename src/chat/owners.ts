@@ -28,7 +28,7 @@ export function isStray(state: ChatState, bot: Person, room: Room): boolean {
 /** To be called when a room becomes private, somebody leaves it, or the owner of a bot in it changes or loses their role. */
 export function removeStrayBots(application: Application, rooms: Iterable<string>): void {
   const { state } = application;
-  const closed = [...rooms].filter((key) => state.roomsByKey.get(key)?.rules.includes('invite-only'));
+  const closed = [...rooms].filter((key) => state.roomsByKey.get(key)?.options.includes('invite-only'));
   removeBots(application, closed, (bot, room) => isStray(state, bot, room));
 }
 
@@ -37,7 +37,7 @@ export function removeStrayBots(application: Application, rooms: Iterable<string
  * meanwhile. So when it gets a token again, it forgets its past in all rooms that its owner cannot read.
  */
 export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
-  if (!state.isOperator(bot.inviter)) bot.past = bot.past.filter(({ room }) => mayRead(state, bot.inviter, room));
+  if (!state.isAdmin(bot.inviter)) bot.past = bot.past.filter(({ room }) => mayRead(state, bot.inviter, room));
 }
 
 /** Somebody who is kicked takes their bots and hooks along. */
@@ -78,7 +78,7 @@ export function announceStopped(
   if (state.isLegacy) return;
   const byRoom = new Map<string, Person[]>();
   // Webhooks come first, because a missing alert matters most, and the number of notices is limited.
-  for (const bot of bots.toSorted((a, b) => Number(b.role === 'hook') - Number(a.role === 'hook')))
+  for (const bot of bots.toSorted((a, b) => Number(b.role === 'webhook') - Number(a.role === 'webhook')))
     for (const room of roomsOf(bot)) pushTo(byRoom, room, bot);
   for (const [room, stopped] of [...byRoom].slice(0, MAX_ANNOUNCED_ROOMS)) {
     const sentences = stopped

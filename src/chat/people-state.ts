@@ -46,7 +46,7 @@ export abstract class PeopleState extends LogState {
   private readonly botTable = new Map<PersonKey, Set<PersonKey>>();
   private readonly numberTable = new Map<number, PersonKey>();
   /** The operators who have joined. */
-  private readonly operatorTable = new Set<PersonKey>();
+  private readonly adminTable = new Set<PersonKey>();
   /** The people of `access.unlimited`; undefined: they have to be found again. */
   private unlimited: ReadonlySet<PersonKey> | undefined;
   private readonly sessionTable = new Map<SessionId, EditableSession>();
@@ -136,8 +136,8 @@ export abstract class PeopleState extends LogState {
   }
 
   private onRights({ key, role, state }: Person): void {
-    if (role === 'operator' && state === 'active' && key !== HOST_ADMIN) this.operatorTable.add(key);
-    else this.operatorTable.delete(key);
+    if (role === 'admin' && state === 'active' && key !== HOST_ADMIN) this.adminTable.add(key);
+    else this.adminTable.delete(key);
     this.unlimited = undefined;
   }
 
@@ -224,7 +224,7 @@ export abstract class PeopleState extends LogState {
   setAccess(rules: AccessRules): void {
     this.access = rules;
     this.unlimited = undefined;
-    this.edited.notes.push(`${rules.mode} ${rules.firstOperator} ${rules.guests} ${rules.doorKey}`, ...rules.unlimited);
+    this.edited.notes.push(`${rules.mode} ${rules.firstAdmin} ${rules.anonymousUsers} ${rules.gatewayKey}`, ...rules.unlimited);
   }
 
   // ---- Queries -------------------------------------------------------------------------------------------------------
@@ -263,22 +263,22 @@ export abstract class PeopleState extends LogState {
     return this.botTable.get(owner) ?? new Set();
   }
 
-  isHook(key: PersonKey): boolean {
-    return this.people.get(key)?.role === 'hook';
+  isWebhook(key: PersonKey): boolean {
+    return this.people.get(key)?.role === 'webhook';
   }
 
-  isOperator(key: PersonKey): boolean {
-    return this.operatorTable.has(key) || key === HOST_ADMIN;
+  isAdmin(key: PersonKey): boolean {
+    return this.adminTable.has(key) || key === HOST_ADMIN;
   }
 
   /** In any order, without the host admin. */
-  get operators(): ReadonlySet<PersonKey> {
-    return this.operatorTable;
+  get admins(): ReadonlySet<PersonKey> {
+    return this.adminTable;
   }
 
   /** Whether this device would make its person the first operator. */
-  isFirstOperator(device: PersonKey): boolean {
-    return this.operatorTable.size === 0 && device === this.access.firstOperator;
+  isFirstAdmin(device: PersonKey): boolean {
+    return this.adminTable.size === 0 && device === this.access.firstAdmin;
   }
 
   isUnlimited(key: PersonKey): boolean {

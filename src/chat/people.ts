@@ -12,7 +12,7 @@ import type { Refusal } from './refusals';
 import { clipped } from './text';
 
 /** A guest is forgotten a minute after leaving. Nobody else who has joined ever is. For `bot` and `hook`, see features/bots.ts. */
-export const Role = oneOf(['operator', 'member', 'guest', 'bot', 'hook']);
+export const Role = oneOf(['admin', 'member', 'anonymous', 'bot', 'webhook']);
 export type Role = Of<typeof Role>;
 
 /** `invited`: has never had a device. `removed`: by an operator, who can undo that. */
@@ -106,7 +106,7 @@ export interface EditablePerson extends Editable<Omit<Person, 'rooms'>> {
 /** `to` of a membership that has not ended. */
 export const ONGOING = Number.MAX_SAFE_INTEGER;
 /** A guest who is gone is forgotten after this time. */
-export const GUEST_MS = 60_000;
+export const ANONYMOUS_MS = 60_000;
 /** How many devices a person may have. */
 export const MAX_DEVICES = 64;
 /** … and ever have had, removed ones included. */
@@ -168,7 +168,7 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
 
 /** A hook is a bot, too. */
 export function isBot({ role }: Pick<Person, 'role'>): boolean {
-  return role === 'bot' || role === 'hook';
+  return role === 'bot' || role === 'webhook';
 }
 
 /** Whether the person was in the room at this position. */
@@ -187,7 +187,7 @@ export function endMembership(person: EditablePerson, room: string, position: nu
 /** Says why a person cannot have one more device; undefined: they can. @param promised how many may still join with a code */
 export function refuseDevice({ role, devices, revoked }: Person, promised = 0): Refusal | undefined {
   const refusal = (message: string): Refusal => ({ code: 'too-many-devices', message });
-  if (role === 'guest') return refusal('a guest has only one device; ask somebody for an invitation');
+  if (role === 'anonymous') return refusal('an anonymous user has only one device; ask somebody for an invitation');
   if (isBot({ role })) return refusal('a bot has only its token; its owner can renew that');
   if (devices.length + promised >= MAX_DEVICES)
     return refusal(`you have ${MAX_DEVICES} devices, the most allowed; remove one first`);

@@ -13,9 +13,9 @@ import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
  * is said there. `free-topic`: everybody in it may set the topic, not only operators. `moderated`: only operators and speakers
  * may post. `archived`: nobody may post, and the room is not listed. `auto-join`: new members start in it.
  */
-export const ROOM_RULES = ['invite-only', 'free-topic', 'moderated', 'archived', 'auto-join'] as const;
-export const RoomRule = oneOf(ROOM_RULES);
-export type RoomRule = Of<typeof RoomRule>;
+export const ROOM_OPTIONS = ['invite-only', 'free-topic', 'moderated', 'archived', 'auto-join'] as const;
+export const RoomOption = oneOf(ROOM_OPTIONS);
+export type RoomOption = Of<typeof RoomOption>;
 /** How many rooms may have the rule `auto-join`. */
 export const MAX_AUTO_JOINED = 16;
 
@@ -58,7 +58,7 @@ const facts = {
   /** Always 0, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
   pauseMs: count,
   /** The rules that are on, in the order of `ROOM_RULES`. */
-  rules: listOf(RoomRule, ROOM_RULES.length),
+  options: listOf(RoomOption, ROOM_OPTIONS.length),
   /** Against whose share it counts (`shareOf`); '' for nobody's. */
   founder: text,
   /** The log's last position when it was made. Events up to there are those of an earlier room with this name. */
@@ -77,7 +77,7 @@ export const StoredRoom = record({
   /** Always empty, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
   recentPosts: listOf(RecentPost),
   /** Who may change and moderate the room. */
-  operators: listOf(PersonKey),
+  moderators: listOf(PersonKey),
   /** Who may not post here. */
   quiet: listOf(PersonKey),
   /** Who may post while the room is moderated, besides its operators. */
@@ -127,9 +127,9 @@ export function newRoom(key: string, name: string, log: { readonly position: num
     formerNames: [],
     pauseMs: 0,
     recentPosts: [],
-    operators: founder && !isConversation(key) ? [founder.key] : [],
+    moderators: founder && !isConversation(key) ? [founder.key] : [],
     quiet: [],
-    rules: [],
+    options: [],
     speakers: [],
     invited: [],
   };
@@ -137,13 +137,13 @@ export function newRoom(key: string, name: string, log: { readonly position: num
 
 /** Whose share a new room counts against. Rooms outlive guests, so all guests have one share of them together. */
 export function shareOf({ key, role }: Person, room: string): string {
-  return role === 'guest' && !isConversation(room) ? 'guests' : key;
+  return role === 'anonymous' && !isConversation(room) ? 'anonymousUsers' : key;
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
 export function editableRoom(room: Room, edition: number): EditableRoom {
   const { key, name, topic, lines, lastPosition, lastTime, bytes, members, retention, floor } = room;
-  const { marks, pauseMs, recentPosts, operators, quiet, rules, speakers, invited, founder, since } = room;
+  const { marks, pauseMs, recentPosts, moderators, quiet, options, speakers, invited, founder, since } = room;
   return {
     key,
     name,
@@ -162,9 +162,9 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
     formerNames: room.formerNames,
     pauseMs,
     recentPosts,
-    operators,
+    moderators,
     quiet,
-    rules,
+    options,
     speakers,
     invited,
     edition,
@@ -176,8 +176,8 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
  * Only a conversation with a forgotten person ends all the same, as its key is never used again (forgetting.ts).
  * @param steady now, on the log's steady clock
  */
-export function isAbandoned({ lines, members, rules, lastTime }: Room, steady: number): boolean {
-  return lines === 0 && members.length === 0 && !rules.includes('auto-join') && lastTime < steady - ABANDONED_MS;
+export function isAbandoned({ lines, members, options, lastTime }: Room, steady: number): boolean {
+  return lines === 0 && members.length === 0 && !options.includes('auto-join') && lastTime < steady - ABANDONED_MS;
 }
 
 /** The folded names that lead to a room. */

@@ -21,7 +21,7 @@ import {
   namesOf,
   partnersIn,
   type Room,
-  type RoomRule,
+  type RoomOption,
 } from './rooms';
 import type { Table, TableFormat } from './table';
 
@@ -145,9 +145,9 @@ export class ChatState extends PeopleState {
     this.nameTable.delete(fold(name));
   }
 
-  setRoomRules(room: EditableRoom, rules: readonly RoomRule[]): void {
+  setRoomOptions(room: EditableRoom, options: readonly RoomOption[]): void {
     this.unindexRoom(room);
-    room.rules = rules;
+    room.options = options;
     this.indexRoom(room);
   }
 
@@ -157,7 +157,7 @@ export class ChatState extends PeopleState {
     const names = [...room.formerNames, { name: room.name, until: this.position, isHeld: true }].slice(
       -MAX_FORMER_NAMES,
     );
-    room.formerNames = room.rules.includes('invite-only') ? names : names.map((one) => ({ ...one, isHeld: false }));
+    room.formerNames = room.options.includes('invite-only') ? names : names.map((one) => ({ ...one, isHeld: false }));
     room.isDeleted = true;
     for (const table of this.tables) table.onRoomDeleted?.(room.key);
     this.indexRoom(room);
@@ -165,7 +165,7 @@ export class ChatState extends PeopleState {
 
   private indexRoom(room: Room): void {
     for (const name of namesOf(room)) this.nameTable.set(name, room.key);
-    if (room.rules.includes('auto-join') && !room.isDeleted) this.autoJoinTable.add(room.key);
+    if (room.options.includes('auto-join') && !room.isDeleted) this.autoJoinTable.add(room.key);
   }
 
   private unindexRoom(room: Room): void {

@@ -27,19 +27,19 @@ import type { ChatState } from './state';
  */
 export function mayRead(state: ChatState, key: PersonKey, room: string, position?: number): boolean {
   const reader = state.people.get(key);
-  if (reader?.role === 'hook' || reader?.state === 'removed') return false;
-  if (room === AUDIT_ROOM) return state.isOperator(key);
+  if (reader?.role === 'webhook' || reader?.state === 'removed') return false;
+  if (room === AUDIT_ROOM) return state.isAdmin(key);
   if (isConversation(room)) return conversationOf(room).includes(key);
   if (reader && position !== undefined && wasMember(reader, room, position)) return true;
   const found = state.roomsByKey.get(room);
   if (!found || found.isDeleted) return false;
   if (reader && isBot(reader)) return reader.rooms.has(room) && mayOwnerRead(state, reader, found);
-  return !found.rules.includes('invite-only') || reader?.rooms.has(room) === true;
+  return !found.options.includes('invite-only') || reader?.rooms.has(room) === true;
 }
 
 /** Whether the owner of a bot is allowed to see what the bot reads in a room. An admin is, because admins may join any room. */
-export function mayOwnerRead(state: ChatState, { inviter }: Person, { key, rules }: Room): boolean {
-  if (!rules.includes('invite-only') || state.isOperator(inviter)) return true;
+export function mayOwnerRead(state: ChatState, { inviter }: Person, { key, options }: Room): boolean {
+  if (!options.includes('invite-only') || state.isAdmin(inviter)) return true;
   return state.people.get(inviter)?.rooms.has(key) ?? false;
 }
 

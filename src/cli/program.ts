@@ -151,30 +151,30 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
 function botCommands(program: Command): void {
   const load = () => import('./chat/bots');
   const groups = {
-    hook: program.command('hook').description('make an address to which monitoring, CI or curl can post'),
+    webhook: program.command('webhook').description('make an address to which monitoring, CI or curl can post'),
     bot: program.command('bot').description('make a bot, and print its token'),
   };
-  ownOptions(groups.hook.command('add <room>').description('join the room, and print an address that posts into it'))
-    .option('--name <nick>', 'what its lines are signed with (default: the name of the room and -hook)')
+  ownOptions(groups.webhook.command('add <room>').description('join the room, and print an address that posts into it'))
+    .option('--name <nick>', 'what its lines are signed with (default: the name of the room and -webhook)')
     .option('--url <address>', URL)
-    .action(async (room, flags) => (await load()).addHook(room, flags));
+    .action(async (room, flags) => (await load()).addWebhook(room, flags));
   ownOptions(groups.bot.command('add <nick>').description('print the token of a new bot'))
     .option('-r, --room <room>', 'a room that you and the bot join')
     .action(async (nick, flags) => (await load()).addBot(nick, flags));
-  for (const kind of ['hook', 'bot'] as const) {
+  for (const kind of ['webhook', 'bot'] as const) {
     const add = (usage: string, description: string) =>
       ownOptions(groups[kind].command(usage).description(description));
     const secret = kind === 'bot' ? 'token' : 'address';
-    add('list', `list your ${kind}s; for operators, all`).action(async (flags) => (await load()).list(kind, flags));
+    add('list', `list your ${kind}s; for admins, all`).action(async (flags) => (await load()).list(kind, flags));
     const renew = add('renew <nick>', `print a new ${secret}; the old one stops working`);
-    if (kind === 'hook') renew.option('--url <address>', URL);
+    if (kind === 'webhook') renew.option('--url <address>', URL);
     renew.action(async (nick, flags) => (await load()).renew(kind, nick, flags));
     add('remove <nick>', `end its ${secret}; its lines stay`).action(async (nick, flags) =>
       (await load()).remove(nick, flags),
     );
     add(
       'take-over <nick>',
-      `for admins: become its owner and keep its ${secret}${kind === 'hook' ? ', even one that ended with its owner' : ''}`,
+      `for admins: become its owner and keep its ${secret}${kind === 'webhook' ? ', even one that ended with its owner' : ''}`,
     ).action(async (nick, flags) => (await load()).takeOver(nick, flags));
     add('budget <nick>', "for admins: give it rates and quotas of its own, or let it share its owner's")
       .addArgument(new Argument('<budget>').choices(['own', 'owner']))
@@ -187,7 +187,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .command('init')
     .description('create the configuration and keys of a new cluster, on one host or on several')
     .option('--url <address>', 'where browsers will reach it: https://chat.example.org. Enough for one host')
-    .option('-n, --nick <name>', 'with --url: what its first operator is called (default: your user name, or admin)')
+    .option('-n, --nick <name>', 'with --url: what its first admin is called (default: your user name, or admin)')
     .option('--servers <n>', 'the number of servers on this host: 1, 3, 5 or 7', wholeNumber(1, 7))
     .option('--hosts <names>', 'one server on each of these hosts, by names that all of them know: node1,node2,node3')
     .option('--balancers <n>', 'the number of balancers (default: 1, on several hosts 2)', wholeNumber(1, 7))
@@ -197,8 +197,8 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .option('--cluster <name>', 'the name of the cluster')
     .option('--open', 'let in everybody who has its keys/client.key, and not only people who are invited')
     .option(
-      '--operator <key>',
-      'the public key of its first operator (default without --url: yours, as synod identity prints it)',
+      '--admin <key>',
+      'the public key of its first admin (default without --url: yours, as synod identity prints it)',
     )
     .option('--identity <file>', IDENTITY)
     .action(async (flags) => say(await (await import('./run/init')).init(flags)));
@@ -276,14 +276,14 @@ function peopleCommands(people: Command): void {
   add('show <nick>', "show somebody's devices, who invited them, and whom they invited").action(async (nick, flags) =>
     (await load()).show(nick, flags),
   );
-  add('role <nick>', 'make somebody an operator or a member')
-    .addArgument(new Argument('<role>').choices(['operator', 'member']))
+  add('role <nick>', 'make somebody an admin or a member')
+    .addArgument(new Argument('<role>').choices(['admin', 'member']))
     .action(async (nick, role, flags) => (await load()).role(nick, role, flags));
   add('recover <nick>', 'after a lost device: end all their devices and passwords, and print a new link; undoes remove')
     .option('--url <address>', URL)
     .option(
       '--server-key',
-      'if no operator can get in: use the key of a server on this host, and make them an operator',
+      'if no admin can get in: use the key of a server on this host, and make them an admin',
     )
     .addOption(bots(['serverKey']))
     .action(async (nick, flags) => (await load()).recover(nick, flags));
@@ -435,7 +435,7 @@ function chatOptions(command: Command): Command {
   return command
     .option('-n, --nick <name>', 'your nick (default: your user name)')
     .option('--join <code>', 'be the person whose other device gave this code with /devices add')
-    .option('--guest', 'chat without a lasting nick or key; you are forgotten a minute after you leave')
+    .option('--anonymous', 'chat without a lasting nick or key; you are forgotten a minute after you leave')
     .option(
       '-r, --room <room>',
       'a room to join; may be given several times (default: lobby; in a window the rooms that you are in)',

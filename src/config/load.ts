@@ -41,7 +41,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     ]);
   }
   const { firstNick, ...people } = written.people;
-  const { door } = written;
+  const { gateway } = written;
   const absolute = (name: string | undefined) => name && path.resolve(folder, name);
   return {
     file,
@@ -53,9 +53,9 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     balancers,
     storage: written.storage,
     keys: path.resolve(folder, written.keys),
-    access: { mode: written.access, firstOperator: undefined, ...people },
+    access: { mode: written.access, firstAdmin: undefined, ...people },
     url: written.url,
-    door: door && { ...door, tlsCert: absolute(door.tlsCert), tlsKey: absolute(door.tlsKey) },
+    gateway: gateway && { ...gateway, tlsCert: absolute(gateway.tlsCert), tlsKey: absolute(gateway.tlsKey) },
     firstNick,
     limits: limitsOf(written.timeouts, written.limits),
   };

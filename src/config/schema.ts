@@ -82,11 +82,11 @@ const keys = z.array(key, KEYS).max(MAX_KEYS, KEYS).default([]);
 /** chat/access.ts explains these, but for `firstNick`. */
 const people = z.strictObject(
   {
-    firstOperator: key.optional(),
+    firstAdmin: key.optional(),
     firstNick: z.string(A_NICK).min(1, A_NICK).max(128, A_NICK).optional(),
-    doorKey: key.optional(),
+    gatewayKey: key.optional(),
     unlimited: keys,
-    guests: flag,
+    anonymousUsers: flag,
   },
   { error: 'an object' },
 );
@@ -102,7 +102,7 @@ const file = z
 const port = wholeNumber(1, MAX_PORT).optional();
 
 /** The options of `synod gateway`, for `synod run`. */
-const door = z.strictObject(
+const gateway = z.strictObject(
   {
     /** Has no effect. It is accepted so that files of 0.2.0 load. */
     shared: flag,
@@ -191,7 +191,7 @@ export const clusterSchema = z
       keys: folder.default('keys'),
       access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
       url: z.string(A_URL).refine(isPageUrl, A_URL).optional(),
-      door: door.optional(),
+      gateway: gateway.optional(),
       people: people.prefault({}),
       timeouts: timeouts.prefault({}),
       limits: limits.prefault({}),
@@ -215,7 +215,7 @@ export function keysAt(path: readonly PropertyKey[]): readonly string[] {
   const [section] = path;
   if (path.at(-1) === 'listen') return Object.keys((section === 'servers' ? serverListen : balancerListen).shape);
   if (section === 'balancers') return Object.keys(listedBalancer.shape);
-  if (section === 'door') return Object.keys(door.shape);
+  if (section === 'gateway') return Object.keys(gateway.shape);
   if (section === 'people') return Object.keys(people.shape);
   if (section === 'servers') return Object.keys(server.shape);
   if (section === 'balancer' || section === 'timeouts' || section === 'limits') return SECTIONS[section];
@@ -268,7 +268,7 @@ export interface ClusterConfig {
   /** Where browsers reach the page. Links begin with it. */
   readonly url?: string | undefined;
   /** What `synod run` opens. Its files have absolute paths. */
-  readonly door?: ClusterFile['door'];
+  readonly gateway?: ClusterFile['gateway'];
   /** Whom `synod run` invites while there is no operator. */
   readonly firstNick?: string | undefined;
   readonly limits: Limits;
@@ -289,10 +289,10 @@ export function hostOf(address: string): string {
 }
 
 /** The addresses that links name. If the balancer beside the gateway listens on all interfaces, the name of the page leads to it, too. */
-export function linkedEndpointsOf(config: Pick<ClusterConfig, 'balancers' | 'door' | 'url'>): readonly string[] {
-  const { balancers, door, url } = config;
+export function linkedEndpointsOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' | 'url'>): readonly string[] {
+  const { balancers, gateway, url } = config;
   const listened = balancers[0].listen?.clients;
-  const outside = door && url && listened?.includes('*') ? [listened.replace('*', hostOf(url))] : [];
+  const outside = gateway && url && listened?.includes('*') ? [listened.replace('*', hostOf(url))] : [];
   return [...new Set([...outside.filter(isAddress), ...endpointsOf(config)])].slice(0, MAX_BALANCERS);
 }
 

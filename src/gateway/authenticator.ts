@@ -14,7 +14,7 @@ export interface Credentials {
   readonly nick: string;
   /** The secret key (lib/secret-keys.ts). */
   readonly key: string;
-  readonly guest: boolean;
+  readonly anonymous: boolean;
   /** A password that the chat made is a code as well, and so is a token. */
   readonly code?: string | undefined;
 }
@@ -35,9 +35,9 @@ export class Authenticator {
   async login(name: string, password: string): Promise<Credentials> {
     // Without its prefix, a token cannot be told from a password that somebody chose.
     const token = password.startsWith('synod_') ? parseToken(password) : undefined;
-    if (token) return { nick: '', key: keyOfToken(token.secret), guest: false, code: token.secret };
+    if (token) return { nick: '', key: keyOfToken(token.secret), anonymous: false, code: token.secret };
     const code = isMadePassword(password) ? password : undefined;
-    return { nick: '', key: await keyOfPassword(this.secret, name, password), guest: false, code };
+    return { nick: '', key: await keyOfPassword(this.secret, name, password), anonymous: false, code };
   }
 
   /** For a client that has not logged in. The servers decide whether they admit it. */
@@ -45,7 +45,7 @@ export class Authenticator {
     const key = `${address} ${fold(nick)}`;
     const back = this.lost.get(key);
     this.lost.delete(key);
-    return back ?? { nick, key: newKey(), guest: true };
+    return back ?? { nick, key: newKey(), anonymous: true };
   }
 
   /** The connection of an anonymous user broke. @returns whether they can return: under the same nick, from the same address */

@@ -18,8 +18,8 @@ export interface ClusterLink extends Balancers {
 export type Connect = (credentials: Credentials, options: SessionHooks) => Client;
 
 export function connectOver(link: ClusterLink): Connect {
-  return ({ nick, key, guest, code = '' }, hooks) => {
-    const who = { signer: signerOfKey(key), code, nick, guest, named: nick !== '' && !guest };
+  return ({ nick, key, anonymous, code = '' }, hooks) => {
+    const who = { signer: signerOfKey(key), code, nick, anonymous, named: nick !== '' && !anonymous };
     // The spreads come last, or each client's options would get a hidden class of their own (findings/node-spread-classes.sh).
     return new Client({ device: 'IRC', history: 0, tags: true, ...link, ...who, ...hooks });
   };

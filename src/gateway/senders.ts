@@ -58,7 +58,7 @@ export class Senders {
   }
 
   onUnknownProxy({ remoteAddress }: Socket): void {
-    const advice = 'if it is yours, name it with --proxy, or in door.proxies';
+    const advice = 'if it is yours, name it with --proxy, or in gateway.proxies';
     this.warnOnce('unknown', `${remoteAddress} seems to be a proxy, but is not believed; ${advice}`);
   }
 

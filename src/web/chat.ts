@@ -350,7 +350,7 @@ export class Chat {
     this.lastSeen.onEvent(event);
     const { model: before } = this;
     // A failover that lost nothing is not worth a line.
-    if (event.type === 'seam' && event.lost + event.doubled === 0) return;
+    if (event.type === 'outage' && event.lost + event.doubled === 0) return;
     this.act((model) => {
       if (event.type === 'answer' && event.what === 'similar') {
         this.missingRoom = event;
@@ -361,7 +361,7 @@ export class Chat {
     this.threads.onEvent(event);
     this.writing.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
-    if (event.type === 'presence' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
+    if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
     if (isPutOut(event)) withPush((push) => push.closeAll());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const said = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
@@ -420,7 +420,7 @@ export class Chat {
       case 'notify':
         return withPush((push) => cause?.type === 'message' && push.showLine(this, cause));
       case 'help':
-        return this.act((model) => notice(model, helpLines(effect.operators ? 'operators' : '', 'window').join('\n')));
+        return this.act((model) => notice(model, helpLines(effect.admins ? 'admins' : '', 'window').join('\n')));
       case 'copy':
         return void this.copy(effect.text);
       case 'found':
@@ -445,7 +445,7 @@ function withPush(act: (push: typeof import('./push')) => unknown): void {
 
 function endingOf({ code, message }: ErrorEvent): string {
   if (code !== 'device-removed') return sentence(message);
-  return `${sentence(message.split('; ')[0] ?? '')} It needs a new link, from another device of yours or from an operator.`;
+  return `${sentence(message.split('; ')[0] ?? '')} It needs a new link, from another device of yours or from an admin.`;
 }
 
 export function chooseFiles(): void {

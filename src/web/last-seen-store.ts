@@ -37,8 +37,8 @@ export class LastSeenStore {
     if (event.type === 'welcome') this.hide();
     if (isPutOut(event)) return this.forget();
     // What is deleted must not stay for a moment longer: the page may be killed.
-    if (event.type === 'presence' && ERASING.includes(event.event)) return this.saveAfter(0);
-    const isChange = CHANGES.includes(event.type) || (event.type === 'presence' && event.room !== '');
+    if (event.type === 'room-event' && ERASING.includes(event.event)) return this.saveAfter(0);
+    const isChange = CHANGES.includes(event.type) || (event.type === 'room-event' && event.room !== '');
     if (isChange && !this.saving) this.saveAfter(SAVE_AFTER_MS);
   }
 

@@ -45,8 +45,8 @@ export class Threads {
 
   onEvent(event: ClientEvent): void {
     if (event.type === 'thread') return this.onAnswer(event);
-    if (event.type !== 'message' && event.type !== 'presence') return;
-    if (!event.target && !(event.type === 'presence' && event.event === 'erased')) return;
+    if (event.type !== 'message' && event.type !== 'room-event') return;
+    if (!event.target && !(event.type === 'room-event' && event.event === 'erased')) return;
     if (this.asked && this.asked.meanwhile.length < MAX_MEANWHILE) this.asked.meanwhile.push(event);
     this.shown &&= after(this.shown, event);
   }

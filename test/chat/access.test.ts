@@ -3,12 +3,12 @@
  *
  * R is a public room, P a private one, and C one's own conversation with Dora. Only the owner has one, and the removed and the lost.
  *
- *   operator  of the cluster; is in R              reader    only reads, in an open cluster; all others are in a closed one
+ *   admin  of the cluster; is in R              reader    only reads, in an open cluster; all others are in a closed one
  *   owner     a member who runs R and P            invited   has a link and a place in P, and comes without the link
- *   member    is in R and P                        removed   was an operator, in R and P
- *   outsider  a member who is in R                 lost      a device of a recovered operator, who is in R and P
- *   guest     is in R                              stranger  has the key file
- *   bot       the owner's; is in P                 hook      the owner's; is in P, and whichever room it names means that one
+ *   member    is in R and P                        removed   was an admin, in R and P
+ *   outsider  a member who is in R                 lost      a device of a recovered admin, who is in R and P
+ *   anonymous user     is in R                              stranger  has the key file
+ *   bot       the owner's; is in P                 webhook      the owner's; is in P, and whichever room it names means that one
  */
 
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
@@ -29,7 +29,7 @@ import { subscribing, VAPID } from './subscribing';
 import { code, groupOf, id, restored, say, verdicts, World } from './world';
 
 const COMMANDS = `
-                  operator  owner  member  outsider  guest  bot  hook  reader  invited  removed  lost  stranger
+                  admin  owner  member  outsider  anonymous user  bot  webhook  reader  invited  removed  lost  stranger
   lines              R..     RP.    RP.      R..      R..   .P.  RPC   ...    ...      ...    ...     ...
   tags               R.C     RPC    RPC      R.C      R.C   .PC  ...   ...    ...      ...    ...     ...
   upload             R.C     RPC    RPC      R.C      R.C   .PC  RP.   ...    ...      ...    ...     ...
@@ -46,15 +46,15 @@ const COMMANDS = `
   level              R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   join               RP.     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   leave              R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
-  ask-in             R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
+  invite-to-room             R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
   topic              R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   retain             R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
-  appoint            R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
+  set-moderator            R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   silence            R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   let-speak          R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
-  set-rule           R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
-  set-rule:archive   R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
-  set-rule:start     R..     ...    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
+  set-room-option           R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
+  set-room-option:archive   R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
+  set-room-option:start     R..     ...    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   rename-room        R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   delete-room        R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   kick               RP.     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
@@ -69,7 +69,7 @@ const COMMANDS = `
   remove             yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-token          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-bot            yes     yes    yes      yes       .     .    .     .      .        .      .       .
-  add-hook           R..     RP.    R..      R..      ...   ...  ...   ...    ...      ...    ...     ...
+  add-webhook           R..     RP.    R..      R..      ...   ...  ...   ...    ...      ...    ...     ...
   remove-bot         yes     yes     .        .        .     .    .     .      .        .      .       .
   once               R..     RP.    RP.      R..      ...   .P.  RPC   ...    ...      ...    ...     ...
   add-consumer       yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
@@ -98,7 +98,7 @@ const COMMANDS = `
 
 /** Whether the answer shows the place. `similar` suggests writing to Dora. `deliver` is no question: it is what comes live. */
 const QUESTIONS = `
-                  operator  owner  member  outsider  guest  bot  hook  reader  invited  removed  lost  stranger
+                  admin  owner  member  outsider  anonymous user  bot  webhook  reader  invited  removed  lost  stranger
   history            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   search             R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   search:all         R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -109,7 +109,7 @@ const QUESTIONS = `
   why                R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   place              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   names              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
-  rules              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
+  options              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   invited            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   rooms              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   room-directory     R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -135,7 +135,7 @@ const QUESTIONS = `
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   bots               yes     yes     .        .        .     .    .     .      .        .      .       .
-  hooks              yes     yes     .        .        .     .    .     .      .        .      .       .
+  webhooks              yes     yes     .        .        .     .    .     .      .        .      .       .
   owned-bots         yes     yes     .        .        .     .    .     .      .        .      .       .
   consumers          yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   locks              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -151,13 +151,13 @@ const QUESTIONS = `
 // ---- The scene ----------------------------------------------------------------------------------------------------
 
 const KINDS = [
-  'operator',
+  'admin',
   'owner',
   'member',
   'outsider',
-  'guest',
+  'anonymous',
   'bot',
-  'hook',
+  'webhook',
   'reader',
   'invited',
   'removed',
@@ -171,15 +171,15 @@ const numberOf = (who: Who) => [...KINDS, 'dora', 'erin'].indexOf(who) + 1;
 
 interface Stage {
   /** @param how its code is not hashed */
-  open(who: Who, how?: Partial<Pick<Open, 'code' | 'guest' | 'visit' | 'resume'>>): void;
+  open(who: Who, how?: Partial<Pick<Open, 'code' | 'anonymous' | 'visit' | 'resume'>>): void;
   does(who: Who, ...commands: readonly Command[]): void;
 }
 
-const accessOf = (mode: AccessRules['mode'], firstOperator: string) => ({
+const accessOf = (mode: AccessRules['mode'], firstAdmin: string) => ({
   ...OPEN_TO_ALL,
   mode,
-  firstOperator,
-  guests: true,
+  firstAdmin,
+  anonymousUsers: true,
 });
 const direct = (nick: string, text: string): Command => ({ type: 'direct', nick, text, kind: 'message' });
 const lock = (name: string, room: string, text: string): Command => ({
@@ -219,12 +219,12 @@ function setScene(stage: Stage): void {
   const join = (room: string): Command => ({ type: 'join', room });
   const invite = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
   const insiders = ['member', 'removed', 'lost', 'dora'] as const;
-  open('operator');
+  open('admin');
   for (const who of ['owner', 'outsider', 'erin', ...insiders] as const) {
-    does('operator', invite(who));
+    does('admin', invite(who));
     open(who, { code: who });
   }
-  open('guest', { guest: true });
+  open('anonymous', { anonymous: true });
   does('owner', invite('invited'));
   for (const [forAll, room] of [
     ['public', 'private'],
@@ -232,19 +232,19 @@ function setScene(stage: Stage): void {
   ] as const) {
     does('owner', join(forAll), join(room));
     for (const who of insiders) does(who, join(forAll), join(room));
-    does('owner', { type: 'set-rule', room, rule: 'invite-only', on: true });
+    does('owner', { type: 'set-room-option', room, option: 'invite-only', on: true });
   }
   for (const room of ['old-public', 'old-private'])
-    does('owner', { type: 'set-rule', room, rule: 'archived', on: true });
-  does('owner', { type: 'ask-in', room: 'private', nick: 'invited' });
-  for (const who of ['operator', 'outsider', 'guest'] as const) does(who, join('public'));
-  for (const nick of ['bot', 'hook'] as const) {
+    does('owner', { type: 'set-room-option', room, option: 'archived', on: true });
+  does('owner', { type: 'invite-to-room', room: 'private', nick: 'invited' });
+  for (const who of ['admin', 'outsider', 'anonymous'] as const) does(who, join('public'));
+  for (const nick of ['bot', 'webhook'] as const) {
     does('owner', { type: `add-${nick}`, nick, room: 'private', renew: false, code: code(nick) });
     open(nick, { code: nick });
   }
   for (const room of ['public', 'private']) does('dora', lock(`of-${room}`, room, `wanted in ${room}`));
   speak(stage, 'said');
-  for (const who of ['operator', 'owner', 'member', 'outsider', 'guest', 'bot', 'removed', 'lost'] as const) {
+  for (const who of ['admin', 'owner', 'member', 'outsider', 'anonymous', 'bot', 'removed', 'lost'] as const) {
     does(who, { type: 'add-consumer', name: 'main' }, lock(`of-${who}`, '', ''));
     const marks = Object.values(PLACES).map((room): Command => ({ type: 'read', room, index: 1 }));
     const levels = Object.values(PLACES).map(
@@ -252,9 +252,9 @@ function setScene(stage: Stage): void {
     );
     does(who, ...marks, ...levels, { type: 'add-password', name: 'spare', code: code(`password of ${who}`) });
   }
-  for (const who of ['removed', 'lost']) does('operator', { type: 'role', who, role: 'operator' });
+  for (const who of ['removed', 'lost']) does('admin', { type: 'role', who, role: 'admin' });
   does(
-    'operator',
+    'admin',
     { type: 'remove-person', who: 'removed', text: '' },
     { type: 'recover', nick: 'lost', code: code('new') },
   );
@@ -299,7 +299,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
   const line = { type: 'say', room, text, kind: 'message' } as const;
   const all: readonly Command[] = [
     ...(['tags', 'leave', 'topic'] as const).map((type) => ({ type, room, text })),
-    ...(['appoint', 'silence', 'let-speak'] as const).map((type) => ({ type, room, who, on })),
+    ...(['set-moderator', 'silence', 'let-speak'] as const).map((type) => ({ type, room, who, on })),
     ...(['depart', 'away'] as const).map((type) => ({ type, text })),
     { type: 'upload', secret: secretOf('new'), room, bytes: 1, previewBytes: 0 },
     { type: 'share', room, file: idOfSecret(secretOf('whole')), name: 'a', text },
@@ -311,9 +311,9 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'read', room, index: 1 },
     { type: 'level', room, level: 'all' },
     { type: 'join', room },
-    { type: 'ask-in', room, nick: 'erin' },
+    { type: 'invite-to-room', room, nick: 'erin' },
     { type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true },
-    { type: 'set-rule', room, rule: 'moderated', on },
+    { type: 'set-room-option', room, option: 'moderated', on },
     { type: 'rename-room', room, name: 'other' },
     { type: 'delete-room', room, confirmed: true },
     { type: 'kick', room, who, text },
@@ -326,7 +326,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'remove', device: 'spare' },
     { type: 'invite-person', nick: 'other', ...hash },
     { type: 'uninvite', nick: 'invited' },
-    { type: 'role', who, role: 'operator' },
+    { type: 'role', who, role: 'admin' },
     { type: 'recover', nick, ...hash },
     { type: 'remove-person', who, text },
     { type: 'mute', who, on, text },
@@ -336,7 +336,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'send-pushes', vapid: VAPID, position: 0 },
     { type: 'add-call', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },
-    ...(['add-bot', 'add-hook'] as const).map((type) => ({ type, nick: 'other', room, renew: false, ...hash })),
+    ...(['add-bot', 'add-webhook'] as const).map((type) => ({ type, nick: 'other', room, renew: false, ...hash })),
     { type: 'remove-bot', nick: 'bot' },
     { type: 'take-over-bot', nick: 'bot' },
     { type: 'set-bot-budget', nick: 'bot', own: true },
@@ -351,8 +351,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
   return {
     ...Object.fromEntries(all.map((command) => [command.type, command])),
     lines: line,
-    'set-rule:archive': { type: 'set-rule', room, rule: 'archived', on },
-    'set-rule:start': { type: 'set-rule', room, rule: 'auto-join', on },
+    'set-room-option:archive': { type: 'set-room-option', room, option: 'archived', on },
+    'set-room-option:start': { type: 'set-room-option', room, option: 'auto-join', on },
   };
 }
 
@@ -438,7 +438,7 @@ function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarn
     stage.does(who, { type: 'upload', secret: secretOf(name), room: '', bytes: name.length, previewBytes: 0 });
     return idOfSecret(secretOf(name));
   };
-  for (const who of ['dora', 'operator', 'owner', 'member', 'outsider', 'guest', 'bot'] as const) upload(who, who);
+  for (const who of ['dora', 'admin', 'owner', 'member', 'outsider', 'anonymous', 'bot'] as const) upload(who, who);
   for (const [room, name] of [
     ['public', 'public'],
     ['private', 'private'],
@@ -524,7 +524,7 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
     case 'cluster':
       return ask({ type: question, id: 1, room, index: 1, position: 0, time: 0 }).length > 0;
     case 'names':
-    case 'rules':
+    case 'options':
     case 'invited':
     case 'absent':
     case 'settings':
@@ -558,7 +558,7 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
     case 'devices':
       return lists('', who === 'bot' ? 'token' : 'laptop');
     case 'bots':
-    case 'hooks':
+    case 'webhooks':
       return lists('', question.slice(0, -1));
     case 'owned-bots':
       return lists('owner', 'bot');

@@ -12,13 +12,13 @@ const [PHONE, NEW] = [id(1), id(2)];
 const LINK = { code: code('link') };
 const remove = (who: string, text = ''): Command => ({ type: 'remove-person', who, text });
 const recover = (nick: string): Command => ({ type: 'recover', nick, ...LINK });
-const role = (who: string, to: 'operator' | 'member'): Command => ({ type: 'role', who, role: to });
+const role = (who: string, to: 'admin' | 'member'): Command => ({ type: 'role', who, role: to });
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
 
-/** A closed cluster. Alice is its operator. Bob has a second device, a private room, and a conversation with her. */
+/** A closed cluster. Alice is its admin. Bob has a second device, a private room, and a conversation with her. */
 function team(): World {
   const world = World.withTwo({ offlineAfterMs: 1e12 }).governedBy(ALICE, { mode: 'closed' });
-  world.does(BOB, { type: 'join', room: 'staff' }, { type: 'set-rule', room: 'staff', rule: 'invite-only', on: true });
+  world.does(BOB, { type: 'join', room: 'staff' }, { type: 'set-room-option', room: 'staff', option: 'invite-only', on: true });
   world.does(BOB, say('staff', 'plans'), direct('alice'), { type: 'invite', code: code('phone') });
   world.open(PHONE, '', { code: code('phone'), device: 'phone' });
   return world;
@@ -50,8 +50,8 @@ describe('somebody who is removed', () => {
       { type: 'nick', nick: 'b0b' },
       { type: 'invite-person', nick: 'bob', ...LINK },
       direct('bob'),
-      { type: 'ask-in', room: 'lobby', nick: 'bob' },
-      role('bob', 'operator'),
+      { type: 'invite-to-room', room: 'lobby', nick: 'bob' },
+      role('bob', 'admin'),
       remove('bob'),
     ];
     expect(verdicts(world.does(ALICE, ...commands))).toEqual([
@@ -75,10 +75,10 @@ describe('somebody who is removed', () => {
 
   test('comes back by `recover` as a member with their rooms, but not with their old devices', () => {
     const world = team();
-    world.does(ALICE, role('bob', 'operator'), remove('bob'), recover('bob'));
+    world.does(ALICE, role('bob', 'admin'), remove('bob'), recover('bob'));
     expect(audited(world).at(-1)).toBe('alice let bob back in');
     expect([world.knock(BOB, 'bob'), world.knock(NEW, '', LINK)]).toEqual(['device-removed', 'in']);
-    expect([roomsOfBob(world), world.state.isOperator(keyFor(BOB))]).toEqual([['lobby', 'staff'], false]);
+    expect([roomsOfBob(world), world.state.isAdmin(keyFor(BOB))]).toEqual([['lobby', 'staff'], false]);
     expect(told(world.say(NEW, 'staff', 'back'))).toEqual(['message staff bob: back']);
   });
 
@@ -143,35 +143,35 @@ describe('a recovered account', () => {
   });
 });
 
-describe('the last operator', () => {
+describe('the last admin', () => {
   test('can neither leave nor step down until there is another one who has joined', () => {
     const world = team();
-    world.does(ALICE, { type: 'invite-person', nick: 'eve', ...LINK }, role('eve', 'operator'));
+    world.does(ALICE, { type: 'invite-person', nick: 'eve', ...LINK }, role('eve', 'admin'));
     const done = world.does(ALICE, remove('alice'), role('alice', 'member'));
     const refusal = {
-      code: 'last-operator',
-      message: 'alice is the last operator; give somebody else that role first',
+      code: 'last-admin',
+      message: 'alice is the last admin; give somebody else that role first',
     };
     expect(done.outcomes.map((one) => one.refusal)).toEqual([refusal, refusal]);
-    expect(verdicts(world.does(ALICE, role('bob', 'operator'), remove('alice')))).toEqual(['ok', 'ok']);
-    expect([world.knock(ALICE, ''), world.state.operators.size]).toEqual(['removed', 1]);
+    expect(verdicts(world.does(ALICE, role('bob', 'admin'), remove('alice')))).toEqual(['ok', 'ok']);
+    expect([world.knock(ALICE, ''), world.state.admins.size]).toEqual(['removed', 1]);
   });
 
   test('cannot leave the cluster to one who has no device', () => {
-    const done = team().does(ALICE, role('bob', 'operator'), recover('bob'), remove('alice'));
-    expect(verdicts(done)).toEqual(['ok', 'ok', 'last-operator']);
+    const done = team().does(ALICE, role('bob', 'admin'), recover('bob'), remove('alice'));
+    expect(verdicts(done)).toEqual(['ok', 'ok', 'last-admin']);
   });
 
   test.each([
     ['remove', remove, 'session-gone'],
     ['recover', recover, 'session-gone'],
-    ['demote', (who: string) => role(who, 'member'), 'not-operator'],
+    ['demote', (who: string) => role(who, 'member'), 'missing-role'],
   ])('is the first of two who %s each other in one round', (_, against, second) => {
     const world = team();
-    world.does(ALICE, role('bob', 'operator'));
+    world.does(ALICE, role('bob', 'admin'));
     const done = world.apply(world.group(BOB, against('alice')), world.group(ALICE, against('bob')));
     expect(verdicts(done)).toEqual(['ok', second]);
-    expect([world.state.isOperator(keyFor(BOB)), world.state.sessions.has(BOB)]).toEqual([true, true]);
+    expect([world.state.isAdmin(keyFor(BOB)), world.state.sessions.has(BOB)]).toEqual([true, true]);
   });
 });
 
@@ -186,14 +186,14 @@ describe('the key of a server', () => {
     ['alice', 'recovered the account of alice'],
     ['bob', 'let bob back in'],
     ['root', 'invited root'],
-  ])('makes a link to %s as an operator', (nick, done) => {
+  ])('makes a link to %s as an admin', (nick, done) => {
     const world = team();
     world.does(ALICE, remove('bob'));
     world.apply(rescue(world, nick));
-    expect(audited(world).at(-1)).toBe(`server-key ${done} as an operator`);
+    expect(audited(world).at(-1)).toBe(`server-key ${done} as an admin`);
     expect([world.state.sessions.has(ALICE), world.knock(NEW, '', LINK)]).toEqual([nick !== 'alice', 'in']);
     const key = world.state.personOf(keyFor(NEW));
-    expect([world.state.nickOf(key), world.state.isOperator(key)]).toEqual([nick, true]);
+    expect([world.state.nickOf(key), world.state.isAdmin(key)]).toEqual([nick, true]);
   });
 
   test('does nothing by a late copy, which would lock out the new device', () => {
@@ -206,7 +206,7 @@ describe('the key of a server', () => {
     expect(world.knock(id(3), '', LINK)).toBe('bad-code');
   });
 
-  test("makes a first operator only until one has come in, and takes nobody's account for that", () => {
+  test("makes a first admin only until one has come in, and takes nobody's account for that", () => {
     const first = (world: World, nick: string, link = LINK) =>
       world.apply({ type: 'rescue', rescue: { nick, ...link, isFirst: true }, audited: auditedLines(world.state) });
     const world = new World();
@@ -222,13 +222,13 @@ describe('the key of a server', () => {
     ['by another link', (world) => [world.apply(rescue(world, 'ann')), world.open(NEW, '', LINK)]],
     ['by the account of a member', (world) => world.apply(rescue(world, 'bob'))],
     ['by the configuration', (world) => world.governedBy(BOB)],
-  ])('has left a link in a log, which ends when there is an operator %s', (_, makeOperator) => {
+  ])('has left a link in a log, which ends when there is an admin %s', (_, makeAdmin) => {
     const [world, logged] = [new World(), { code: code('logged') }];
     world.open(BOB, 'bob');
     world.apply({ type: 'rescue', rescue: { nick: 'admin', ...logged, isFirst: true }, audited: 0 });
     expect(verdicts(world.does(BOB, { type: 'invite-person', nick: 'admin', ...LINK }))).toEqual(['nick-in-use']);
-    makeOperator(world);
-    expect([world.state.operators.size, world.knock(id(4), '', logged)]).toEqual([1, 'bad-code']);
+    makeAdmin(world);
+    expect([world.state.admins.size, world.knock(id(4), '', logged)]).toEqual([1, 'bad-code']);
   });
 
   test.each(['a1ice', 'no nick', ''])('makes nobody who is called %j', (nick) => {
@@ -239,7 +239,7 @@ describe('the key of a server', () => {
 
 test('undoing a removal lets nobody into a room that was made private meanwhile', () => {
   const world = team();
-  world.does(ALICE, remove('bob'), { type: 'set-rule', room: 'lobby', rule: 'invite-only', on: true }, recover('bob'));
+  world.does(ALICE, remove('bob'), { type: 'set-room-option', room: 'lobby', option: 'invite-only', on: true }, recover('bob'));
   expect(roomsOfBob(world)).toEqual(['staff']);
 });
 
@@ -258,15 +258,15 @@ test('after a recovery one can add devices, however many the finder has added an
   expect(world.knock(BOB, '')).toBe('device-removed');
 });
 
-test('who was an operator gets no link to an imported person whom they invited then', () => {
+test('who was an admin gets no link to an imported person whom they invited then', () => {
   const world = team();
   world.state.addPerson(newPerson(keyFor(NEW), 'boss'));
   const invite: Command = { type: 'invite-person', nick: 'boss', ...LINK };
-  world.does(ALICE, role('bob', 'operator'));
+  world.does(ALICE, role('bob', 'admin'));
   expect(verdicts(world.does(BOB, invite, role('bob', 'member'), invite))).toEqual(['ok', 'ok', 'nick-in-use']);
 });
 
-test('in a closed cluster, nobody reads without a person once it has an operator', () => {
+test('in a closed cluster, nobody reads without a person once it has an admin', () => {
   const world = new World().governedBy(ALICE, { mode: 'closed' });
   world.open(PHONE, '', { key: keyFor(ALICE), visit: 'reading' });
   expect(world.open(ALICE, 'alice').closed.map(({ session }) => session)).toEqual([PHONE]);

@@ -52,10 +52,10 @@ describe('a conversation of several', () => {
     expect(world.does(ALICE, direct(nicks.slice(1).join())).audiences[0]).toHaveLength(8);
   });
 
-  test('is not for guests, and goes on when somebody in it is removed', () => {
-    const world = withThree().governedBy(ALICE, { guests: true });
-    world.open(id(2), 'gus', { guest: true });
-    expect(verdicts(world.does(ALICE, direct('bob,gus'), direct('bob,carol')))).toEqual(['no-guests', 'ok']);
+  test('is not for anonymous users, and goes on when somebody in it is removed', () => {
+    const world = withThree().governedBy(ALICE, { anonymousUsers: true });
+    world.open(id(2), 'gus', { anonymous: true });
+    expect(verdicts(world.does(ALICE, direct('bob,gus'), direct('bob,carol')))).toEqual(['no-anonymous-users', 'ok']);
     world.does(ALICE, { type: 'remove-person', who: 'carol', text: '' });
     expect(world.does(BOB, direct('alice,carol')).events).toMatchObject([{ index: 2 }]);
   });

@@ -1,4 +1,4 @@
-/** Bots and hooks: who may make them, what they may do and read, and what ends them. */
+/** Bots and webhooks: who may make them, what they may do and read, and what ends them. */
 
 import type { Command } from '../../src/chat/commands';
 import { BUDGETS_VERSION } from '../../src/chat/limits';
@@ -11,9 +11,9 @@ import { brokenPromises } from './promises';
 import { ask, askInWords } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
 
-const [CAROL, BOT, HOOK, NEXT] = [id(0xc), id(0xb07), id(0x400), id(0x401)];
+const [CAROL, BOT, WEBHOOK, NEXT] = [id(0xc), id(0xb07), id(0x400), id(0x401)];
 
-function add(role: 'bot' | 'hook', nick: string, room = 'lobby'): Command {
+function add(role: 'bot' | 'webhook', nick: string, room = 'lobby'): Command {
   return { type: `add-${role}`, nick, room, renew: false, code: code(nick) };
 }
 const renew = (nick: string, token: string): Command => ({
@@ -23,21 +23,21 @@ const renew = (nick: string, token: string): Command => ({
   renew: true,
   code: code(token),
 });
-const letIn = (room: string, nick: string): Command => ({ type: 'ask-in', room, nick });
-const makePrivate = (room: string): Command => ({ type: 'set-rule', room, rule: 'invite-only', on: true });
+const letIn = (room: string, nick: string): Command => ({ type: 'invite-to-room', room, nick });
+const makePrivate = (room: string): Command => ({ type: 'set-room-option', room, option: 'invite-only', on: true });
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
 const named = ({ state }: World, nick: string) => state.people.get(state.nicks.holderOf(nick) ?? '') as Person;
 
-/** Alice is the operator, and Carol a member. Bob owns the bot `robot` and the hook `alerts`, both in the lobby. */
+/** Alice is the admin, and Carol a member. Bob owns the bot `robot` and the webhook `alerts`, both in the lobby. */
 function scene(limits = {}): World {
   const world = World.withTwo({ sessions: 20, people: 20, roomsPerPerson: 12, ...limits }).governedBy(ALICE, {
-    guests: true,
+    anonymousUsers: true,
   });
   world.open(CAROL, 'carol');
   world.join(CAROL, 'lobby');
-  expect(verdicts(world.does(BOB, add('bot', 'robot'), add('hook', 'alerts')))).toEqual(['ok', 'ok']);
+  expect(verdicts(world.does(BOB, add('bot', 'robot'), add('webhook', 'alerts')))).toEqual(['ok', 'ok']);
   world.open(BOT, '', { code: code('robot') });
-  world.open(HOOK, '', { code: code('alerts') });
+  world.open(WEBHOOK, '', { code: code('alerts') });
   return world;
 }
 
@@ -45,7 +45,7 @@ function scene(limits = {}): World {
 function withStaff(limits = {}): World {
   const world = scene(limits);
   world.does(CAROL, { type: 'join', room: 'staff' }, makePrivate('staff'), {
-    type: 'appoint',
+    type: 'set-moderator',
     room: 'staff',
     who: 'bob',
     on: true,
@@ -57,7 +57,7 @@ function withStaff(limits = {}): World {
 describe('making one', () => {
   test('it starts in its room, is marked there, and the audit room says whose it is', () => {
     const world = scene();
-    expect(audited(world).slice(-2)).toEqual(['bob added the bot robot', 'bob added the hook alerts']);
+    expect(audited(world).slice(-2)).toEqual(['bob added the bot robot', 'bob added the webhook alerts']);
     expect(told({ events: world.history.filter(({ kind }) => kind === 'join') }).at(-1)).toBe('join lobby alerts: bot');
     expect(told(world.does(BOT, say('lobby', 'beep'), direct('carol'))).map((one) => one.split(': ')[1])).toEqual([
       'bot',
@@ -67,33 +67,33 @@ describe('making one', () => {
     expect(restored(world.state).fullDigest()).toBe(world.state.fullDigest());
   });
 
-  test('guests, bots and muted members cannot, and it counts as an invitation', () => {
+  test('anonymous users, bots and muted members cannot, and it counts as an invitation', () => {
     const world = scene();
-    world.open(NEXT, 'guest', { guest: true });
+    world.open(NEXT, 'anonymous', { anonymous: true });
     world.does(ALICE, { type: 'mute', who: 'carol', on: true, text: '' });
-    const tried = [NEXT, BOT, HOOK, CAROL].flatMap((who) => verdicts(world.does(who, add('bot', 'another', ''))));
+    const tried = [NEXT, BOT, WEBHOOK, CAROL].flatMap((who) => verdicts(world.does(who, add('bot', 'another', ''))));
     expect(tried).toEqual(['not-allowed', 'not-allowed', 'not-allowed', 'muted']);
     expect(verdicts(world.does(BOB, add('bot', 'third'), add('bot', 'fourth')))).toEqual(['ok', 'too-many-people']);
   });
 
   test('it needs a free nick, a new token, and a room that its owner may let it into', () => {
     const world = withStaff();
-    world.does(CAROL, { type: 'appoint', room: 'staff', who: 'bob', on: false });
+    world.does(CAROL, { type: 'set-moderator', room: 'staff', who: 'bob', on: false });
     const used = { ...add('bot', 'fresh'), code: code('taken') } as Command;
     world.does(ALICE, { type: 'add-token', name: '', code: code('taken') });
     const tried = [
       add('bot', 'carol'),
       add('bot', 'robot'),
       used,
-      add('hook', 'fresh', ''),
-      add('hook', 'fresh', 'staff'),
+      add('webhook', 'fresh', ''),
+      add('webhook', 'fresh', 'staff'),
     ];
     expect(verdicts(world.does(BOB, ...tried))).toEqual([
       'nick-in-use',
       'nick-in-use',
       'bad-code',
       'not-in-room',
-      'not-operator',
+      'missing-role',
     ]);
   });
 });
@@ -115,7 +115,7 @@ describe('a bot', () => {
         .map((room) => world.state.nameFor(key, room));
     expect(readable()).toEqual(['lobby', '@bob']);
     expect(mayRead(world.state, key, AUDIT_ROOM)).toBe(false);
-    for (const what of ['names', 'rules', 'invited', 'absent'] as const)
+    for (const what of ['names', 'options', 'invited', 'absent'] as const)
       expect(ask(world.state, key, what, 'garden')).toBeUndefined();
     expect([ask(world.state, key, 'rooms', 'garden'), ask(world.state, key, 'similar', 'gardn')]).toEqual([[], []]);
     expect(ask(world.state, key, 'whois', 'bob')).toMatchObject([{ rooms: ['lobby'] }]);
@@ -136,13 +136,13 @@ describe('a bot', () => {
       { type: 'add-password', name, code: hash },
       { type: 'invite-person', nick: name, code: hash },
     );
-    const byOperator = world.does(
+    const byModerator = world.does(
       ALICE,
-      { type: 'role', who: 'robot', role: 'operator' },
+      { type: 'role', who: 'robot', role: 'admin' },
       { type: 'recover', nick: 'robot', code: hash },
       { type: 'invite-person', nick: 'robot', code: hash },
     );
-    expect([...verdicts(own), ...verdicts(byOperator)]).not.toContain('ok');
+    expect([...verdicts(own), ...verdicts(byModerator)]).not.toContain('ok');
     world.apply({ type: 'rescue', rescue: { nick: 'robot', code: hash }, audited: audited(world).length });
     expect([named(world, 'robot').role, world.state.hasCode(hash)]).toEqual(['bot', false]);
   });
@@ -150,9 +150,9 @@ describe('a bot', () => {
   test.each<[string, Command]>([
     ['everywhere', { type: 'mute', who: 'bob', on: true, text: '' }],
     ['in a room', { type: 'silence', room: 'lobby', who: 'bob', on: true }],
-  ])('is silent, as a hook is, while its owner is muted %s', (_, mute) => {
+  ])('is silent, as a webhook is, while its owner is muted %s', (_, mute) => {
     const world = scene();
-    const posts = () => [BOT, HOOK].flatMap((who) => verdicts(world.say(who, 'lobby', 'for bob')));
+    const posts = () => [BOT, WEBHOOK].flatMap((who) => verdicts(world.say(who, 'lobby', 'for bob')));
     world.does(ALICE, mute);
     expect(posts()).toEqual(['muted', 'muted']);
     world.does(ALICE, { ...mute, on: false } as Command);
@@ -161,9 +161,9 @@ describe('a bot', () => {
 
   const namesIn = ({ state }: World, room: string) => ask(state, keyFor(CAROL), 'names', room)?.map(({ name }) => name);
 
-  test('leaves a private room with its owner, and a hook stays', () => {
+  test('leaves a private room with its owner, and a webhook stays', () => {
     const world = withStaff();
-    world.does(BOB, add('hook', 'builds', 'staff'));
+    world.does(BOB, add('webhook', 'builds', 'staff'));
     expect(told(world.does(BOB, { type: 'leave', room: 'staff', text: '' })).slice(1)).toEqual([
       'leave staff robot: its owner, bob, is not in this room',
     ]);
@@ -171,11 +171,11 @@ describe('a bot', () => {
     expect(told(world.does(BOB, { type: 'leave', room: 'lobby', text: '' }))).toEqual(['leave lobby bob']);
   });
 
-  test('is kicked from any room with its owner, and so is a hook', () => {
+  test('is kicked from any room with its owner, and so is a webhook', () => {
     const world = withStaff();
     for (const room of ['lobby', 'staff']) world.does(ALICE, { type: 'kick', room, who: 'bob', text: '' });
     expect([namesIn(world, 'lobby'), namesIn(world, 'staff')]).toEqual([['alice', 'carol'], ['carol']]);
-    expect(verdicts(world.say(HOOK, 'lobby', 'still here'))).toEqual(['not-in-room']);
+    expect(verdicts(world.say(WEBHOOK, 'lobby', 'still here'))).toEqual(['not-in-room']);
   });
 
   test('leaves a room that becomes private without its owner, and cannot be let in again', () => {
@@ -185,9 +185,9 @@ describe('a bot', () => {
     expect(namesIn(world, 'lobby')).toEqual(['alice', 'carol', 'alerts']);
   });
 
-  test('leaves private rooms when its owner is no longer an operator; of very many, not each has an event', () => {
+  test('leaves private rooms when its owner is no longer an admin; of very many, not each has an event', () => {
     const world = withStaff({ roomsPerPerson: MAX_TOLD_BOTS });
-    world.does(ALICE, { type: 'role', who: 'bob', role: 'operator' });
+    world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
     for (let at = 0; at < MAX_TOLD_BOTS; at += 1) world.does(BOB, add('bot', `b${at}`, 'staff'));
     world.does(BOB, { type: 'leave', room: 'staff', text: '' });
     expect(namesIn(world, 'staff')).toContain('robot');
@@ -210,11 +210,11 @@ describe('a bot', () => {
   });
 });
 
-describe('a hook', () => {
+describe('a webhook', () => {
   test('posts into its room whatever it names, and does nothing else', () => {
     const world = scene();
     world.join(BOB, 'garden');
-    expect(told(world.say(HOOK, 'garden', 'disk full'))).toEqual(['message lobby alerts: bot: disk full']);
+    expect(told(world.say(WEBHOOK, 'garden', 'disk full'))).toEqual(['message lobby alerts: bot: disk full']);
     const wrapped: Command = {
       type: 'once',
       key: 'a'.repeat(32),
@@ -223,7 +223,7 @@ describe('a hook', () => {
       command: { type: 'nick', nick: 'x' },
     };
     const others = world.does(
-      HOOK,
+      WEBHOOK,
       direct('bob'),
       { type: 'topic', room: 'lobby', text: 'x' },
       { type: 'add-consumer', name: 'x' },
@@ -250,22 +250,22 @@ describe('a hook', () => {
       share('any'),
       { type: 'cancel-upload', file: secret } as const,
     ];
-    expect(verdicts(scene().does(HOOK, ...commands))).toEqual(['not-allowed', 'not-allowed', 'ok', 'ok', 'ok']);
+    expect(verdicts(scene().does(WEBHOOK, ...commands))).toEqual(['not-allowed', 'not-allowed', 'ok', 'ok', 'ok']);
     const legacy = new World({}, BUDGETS_VERSION - 1);
     legacy.open(BOB, 'bob');
-    legacy.does(BOB, { type: 'join', room: 'lobby' }, add('hook', 'alerts'));
-    legacy.open(HOOK, '', { code: code('alerts') });
-    expect(verdicts(legacy.does(HOOK, ...commands))).toEqual(Array(5).fill('not-allowed'));
+    legacy.does(BOB, { type: 'join', room: 'lobby' }, add('webhook', 'alerts'));
+    legacy.open(WEBHOOK, '', { code: code('alerts') });
+    expect(verdicts(legacy.does(WEBHOOK, ...commands))).toEqual(Array(5).fill('not-allowed'));
   });
 
   test('has the voice of its owner in a moderated room, unless it is muted itself', () => {
     const world = scene();
     const postsAfter = (command: Command) => {
       world.does(ALICE, command);
-      return [HOOK, BOT].flatMap((who) => verdicts(world.say(who, 'lobby', 'x'))).join();
+      return [WEBHOOK, BOT].flatMap((who) => verdicts(world.say(who, 'lobby', 'x'))).join();
     };
     const steps: Command[] = [
-      { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true },
+      { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true },
       { type: 'let-speak', room: 'lobby', who: 'bob', on: true },
       { type: 'silence', room: 'lobby', who: 'alerts', on: true },
     ];
@@ -289,9 +289,9 @@ describe('a hook', () => {
       'not-allowed',
     ]);
     world.does(ALICE, { type: 'kick', room: 'lobby', who: 'alerts', text: '' });
-    expect(verdicts(world.say(HOOK, 'lobby', 'x'))).toEqual(['not-in-room']);
+    expect(verdicts(world.say(WEBHOOK, 'lobby', 'x'))).toEqual(['not-in-room']);
     world.does(BOB, letIn('garden', 'alerts'));
-    expect(told(world.say(HOOK, '', 'x'))).toEqual(['message garden alerts: bot: x']);
+    expect(told(world.say(WEBHOOK, '', 'x'))).toEqual(['message garden alerts: bot: x']);
   });
 });
 
@@ -354,17 +354,17 @@ describe('whose it is', () => {
         .does(ALICE, command)
         .closed.map(({ session }) => session)
         .sort(),
-    ).toEqual([BOB, HOOK, BOT]);
+    ).toEqual([BOB, WEBHOOK, BOT]);
     expect(['robot', 'unused'].map((nick) => world.knock(NEXT, '', { code: code(nick) }))).toEqual([
       'bad-code',
       'bad-code',
     ]);
-    expect(askInWords(world.state, keyFor(ALICE), 'hooks')).toEqual([
+    expect(askInWords(world.state, keyFor(ALICE), 'webhooks')).toEqual([
       'alerts: in #lobby, owned by bob, needs a new token',
     ]);
   });
 
-  test('members list their own and operators all, with a few rooms that they may read', () => {
+  test('members list their own and admins all, with a few rooms that they may read', () => {
     const world = withStaff();
     expect(ask(world.state, keyFor(CAROL), 'bots')).toEqual([]);
     expect(askInWords(world.state, keyFor(ALICE), 'bots')).toEqual([

@@ -40,7 +40,7 @@ class Team {
     return verdict;
   }
 
-  addBot(owner: string, nick: string, type: 'add-bot' | 'add-hook' = 'add-bot'): string {
+  addBot(owner: string, nick: string, type: 'add-bot' | 'add-webhook' = 'add-bot'): string {
     return this.letIn(owner, { type, nick, room: 'lobby', renew: false, code: code(nick) });
   }
 
@@ -138,7 +138,7 @@ describe('a bot', () => {
     team.does('mal', { type: 'remove-bot', nick: 'other' });
     expect(['robot', 'mal'].map((nick) => team.takesAll(nick, upload))).toEqual([99, 0]);
     const budget: Command = { type: 'set-bot-budget', nick: 'robot', own: true };
-    expect(['mal', 'alice'].map((nick) => team.tries(nick, budget))).toEqual(['not-operator', 'ok']);
+    expect(['mal', 'alice'].map((nick) => team.tries(nick, budget))).toEqual(['missing-role', 'ok']);
     expect(['robot', 'mal'].map((nick) => team.takesAll(nick, upload))).toEqual([1, 99]);
     expect(restored(team.world.state).table(OwnBudgets).rows()).toEqual([{ key: team.person('robot').key }]);
   });
@@ -317,7 +317,7 @@ describe('an invitation tree', () => {
 
   test('does not form out of the invitees of an admin who steps down', () => {
     const team = new Team({ invitedPerPerson: 2 });
-    team.does('alice', { type: 'role', who: 'calm', role: 'operator' }, { type: 'role', who: 'alice', role: 'member' });
+    team.does('alice', { type: 'role', who: 'calm', role: 'admin' }, { type: 'role', who: 'alice', role: 'member' });
     expect([team.invite('mal', 'one'), team.invite('mal', 'two'), team.invite('alice', 'three')]).toEqual([
       'ok',
       'ok',
@@ -335,10 +335,10 @@ describe('an invitation tree', () => {
     ] as const)
       team.invite(inviter, nick);
     team.does('joe', { type: 'invite-person', nick: 'unused', code: code('unused') });
-    team.addBot('mal', 'pager', 'add-hook');
+    team.addBot('mal', 'pager', 'add-webhook');
     team.addBot('joe', 'robot');
     team.does('robot', upload('a'), lock('staging'), keyed(1));
-    team.does('alice', { type: 'role', who: 'boss', role: 'operator' }, remove('ivy'));
+    team.does('alice', { type: 'role', who: 'boss', role: 'admin' }, remove('ivy'));
     expect(team.does('alice', removeTree('mal', false)).outcomes[0]?.refusal).toEqual({
       code: 'needs-confirmation',
       message: 'this would remove mal with 2 invitees, 1 bot and 1 webhook: joe, unused, pager, robot',
@@ -383,24 +383,24 @@ test('a removal frees the uploads, locks and idempotency keys of the person and 
 describe('a webhook', () => {
   function withPager(): Team {
     const team = new Team();
-    team.addBot('mal', 'pager', 'add-hook');
+    team.addBot('mal', 'pager', 'add-webhook');
     return team;
   }
   const takeOver: Command = { type: 'take-over-bot', nick: 'pager' };
   const noticesOf = (done: ReturnType<Team['does']>) => told(done).filter((one) => one.startsWith('notice lobby'));
 
   test.each<[string, Command]>([
-    ['its owner, mal, was removed. An admin can restore it with /hook take-over pager', remove('mal')],
+    ['its owner, mal, was removed. An admin can restore it with /webhook take-over pager', remove('mal')],
     ['its owner, mal, was removed. An admin', { type: 'erase-person', who: 'mal', confirmed: true }],
     ['its owner, mal, had their account recovered. An admin', { type: 'recover', nick: 'mal', code: code('new') }],
     ['alice removed it', { type: 'remove-bot', nick: 'pager' }],
     [
       'alice renewed it, and its sender needs the new URL',
-      { type: 'add-hook', nick: 'pager', room: '', renew: true, code: code('new') },
+      { type: 'add-webhook', nick: 'pager', room: '', renew: true, code: code('new') },
     ],
     ['alice muted mal', { type: 'mute', who: 'mal', on: true, text: '' }],
     ['alice has changed who may post here', { type: 'silence', room: 'lobby', who: 'mal', on: true }],
-    ['alice has changed who may post here', { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true }],
+    ['alice has changed who may post here', { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true }],
   ])('that stops says so in its room: %s', (why, command) => {
     expect(noticesOf(withPager().does('alice', command))).toEqual([
       expect.stringContaining(`The webhook pager has stopped working: ${why}`),
@@ -409,8 +409,8 @@ describe('a webhook', () => {
 
   test('that could post in a moderated room only because its owner was an admin says that it has stopped', () => {
     const team = withPager();
-    team.does('alice', { type: 'role', who: 'mal', role: 'operator' });
-    team.does('alice', { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true });
+    team.does('alice', { type: 'role', who: 'mal', role: 'admin' });
+    team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true });
     expect(noticesOf(team.does('alice', { type: 'role', who: 'mal', role: 'member' }))).toEqual([
       expect.stringContaining('The webhook pager has stopped working: its owner, mal, is no longer an admin'),
     ]);
@@ -418,7 +418,7 @@ describe('a webhook', () => {
 
   test('that is removed with its owner is announced only where somebody is left to read it', () => {
     const team = withPager();
-    team.does('mal', found('own'), { type: 'add-hook', nick: 'lonely', room: 'own', renew: false, code: code('own') });
+    team.does('mal', found('own'), { type: 'add-webhook', nick: 'lonely', room: 'own', renew: false, code: code('own') });
     expect(told(team.does('alice', removeTree('mal'))).filter((one) => one.startsWith('notice'))).toEqual([
       expect.stringContaining('notice lobby'),
     ]);
@@ -426,7 +426,7 @@ describe('a webhook', () => {
 
   test('that an admin has taken over goes on when its former owner is removed', () => {
     const team = withPager();
-    expect(['calm', 'alice'].map((nick) => team.tries(nick, takeOver))).toEqual(['not-operator', 'ok']);
+    expect(['calm', 'alice'].map((nick) => team.tries(nick, takeOver))).toEqual(['missing-role', 'ok']);
     expect([noticesOf(team.does('alice', remove('mal'))), team.tries('pager', say('', 'alert'))]).toEqual([[], 'ok']);
   });
 
@@ -444,6 +444,6 @@ describe('a webhook', () => {
 
 test('whoever makes a room moderated pays for the search for muted webhooks among its members', () => {
   const team = new Team();
-  const { work } = team.does('alice', { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true });
+  const { work } = team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true });
   expect([...work.fanOut.keys()]).toEqual([team.person('alice').key]);
 });

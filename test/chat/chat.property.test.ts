@@ -5,7 +5,7 @@ import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
 import type { SessionId } from '../../src/chat/ids';
 import { decodeDetails, LINES } from '../../src/chat/kinds';
 import type { ChatMachine } from '../../src/chat/machine';
-import { GUEST_MS } from '../../src/chat/people';
+import { ANONYMOUS_MS } from '../../src/chat/people';
 import { keyFor } from '../people';
 import {
   CODES,
@@ -99,7 +99,7 @@ const step: fc.Arbitrary<Step> = fc
       { weight: 40, arbitrary: fc.constant(0) },
       { weight: 10, arbitrary: fc.integer({ min: -100, max: 4000 }) },
       // Long enough for a person to be forgotten.
-      { weight: 1, arbitrary: fc.constant(2 * GUEST_MS) },
+      { weight: 1, arbitrary: fc.constant(2 * ANONYMOUS_MS) },
     ),
     fc.oneof(
       { weight: 6, arbitrary: group.map((made) => ({ group: made })) },
@@ -204,7 +204,7 @@ test('each command of a session is applied once, in order, and always has the sa
         expect(seqs.every((seq) => seq > before)).toBe(true);
         expect([...seqs].sort((a, b) => a - b)).toEqual(seqs);
         if (applied.gaps.length > 0) expect([applied.events, applied.outcomes]).toEqual([[], []]);
-        // Operators can end the sessions of others.
+        // Admins can end the sessions of others.
         for (const { session: closed } of applied.closed) forget(closed);
         if (applied.closed.some(({ session }) => session === who)) return;
         if (known && applied.gaps.length === 0) {
@@ -241,7 +241,7 @@ test('outcomes are kept until the client has them or the window is full, and no 
   );
 });
 
-test('there is always an operator, no name belongs to two, and only devices of a person have their sessions', () => {
+test('there is always an admin, no name belongs to two, and only devices of a person have their sessions', () => {
   fc.assert(
     fc.property(steps, (all) => {
       play(all, ({ state }) => expect(brokenPromises(state)).toEqual([]));

@@ -14,7 +14,7 @@ const CODE = code('device');
 const MINUTE = 60_000;
 
 const invite = (hash = CODE): Command => ({ type: 'invite', code: hash });
-const FOR_ADMINS: Command = { type: 'set-rule', room: 'lobby', rule: 'auto-join', on: false };
+const FOR_ADMINS: Command = { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: false };
 const remove = (device: string): Command => ({ type: 'remove', device });
 
 /** Alice and Bob in the lobby, and Alice's phone, which joined with a code. */
@@ -188,14 +188,14 @@ describe('a removed device', () => {
     expect(restored(world.state).personOf(keyFor(PHONE))).toBe(keyFor(ALICE));
   });
 
-  test('gets in neither with a code or link of somebody else, nor with a link that it made, nor as a guest', () => {
+  test('gets in neither with a code or link of somebody else, nor with a link that it made, nor as an anonymous user', () => {
     const world = withPhone();
     const link = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
-    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
     world.does(PHONE, link('thief'));
     world.does(ALICE, remove('phone'));
     world.does(BOB, invite(), link('eve'));
-    const ways = [{ code: CODE }, { code: code('eve') }, { guest: true }].map((how) => refused(world, PHONE, how));
+    const ways = [{ code: CODE }, { code: code('eve') }, { anonymous: true }].map((how) => refused(world, PHONE, how));
     expect(ways).toEqual(['other-person', 'other-person', 'device-removed']);
     expect(refused(world, TABLET, { code: code('thief') })).toBe('bad-code');
   });

@@ -44,13 +44,13 @@ test('a room is found once by its name and its earlier one, and not after it is 
   expect(['old', 'plan'].map(found)).toEqual([['new-plan'], ['new-plan']]);
   world.does(
     ALICE,
-    { type: 'set-rule', room: 'new-plan', rule: 'invite-only', on: true },
+    { type: 'set-room-option', room: 'new-plan', option: 'invite-only', on: true },
     { type: 'delete-room', room: 'new-plan', confirmed: true },
   );
   expect(world.state.roomsNamedWith('plan')).toEqual([]);
 });
 
-test('invitations are the open links for others: those of the asker, or all for an operator', () => {
+test('invitations are the open links for others: those of the asker, or all for an admin', () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, invite('eve'), { type: 'invite', code: code('phone') });
   world.does(BOB, invite('tom'), invite('ida'), { type: 'invite', code: code('tablet') });
@@ -68,17 +68,17 @@ test('the settings of a room say what the asker may do there', () => {
   world.open(CAROL, 'carol');
   const settings = (session: string) => ask(world.state, personOf(world, session), 'settings', 'lobby')?.[0];
   const rights = (session: string) => {
-    const { mayOperate, mayAppoint, mayDelete } = settings(session) ?? {};
-    return [mayOperate, mayAppoint, mayDelete].map(Number).join('');
+    const { mayModerate, maySetModerator, mayDelete } = settings(session) ?? {};
+    return [mayModerate, maySetModerator, mayDelete].map(Number).join('');
   };
   expect([ALICE, BOB, CAROL].map(rights)).toEqual(['111', '000', '000']);
   world.does(
     ALICE,
     { type: 'silence', room: 'lobby', who: 'bob', on: true },
     { type: 'retain', room: 'lobby', ageMs: 0, count: 5, bytes: 0, confirmed: true },
-    { type: 'appoint', room: 'lobby', who: 'alice', on: false },
+    { type: 'set-moderator', room: 'lobby', who: 'alice', on: false },
   );
   expect(settings(BOB)).toMatchObject({ muted: ['bob'], retention: { count: 5 } });
-  // Now the room has no operators, and Carol is still not in it.
+  // Now the room has no moderators, and Carol is still not in it.
   expect([ALICE, BOB, CAROL].map(rights)).toEqual(['100', '100', '000']);
 });

@@ -73,9 +73,9 @@ describe('a key', () => {
     expect(world.state.table(UsedKeys).size).toBe(0);
   });
 
-  test('is not for guests, who would leave theirs behind', () => {
-    const world = scene({ sessions: 20 }).governedBy(ALICE, { guests: true });
-    world.open(id(0xc), 'guest', { guest: true });
+  test('is not for anonymous users, who would leave theirs behind', () => {
+    const world = scene({ sessions: 20 }).governedBy(ALICE, { anonymousUsers: true });
+    world.open(id(0xc), 'anonymous', { anonymous: true });
     expect(verdicts(world.does(id(0xc), once({ type: 'join', room: 'lobby' })))).toEqual(['not-allowed']);
   });
 

@@ -51,7 +51,7 @@ test.each([...KINDS.values()])(
         expect(received).toEqual(event);
         const given = JSON.parse(JSON.stringify(values));
         expect(eventOf(received)).toMatchObject({
-          type: LINES.has(kind) ? 'message' : 'presence',
+          type: LINES.has(kind) ? 'message' : 'room-event',
           author: 7,
           target: 2,
           ...given,
@@ -65,7 +65,7 @@ test.each([...KINDS.values()])(
 test('a client skips what it does not know, and ignores details that it does not know', () => {
   const event = { ...COMMON, text: '' };
   expect(eventOf({ ...event, kind: 'unknown' })).toBeUndefined();
-  expect(eventOf({ ...event, kind: 'rule', details: '{"rule":"new"}' })).toBeUndefined();
+  expect(eventOf({ ...event, kind: 'option', details: '{"option":"new"}' })).toBeUndefined();
   expect(eventOf({ ...event, kind: 'kick', details: '{"by":"bob","new":1}' })).toEqual(
     eventOf({ ...event, kind: 'kick', details: '{"by":"bob"}' }),
   );

@@ -25,10 +25,10 @@ test('manages accounts, and the audit room says so', () => {
   const world = withHostAdmin();
   const commands: Command[] = [
     { type: 'invite-person', nick: 'carol', code: code('link') },
-    { type: 'role', who: 'bob', role: 'operator' },
+    { type: 'role', who: 'bob', role: 'admin' },
     { type: 'remove-person', who: 'alice', text: '' },
     { type: 'recover', nick: 'alice', code: code('back') },
-    { type: 'add-hook', nick: 'alerts', room: 'lobby', renew: false, code: code('hook') },
+    { type: 'add-webhook', nick: 'alerts', room: 'lobby', renew: false, code: code('webhook') },
     { type: 'remove-bot', nick: 'alerts' },
   ];
   expect(verdicts(world.does(HOST, ...commands))).toEqual(commands.map(() => 'ok'));
@@ -62,8 +62,8 @@ test('cannot chat, and cannot be addressed or removed', () => {
 test('is neither the first nor the last admin', () => {
   const world = withHostAdmin(new World().governedBy(ALICE, { mode: 'closed' }));
   expect(world.knock(ALICE, 'alice')).toBe('in');
-  expect([...world.state.operators]).toEqual([keyFor(ALICE)]);
-  expect(verdicts(world.does(HOST, { type: 'remove-person', who: 'alice', text: '' }))).toEqual(['last-operator']);
+  expect([...world.state.admins]).toEqual([keyFor(ALICE)]);
+  expect(verdicts(world.does(HOST, { type: 'remove-person', who: 'alice', text: '' }))).toEqual(['last-admin']);
 });
 
 test('a token lets one device in, beside others, and expires even while it is in use', () => {

@@ -65,7 +65,7 @@ test('in a closed cluster members invite, also those who came by a link, unless 
   expect(all).toEqual(['too-many-people', 'ok']);
 });
 
-test('an operator cannot share an invited person with whoever invited them first', () => {
+test('an admin cannot share an invited person with whoever invited them first', () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(BOB, invite());
   const again = invite('eve', 'of alice');
@@ -74,25 +74,25 @@ test('an operator cannot share an invited person with whoever invited them first
   expect([visit(world, PHONE), visit(world, PHONE, 'of alice')]).toEqual(['bad-code', 'in']);
 });
 
-test('nobody becomes an operator while a member has their link', () => {
+test('nobody becomes an admin while a member has their link', () => {
   const world = World.withTwo().governedBy(ALICE);
-  const promote: Command = { type: 'role', who: 'eve', role: 'operator' };
+  const promote: Command = { type: 'role', who: 'eve', role: 'admin' };
   world.does(BOB, invite());
   expect(verdicts(world.does(ALICE, promote, invite('eve', 'of alice'), promote))).toEqual([
     'no-such-person',
     'ok',
     'ok',
   ]);
-  expect(world.state.operators.size).toBe(1);
+  expect(world.state.admins.size).toBe(1);
   visit(world, PHONE, 'of alice');
-  expect(world.state.operators.size).toBe(2);
+  expect(world.state.admins.size).toBe(2);
 });
 
-test('guests and muted people cannot invite', () => {
-  const world = World.withTwo().governedBy(ALICE, { guests: true });
+test('anonymous users and muted people cannot invite', () => {
+  const world = World.withTwo().governedBy(ALICE, { anonymousUsers: true });
   world.does(ALICE, { type: 'mute', who: 'bob', on: true, text: '' });
-  world.open(PHONE, 'carol', { guest: true });
-  expect([PHONE, BOB].flatMap((who) => verdicts(world.does(who, invite())))).toEqual(['not-operator', 'muted']);
+  world.open(PHONE, 'carol', { anonymous: true });
+  expect([PHONE, BOB].flatMap((who) => verdicts(world.does(who, invite())))).toEqual(['missing-role', 'muted']);
 });
 
 test('an unused link works for a week', () => {
@@ -130,7 +130,7 @@ test.each<[string, Command]>([
 ])('links end when their maker is %s; whoever has used one stays', (_, command) => {
   const world = World.withTwo().governedBy(ALICE);
   world.open(id(0xc), 'carol');
-  world.does(ALICE, { type: 'role', who: 'bob', role: 'operator' });
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
   world.does(BOB, invite('used', 'used'), invite(), { type: 'recover', nick: 'carol', code: code('carol') });
   visit(world, PHONE, 'used');
   world.does(ALICE, command);

@@ -2,7 +2,7 @@ import { BUDGETS_VERSION } from '../../src/chat/limits';
 import { keyFor } from '../people';
 import { ALICE, BOB, code, id, restored, say, told, verdicts, World } from './world';
 
-const [PHONE, HOOK] = [id(3), id(4)];
+const [PHONE, WEBHOOK] = [id(3), id(4)];
 const slow = (pauseMs: number) => ({ type: 'slow', room: 'lobby', pauseMs }) as const;
 const postsTwice = (world: World, who: string) => verdicts(world.does(who, say('lobby', 'x'), say('lobby', 'y')));
 
@@ -26,16 +26,16 @@ describe('under the rules of 0.2.0', () => {
     expect(world.state.roomsByKey.get('lobby')?.recentPosts).toEqual([{ key: keyFor(BOB), time: 10_000 }]);
     const react = { type: 'react', room: 'lobby', index: 1, emoji: 'x', on: true } as const;
     expect(verdicts(world.does(BOB, react, { type: 'nick', nick: 'x' }))).toEqual(['slow-mode', 'slow-mode']);
-    expect(verdicts(world.does(BOB, slow(0)))).toEqual(['not-operator']);
+    expect(verdicts(world.does(BOB, slow(0)))).toEqual(['missing-role']);
     world.does(ALICE, slow(0));
     expect(postsTwice(world, BOB)).toEqual(['ok', 'ok']);
   });
 
   test('admins and webhooks never wait', () => {
     const world = slowLobby();
-    world.does(BOB, { type: 'add-hook', nick: 'alerts', room: 'lobby', renew: false, code: code('alerts') });
-    world.open(HOOK, '', { code: code('alerts') });
-    expect([...postsTwice(world, ALICE), ...postsTwice(world, HOOK)]).toEqual(['ok', 'ok', 'ok', 'ok']);
+    world.does(BOB, { type: 'add-webhook', nick: 'alerts', room: 'lobby', renew: false, code: code('alerts') });
+    world.open(WEBHOOK, '', { code: code('alerts') });
+    expect([...postsTwice(world, ALICE), ...postsTwice(world, WEBHOOK)]).toEqual(['ok', 'ok', 'ok', 'ok']);
   });
 
   test('a snapshot and the entry that switches on the version of 0.2.0 keep it', () => {

@@ -16,9 +16,9 @@ const unlockOf = (nick: string, name = 'staging'): Command => ({ type: 'unlock',
 const many = (count: number, one: (at: number) => Command) => Array.from({ length: count }, (_, at) => one(at));
 const RENEW: Command = { type: 'renew', name: 'staging', claim: 'job' };
 
-/** Alice is the operator. She, Bob and Carol are in the lobby. */
+/** Alice is the admin. She, Bob and Carol are in the lobby. */
 function scene(limits = {}): World {
-  const world = World.withTwo(limits).governedBy(ALICE, { guests: true });
+  const world = World.withTwo(limits).governedBy(ALICE, { anonymousUsers: true });
   world.open(CAROL, 'carol');
   world.join(CAROL, 'lobby');
   return world;
@@ -95,9 +95,9 @@ describe('taking and giving up', () => {
     expect(ask(restored(world.state), keyFor(ALICE), 'locks')).toMatchObject([{ nick: 'bob', holds: true }]);
   });
 
-  test('a guest, a bad name, a long reason, a strange room and a bad lease are refused', () => {
+  test('an anonymous user, a bad name, a long reason, a strange room and a bad lease are refused', () => {
     const world = scene({ sessions: 20 });
-    world.open(BOT, 'guest', { guest: true });
+    world.open(BOT, 'anonymous', { anonymous: true });
     expect(verdicts(world.does(BOT, { type: 'join', room: 'lobby' }, lock()))).toEqual(['ok', 'not-allowed']);
     const tried = [
       { name: 'a b' },
@@ -183,7 +183,7 @@ describe('a lease', () => {
 
   test.each<[string, string, Command]>([
     ['its own person', BOB, unlockOf('bob')],
-    ['an operator', ALICE, unlockOf('bob')],
+    ['an admin', ALICE, unlockOf('bob')],
     ['the removal of its person', ALICE, { type: 'remove-person', who: 'bob', text: '' }],
   ])('that is ended by %s stays until its time is over, as its program may still run', (_, who, command) => {
     const world = scene();
@@ -206,7 +206,7 @@ describe('a lease', () => {
 });
 
 describe('the claims of others', () => {
-  test('are ended by operators of their room or the cluster, and by the owner of a bot', () => {
+  test('are ended by moderators of their room or the cluster, and by the owner of a bot', () => {
     const world = scene();
     world.does(
       CAROL,
@@ -221,7 +221,7 @@ describe('the claims of others', () => {
       return verdict;
     };
     expect([ends(BOB, 'lobby', CAROL), ends(BOT, 'lobby', BOB), ends(CAROL, 'lobby', BOT)]).toEqual(
-      new Array(3).fill('not-operator'),
+      new Array(3).fill('missing-role'),
     );
     expect([ends(BOB, 'garden', CAROL), ends(BOB, 'garden', ALICE), ends(BOT, 'lobby', CAROL)]).toEqual([
       'ok',
@@ -230,16 +230,16 @@ describe('the claims of others', () => {
     ]);
   });
 
-  test('two operators at once do not take the lock from the next in line', () => {
+  test('two admins at once do not take the lock from the next in line', () => {
     const world = scene();
     world.does(BOB, lock());
     world.does(CAROL, lock());
     const done = world.does(ALICE, unlock(), unlockOf('bob'), unlockOf('bob'), unlockOf('nobody'));
     expect([verdicts(done), line(world)]).toEqual([['nick-needed', 'ok', 'no-claim', 'no-such-person'], ['carol']]);
-    expect(verdicts(world.does(BOB, unlockOf('carol')))).toEqual(['not-operator']);
+    expect(verdicts(world.does(BOB, unlockOf('carol')))).toEqual(['missing-role']);
   });
 
-  test('an operator ends all claims of somebody and their bots at once, and another member none', () => {
+  test('an admin ends all claims of somebody and their bots at once, and another member none', () => {
     const world = withBot();
     world.does(BOB, lock(), lock({ name: 'other' }));
     world.does(BOT, lock(LEASE), lock({ name: 'third' }));
@@ -267,7 +267,7 @@ describe('who sees what', () => {
     world.does(
       BOB,
       { type: 'join', room: 'staff' },
-      { type: 'set-rule', room: 'staff', rule: 'invite-only', on: true },
+      { type: 'set-room-option', room: 'staff', option: 'invite-only', on: true },
       lock({ room: 'staff', text: 'merger', claim: 'mine' }),
     );
     return world;
@@ -289,8 +289,8 @@ describe('who sees what', () => {
     ['may post there', undefined],
     ['was kicked', { type: 'kick', room: 'lobby', who: 'carol', text: '' }],
     ['is muted there', { type: 'silence', room: 'lobby', who: 'carol', on: true }],
-    ['has no voice', { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true }],
-    ['finds it archived', { type: 'set-rule', room: 'lobby', rule: 'archived', on: true }],
+    ['has no voice', { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true }],
+    ['finds it archived', { type: 'set-room-option', room: 'lobby', option: 'archived', on: true }],
   ])("the holder's room hears of a claim only from somebody who may post there: one who %s", (_, barrier) => {
     const world = scene();
     world.does(BOB, lock());
@@ -315,7 +315,7 @@ describe('who sees what', () => {
     expect(world.state.table(Locks).byName.get('staging')?.claims).toMatchObject([{ room: '', why: '' }]);
     expect(ask(world.state, keyFor(CAROL), 'locks')).toEqual([]);
     world.join(CAROL, 'staff');
-    expect(verdicts(world.does(CAROL, unlock()))).toEqual(['not-operator']);
+    expect(verdicts(world.does(CAROL, unlock()))).toEqual(['missing-role']);
     expect([seen(world.does(BOB, unlock('mine'))), line(world)]).toEqual([[], []]);
   });
 });

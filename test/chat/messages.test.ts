@@ -32,7 +32,7 @@ const cases: fc.Arbitrary<Case> = fc.record({
   repeated: fc.nat(5),
 });
 
-/** A world in which Bob, who is not an operator, is about to post. */
+/** A world in which Bob, who is not an admin, is about to post. */
 function worldOf({ before }: Case): World {
   const world = World.withTwo({}, before === 'slow' ? BUDGETS_VERSION - 1 : undefined).governedBy(ALICE);
   if (before === 'slow') world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 1000 });

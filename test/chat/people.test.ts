@@ -1,4 +1,4 @@
-/** Who has a nick, who may connect, and what operators can do. */
+/** Who has a nick, who may connect, and what admins can do. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
@@ -19,7 +19,7 @@ function refused(world: World, ...open: Parameters<World['open']>): string {
   return world.open(...open).opened[0]?.refusal?.code ?? '';
 }
 
-/** Alice, who is an operator, and Bob are in the lobby. */
+/** Alice, who is an admin, and Bob are in the lobby. */
 function governed(limits = {}): World {
   return World.withTwo(limits).governedBy(ALICE);
 }
@@ -53,8 +53,8 @@ describe('a nick', () => {
   });
 
   test('of an author is known as it is now, whoever has the old one', () => {
-    const world = World.withTwo().governedBy(ALICE, { guests: true });
-    world.open(CAROL, 'carol', { guest: true });
+    const world = World.withTwo().governedBy(ALICE, { anonymousUsers: true });
+    world.open(CAROL, 'carol', { anonymous: true });
     world.join(CAROL, 'lobby');
     const lines = [ALICE, BOB, CAROL].flatMap((who) => world.say(who, 'lobby', 'hi').events);
     const now = () => lines.map((line) => world.state.nickNow(line));
@@ -95,7 +95,7 @@ describe('a session', () => {
   });
 });
 
-test('a full cluster still admits its first operator, who can make room', () => {
+test('a full cluster still admits its first admin, who can make room', () => {
   const world = new World({ sessions: 2, people: 2 }).governedBy(CAROL);
   expect([ALICE, BOB, id(1)].map((who, at) => refused(world, who, `n${at}`))).toEqual(['', '', 'too-many-sessions']);
   world.does(BOB, { type: 'close' });
@@ -106,9 +106,9 @@ test('a full cluster still admits its first operator, who can make room', () => 
 });
 
 describe('a closed cluster', () => {
-  const CLOSED = { ...OPEN_TO_ALL, mode: 'closed', firstOperator: keyFor(ALICE) } as const;
+  const CLOSED = { ...OPEN_TO_ALL, mode: 'closed', firstAdmin: keyFor(ALICE) } as const;
 
-  test('lets in only its first operator, from its birth on', () => {
+  test('lets in only its first admin, from its birth on', () => {
     const world = Object.assign(new World(), { state: new ChatMachine() });
     const visits = [undefined, 'reading', 'command', 'passer-by'] as const;
     const knocks = visits.map((visit) => world.opening(BOB, 'bob', { visit }));
@@ -118,7 +118,7 @@ describe('a closed cluster', () => {
       world.opening(ALICE, 'alice'),
     );
     expect(opened.map(({ refusal }) => refusal?.code)).toEqual([...visits.map(() => 'not-invited'), undefined]);
-    expect([world.state.isOperator(keyFor(ALICE)), audited(world)]).toEqual([true, ['alice is the first operator']]);
+    expect([world.state.isAdmin(keyFor(ALICE)), audited(world)]).toEqual([true, ['alice is the first admin']]);
   });
 
   test('is not opened by a late birth, and is closed to those who only have no limits', () => {
@@ -133,12 +133,12 @@ describe('a closed cluster', () => {
     world.open(id(2), 'passing', { visit: 'passer-by' });
     expect(world.apply({ type: 'access', rules: CLOSED }).closed.map(({ session }) => session)).toEqual([id(1), id(2)]);
     const again = [BOB, id(1), id(2)].map((who) => refused(world, who, 'x'));
-    expect(again).toEqual(['', 'not-invited', 'no-guests']);
+    expect(again).toEqual(['', 'not-invited', 'no-anonymous-users']);
   });
 
-  test('has a first operator only while it has no other', () => {
+  test('has a first admin only while it has no other', () => {
     const world = governed().governedBy(BOB, { mode: 'closed' }).governedBy(CAROL, { mode: 'closed' });
-    expect([world.state.isOperator(keyFor(BOB)), refused(world, CAROL, 'carol')]).toEqual([false, 'not-invited']);
+    expect([world.state.isAdmin(keyFor(BOB)), refused(world, CAROL, 'carol')]).toEqual([false, 'not-invited']);
   });
 });
 
@@ -167,7 +167,7 @@ describe('a visit', () => {
     expect(listMembers(world.state, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
   });
 
-  test('for a command makes the first operator, who may still choose a nick, once', () => {
+  test('for a command makes the first admin, who may still choose a nick, once', () => {
     const world = new World({ sessions: 100 }).governedBy(ALICE, { mode: 'closed' });
     const own = { key: keyFor(ALICE), named: true };
     world.open(id(1), 'root', { key: keyFor(ALICE), visit: 'reading' });
@@ -179,24 +179,24 @@ describe('a visit', () => {
   });
 });
 
-describe('a guest', () => {
+describe('an anonymous user', () => {
   test('is refused where the configuration has none, and let in elsewhere, even if others need an invitation', () => {
     const world = governed();
-    expect(refused(world, CAROL, 'carol', { guest: true })).toBe('no-guests');
-    const rules = { ...OPEN_TO_ALL, mode: 'closed', guests: true } as const;
+    expect(refused(world, CAROL, 'carol', { anonymous: true })).toBe('no-anonymous-users');
+    const rules = { ...OPEN_TO_ALL, mode: 'closed', anonymousUsers: true } as const;
     world.apply({ type: 'access', rules });
-    expect([refused(world, CAROL, 'carol', { guest: true }), refused(world, id(1), 'dave')]).toEqual([
+    expect([refused(world, CAROL, 'carol', { anonymous: true }), refused(world, id(1), 'dave')]).toEqual([
       '',
       'not-invited',
     ]);
-    const without = world.apply({ type: 'access', rules: { ...rules, guests: false } });
+    const without = world.apply({ type: 'access', rules: { ...rules, anonymousUsers: false } });
     expect(without.closed.map(({ session }) => session)).toContain(CAROL);
   });
 
   test('is forgotten a minute after leaving, and the nick is free', () => {
     const world = World.withTwo({ offlineAfterMs: 1e9 });
-    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
-    world.open(CAROL, 'carol', { guest: true });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
+    world.open(CAROL, 'carol', { anonymous: true });
     world.join(CAROL, 'lobby');
     world.sweep(100_000);
     expect(world.state.nicks.holderOf('carol')).toBeDefined();
@@ -207,9 +207,9 @@ describe('a guest', () => {
   });
 });
 
-describe('operators', () => {
+describe('admins', () => {
   const commands: readonly Command[] = [
-    { type: 'role', who: 'bob', role: 'operator' },
+    { type: 'role', who: 'bob', role: 'admin' },
     { type: 'recover', nick: 'alice', code: code('x') },
     { type: 'remove-person', who: 'alice', text: '' },
     mute('bob'),
@@ -221,14 +221,14 @@ describe('operators', () => {
       [...world.state.people.values(), ...world.state.roomsByKey.values()].map((one) => ({ ...one, edition: 0 }));
     const before = JSON.stringify(facts());
     const applied = world.does(BOB, command);
-    expect([verdicts(applied), applied.events]).toEqual([['not-operator'], []]);
+    expect([verdicts(applied), applied.events]).toEqual([['missing-role'], []]);
     expect(JSON.stringify(facts())).toBe(before);
   });
 
   test('cannot be muted, and are no longer muted once they are made one', () => {
     const world = governed();
-    const done = world.does(ALICE, mute('bob'), { type: 'role', who: 'bob', role: 'operator' }, mute('bob'));
-    expect(verdicts(done)).toEqual(['ok', 'ok', 'is-operator']);
+    const done = world.does(ALICE, mute('bob'), { type: 'role', who: 'bob', role: 'admin' }, mute('bob'));
+    expect(verdicts(done)).toEqual(['ok', 'ok', 'is-admin']);
     expect(verdicts(world.say(BOB, 'lobby', 'x'))).toEqual(['ok']);
   });
 
@@ -267,8 +267,8 @@ describe('operators', () => {
     const world = governed();
     world.does(ALICE, { type: 'kick', room: 'lobby', who: 'bob', text: '' }, mute('bob'), mute('nobody'));
     expect(audited(world)).toEqual([
-      'configuration access is open, without guests; 0 unlimited',
-      'alice is the first operator',
+      'configuration access is open, without anonymous users; 0 unlimited',
+      'alice is the first admin',
       'alice kicked bob from #lobby',
       'alice muted bob',
     ]);
@@ -297,10 +297,10 @@ test('a nick finds only the person who has exactly it, not one with a similar ni
 
 test('ending thousands of sessions in one room takes no event for each', () => {
   const many = { sessions: 10_000, people: 10_000, roomsPerPerson: 3 };
-  const world = new World(many).governedBy(ALICE, { guests: true });
+  const world = new World(many).governedBy(ALICE, { anonymousUsers: true });
   world.open(ALICE, 'alice');
   for (let number = 1; number <= 3000; number += 1) {
-    world.open(id(number + 100), `n${number}`, { guest: true });
+    world.open(id(number + 100), `n${number}`, { anonymous: true });
     world.join(id(number + 100), 'lobby');
   }
   const done = world.apply({ type: 'access', rules: OPEN_TO_ALL });
@@ -308,7 +308,7 @@ test('ending thousands of sessions in one room takes no event for each', () => {
   expect(done.events.map(({ kind }) => kind)).toEqual(['audit']);
 });
 
-test('anybody can look up who has a nick, and operators who is who', () => {
+test('anybody can look up who has a nick, and admins who is who', () => {
   const world = governed();
   world.timeMs = 5;
   world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'invite-person', nick: 'eve', code: code('x') });
@@ -319,7 +319,7 @@ test('anybody can look up who has a nick, and operators who is who', () => {
     `key: ${keyFor(BOB)}`,
   ]);
   expect(askInWords(state, keyFor(ALICE), 'accounts')).toEqual([
-    'alice: operator, here',
+    'alice: admin, here',
     `eve: member, has not joined, link open until ${5 + LINK_MS}, invited by robert`,
     'robert: member, muted, here',
   ]);
@@ -332,19 +332,19 @@ test('anybody can look up who has a nick, and operators who is who', () => {
 describe('the author of an event', () => {
   const authorsIn = (world: World) => world.history.filter(({ room }) => room !== AUDIT).map(({ author }) => author);
 
-  test('is a number that stays with the person, and is that of the operator in a kick', () => {
+  test('is a number that stays with the person, and is that of the admin in a kick', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'nick', nick: 'alicia' }, say('lobby', 'hi'));
     world.does(ALICE, { type: 'kick', room: 'lobby', who: 'bob', text: '' });
     expect(authorsIn(world)).toEqual([1, 2, 1, 1, 1]);
   });
 
-  test('is not given out again: not after a guest has left, and not by an older copy of the log', () => {
+  test('is not given out again: not after an anonymous user has left, and not by an older copy of the log', () => {
     const [world, older] = [World.withTwo(), World.withTwo()];
-    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
-    for (const guest of [CAROL, id(0xd)]) {
-      world.open(guest, 'carol', { guest: true });
-      world.does(guest, { type: 'join', room: 'lobby' }, { type: 'depart', text: '' });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
+    for (const anonymous of [CAROL, id(0xd)]) {
+      world.open(anonymous, 'carol', { anonymous: true });
+      world.does(anonymous, { type: 'join', room: 'lobby' }, { type: 'depart', text: '' });
     }
     older.sweep(1000);
     older.open(CAROL, 'carol');

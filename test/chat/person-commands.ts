@@ -1,4 +1,4 @@
-/** Random commands about nicks and devices, commands of operators and of programs, and ways to open a session. */
+/** Random commands about nicks and devices, commands of admins and of programs, and ways to open a session. */
 
 import fc from 'fast-check';
 import { ACCESS_MODES } from '../../src/chat/access';
@@ -10,7 +10,7 @@ import { Pushes } from '../../src/chat/features/push';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { LEVELS } from '../../src/chat/levels';
 import { MIN_LEASE_MS } from '../../src/chat/limits';
-import { ROOM_RULES } from '../../src/chat/rooms';
+import { ROOM_OPTIONS } from '../../src/chat/rooms';
 import type { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
 import { code, id } from './world';
@@ -35,7 +35,7 @@ export function opens(sessions: readonly SessionId[], nick: fc.Arbitrary<string>
     code: fc.oneof(fc.constant(''), hash),
     nick,
     named: fc.constantFrom(false, false, true),
-    guest: fc.constantFrom(false, false, false, true),
+    anonymous: fc.constantFrom(false, false, false, true),
     server: fc.constantFrom(1, 2),
     attachment: fc.constantFrom('one', 'two'),
     resume: fc.constantFrom(false, false, true),
@@ -85,13 +85,13 @@ export function personCommands(
   return fc.oneof(
     fc.record({ type: fc.constant('kick' as const), room, who, text }),
     fc.record({
-      type: fc.constantFrom('appoint' as const, 'silence' as const, 'let-speak' as const),
+      type: fc.constantFrom('set-moderator' as const, 'silence' as const, 'let-speak' as const),
       room,
       who,
       on: fc.boolean(),
     }),
-    fc.record({ type: fc.constant('ask-in' as const), room, nick: who }),
-    fc.record({ type: fc.constant('set-rule' as const), room, rule: fc.constantFrom(...ROOM_RULES), on: fc.boolean() }),
+    fc.record({ type: fc.constant('invite-to-room' as const), room, nick: who }),
+    fc.record({ type: fc.constant('set-room-option' as const), room, rule: fc.constantFrom(...ROOM_OPTIONS), on: fc.boolean() }),
     fc.record({ type: fc.constant('tags' as const), room, text, next: fc.boolean() }),
     fc.record({
       type: fc.constant('tags' as const),
@@ -107,7 +107,7 @@ export function personCommands(
       kind: fc.constant('message' as const),
     }),
     fc.record({ type: fc.constant('depart' as const), text }),
-    fc.record({ type: fc.constant('role' as const), who, role: fc.constantFrom('operator', 'member') }),
+    fc.record({ type: fc.constant('role' as const), who, role: fc.constantFrom('admin', 'member') }),
     fc.record({ type: fc.constant('recover' as const), nick: who, code: hash }),
     fc.record({ type: fc.constant('remove-person' as const), who, text }),
     fc.record({ type: fc.constant('remove-with-invitees' as const), who, text, confirmed: fc.boolean() }),
@@ -132,7 +132,7 @@ export function personCommands(
 const lockName = fc.constantFrom('staging', 'Staging', 'prod');
 const claim = fc.constantFrom('', 'job');
 
-/** Bots, hooks, consumers, keys and locks. Here `from` and `to` of an `advance` count from where its consumer is: see `fitted`. */
+/** Bots, webhooks, consumers, keys and locks. Here `from` and `to` of an `advance` count from where its consumer is: see `fitted`. */
 export function programCommands(
   nick: fc.Arbitrary<string>,
   room: fc.Arbitrary<string>,
@@ -158,7 +158,7 @@ export function programCommands(
     })
     .map((one) => ({ ...one, leaseMs: one.claim === '' ? 0 : MIN_LEASE_MS }));
   const add = fc.record({
-    type: fc.constantFrom('add-bot' as const, 'add-hook' as const),
+    type: fc.constantFrom('add-bot' as const, 'add-webhook' as const),
     nick: bot,
     room,
     renew: fc.boolean(),
@@ -168,7 +168,7 @@ export function programCommands(
     add,
     fc.record({ type: fc.constantFrom('remove-bot' as const, 'take-over-bot' as const), nick: bot }),
     fc.record({ type: fc.constant('set-bot-budget' as const), nick: bot, own: fc.boolean() }),
-    fc.record({ type: fc.constant('ask-in' as const), room, nick: bot }),
+    fc.record({ type: fc.constant('invite-to-room' as const), room, nick: bot }),
     {
       weight: 2,
       arbitrary: fc.record({
@@ -232,9 +232,9 @@ export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<Pers
   const rescue = fc.record({ nick, code: hash });
   const rules = fc.record({
     mode: fc.constantFrom(...ACCESS_MODES),
-    firstOperator: key,
+    firstAdmin: key,
     unlimited: fc.subarray([...SPARE_KEYS]),
-    guests: fc.boolean(),
+    anonymousUsers: fc.boolean(),
   });
   return fc.oneof(
     fc.record({ type: fc.constant('rescue' as const), rescue, audited: fc.constantFrom(0, 0, 1) }),

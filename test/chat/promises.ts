@@ -1,4 +1,4 @@
-/** What holds after each round of any log that began with an operator. Found from people and rooms, not from the tables of the state. */
+/** What holds after each round of any log that began with an admin. Found from people and rooms, not from the tables of the state. */
 
 import { Locks } from '../../src/chat/features/locks';
 import { Pushes } from '../../src/chat/features/push';
@@ -17,8 +17,8 @@ export function brokenPromises(state: ChatState): readonly string[] {
     taken.add(what);
   };
   const people = [...state.people.values()];
-  const operators = people.filter((one) => one.role === 'operator' && one.state === 'active');
-  promise(operators.length > 0 && operators.length === state.operators.size, 'there is an operator');
+  const admins = people.filter((one) => one.role === 'admin' && one.state === 'active');
+  promise(admins.length > 0 && admins.length === state.admins.size, 'there is an admin');
   for (const { key, nick, state: now, devices, revoked, rooms, code } of people) {
     for (const skeleton of new Set(skeletonsOf(nick))) once(`a nick like ${skeleton}`);
     promise(state.nicks.holderOf(nick) === key, `the nick ${nick} leads to its person`);
@@ -33,14 +33,14 @@ export function brokenPromises(state: ChatState): readonly string[] {
   }
   for (const { nick, role, devices, rooms, inviter, code } of people.filter(isBot)) {
     const owner = state.people.get(inviter);
-    promise(owner && !isBot(owner) && owner.role !== 'guest', `${nick} belongs to a member`);
+    promise(owner && !isBot(owner) && owner.role !== 'anonymous', `${nick} belongs to a member`);
     promise(devices.length <= 1 && code === '', `${nick} has only its token`);
     promise(devices.length === 0 || owner?.state === 'active', `the token of ${nick} has ended with its owner`);
-    promise(role === 'bot' || rooms.size <= 1, `the hook ${nick} has one room`);
+    promise(role === 'bot' || rooms.size <= 1, `the webhook ${nick} has one room`);
     for (const room of role === 'bot' && devices.length > 0 ? rooms.keys() : []) {
-      const isPrivate = state.roomsByKey.get(room)?.rules.includes('invite-only');
+      const isPrivate = state.roomsByKey.get(room)?.options.includes('invite-only');
       promise(
-        !isPrivate || owner?.rooms.has(room) || owner?.role === 'operator',
+        !isPrivate || owner?.rooms.has(room) || owner?.role === 'admin',
         `${nick} reads only what its owner may`,
       );
     }

@@ -21,9 +21,9 @@ const [GATEWAY, OTHER_GATEWAY, PHONE] = [id(0xd00), id(0xd01), id(0xf0)];
 const AS_GATEWAY = { key: keyFor(GATEWAY), visit: 'reading' } as const;
 const SEND: Command = { type: 'send-pushes', vapid: VAPID, position: 0 };
 
-/** A closed cluster, of which Alice is the operator. */
+/** A closed cluster, of which Alice is the admin. */
 function withSender(): World {
-  const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { mode: 'closed', doorKey: keyFor(GATEWAY) });
+  const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { mode: 'closed', gatewayKey: keyFor(GATEWAY) });
   world.open(GATEWAY, '', AS_GATEWAY);
   world.does(GATEWAY, SEND);
   return world;
@@ -54,7 +54,7 @@ describe('the sender', () => {
   test('with a new secret ends all subscriptions, and the old one can do nothing more', () => {
     const world = withSender();
     world.does(BOB, subscribing('one'));
-    world.governedBy(ALICE, { doorKey: keyFor(OTHER_GATEWAY) }).open(OTHER_GATEWAY, '', { visit: 'reading' });
+    world.governedBy(ALICE, { gatewayKey: keyFor(OTHER_GATEWAY) }).open(OTHER_GATEWAY, '', { visit: 'reading' });
     expect(verdicts(world.does(GATEWAY, SEND))).toEqual(['not-allowed']);
     world.does(OTHER_GATEWAY, { ...SEND, vapid: 'another' });
     expect([world.state.table(Pushes).size, verdicts(world.does(BOB, subscribing('one')))]).toEqual([
@@ -108,11 +108,11 @@ describe('a subscription', () => {
     expect(positions()).toHaveLength(MAX_CALLS);
   });
 
-  test('beyond the most of a cluster is only for operators', () => {
+  test('beyond the most of a cluster is only for admins', () => {
     const world = withSender();
     const subscribe = (session: string, count: number) =>
       verdicts(world.does(session, ...Array.from({ length: count }, (_, at) => subscribing(`n${at}`))));
-    world.governedBy(ALICE, { doorKey: keyFor(GATEWAY) });
+    world.governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) });
     for (let at = 0; at < MAX_SUBSCRIPTIONS / MAX_SUBSCRIPTIONS_OF_ONE; at += 1) {
       world.open(id(0x1000 + at), `n${at}`);
       subscribe(id(0x1000 + at), MAX_SUBSCRIPTIONS_OF_ONE);

@@ -16,7 +16,7 @@ function retain(room: string, limits: Partial<Retention>): Command {
   return { type: 'retain', room, ageMs: 0, count: 0, bytes: 0, confirmed: true, ...limits };
 }
 
-/** Alice, who is an operator, and Bob, who is not, both in the lobby. */
+/** Alice, who is an admin, and Bob, who is not, both in the lobby. */
 function governed(limits = {}): World {
   return World.withTwo(limits).governedBy(ALICE);
 }
@@ -68,11 +68,11 @@ describe('the command', () => {
     expect(retentionText(roomOf(world).retention)).toBe(text);
   });
 
-  test('is refused if the room has operators and one is none of them', () => {
+  test('is refused if the room has moderators and one is none of them', () => {
     const world = governed(LIMITS);
     const before = roomOf(world).retention;
     const applied = world.does(BOB, retain('lobby', { count: 10 }), retain('lobby', {}));
-    expect([verdicts(applied), applied.events]).toEqual([['not-operator', 'not-operator'], []]);
+    expect([verdicts(applied), applied.events]).toEqual([['missing-role', 'missing-role'], []]);
     expect(roomOf(world).retention).toEqual(before);
   });
 

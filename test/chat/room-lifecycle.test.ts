@@ -1,7 +1,7 @@
 /** Making a room on purpose, renaming, archiving and deleting it, and the rooms that new people start in. */
 
 import type { Command } from '../../src/chat/commands';
-import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomRule } from '../../src/chat/rooms';
+import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomOption } from '../../src/chat/rooms';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { ask, listRooms } from './queries';
@@ -11,7 +11,7 @@ const CAROL = id(0xc);
 const join = (room: string, create?: boolean): Command => ({ type: 'join', room, create });
 const rename = (room: string, name: string): Command => ({ type: 'rename-room', room, name });
 const erase = (room: string, confirmed = true): Command => ({ type: 'delete-room', room, confirmed });
-const rule = (room: string, name: RoomRule, on = true): Command => ({ type: 'set-rule', room, rule: name, on });
+const option = (room: string, name: RoomOption, on = true): Command => ({ type: 'set-room-option', room, option: name, on });
 const namesOf = (rows: readonly { readonly name: string }[] = []) => rows.map(({ name }) => name);
 
 test('a join can insist on a room that is there, or on a new one', () => {
@@ -35,7 +35,7 @@ test.each([
   ['staf', []],
 ])('whoever asks for the room %s may have meant %j', (name, meant) => {
   const world = World.withTwo();
-  world.does(ALICE, join('staff'), rule('staff', 'invite-only'));
+  world.does(ALICE, join('staff'), option('staff', 'invite-only'));
   expect(namesOf(ask(world.state, keyFor(BOB), 'similar', name))).toEqual(meant);
 });
 
@@ -58,7 +58,7 @@ describe('a renamed room', () => {
 
   test('does not tell its new name to those who may not join', () => {
     const world = World.withTwo();
-    world.does(ALICE, join('staff'), rule('staff', 'invite-only'), rename('staff', 'layoffs'));
+    world.does(ALICE, join('staff'), option('staff', 'invite-only'), rename('staff', 'layoffs'));
     expect(world.join(BOB, 'staff').outcomes[0]?.refusal?.message).toBe('#staff is only for people who were invited');
   });
 
@@ -75,7 +75,7 @@ describe('a renamed room', () => {
     ['another renamed one', rename('attic', 'lobby')],
   ])('gives its old name to %s only if somebody who runs it says so', (_, takeOver) => {
     const world = World.withTwo();
-    world.does(BOB, join('attic'), { type: 'appoint', room: 'attic', who: 'alice', on: true });
+    world.does(BOB, join('attic'), { type: 'set-moderator', room: 'attic', who: 'alice', on: true });
     world.does(ALICE, join('attic'), say('lobby', 'old'), rename('lobby', 'hall'));
     expect([BOB, ALICE].flatMap((who) => verdicts(world.does(who, takeOver)))).toEqual(['room-exists', 'ok']);
     expect(world.say(ALICE, 'lobby', 'new').events).toMatchObject([
@@ -92,9 +92,9 @@ describe('a renamed room', () => {
   });
 });
 
-test('an archived room can be read and joined, is listed apart, and takes no post, not even of an operator', () => {
+test('an archived room can be read and joined, is listed apart, and takes no post, not even of an admin', () => {
   const world = World.withTwo().governedBy(ALICE);
-  world.does(ALICE, say('lobby', 'last'), rule('lobby', 'archived'));
+  world.does(ALICE, say('lobby', 'last'), option('lobby', 'archived'));
   const posts: readonly Command[] = [
     say('lobby', 'x'),
     { type: 'topic', room: 'lobby', text: 'x' },
@@ -106,22 +106,22 @@ test('an archived room can be read and joined, is listed apart, and takes no pos
   expect([lists(), mayRead(world.state, keyFor(CAROL), 'lobby')]).toEqual([[[], ['lobby']], true]);
   world.open(CAROL, 'carol');
   expect(verdicts(world.join(CAROL, 'lobby'))).toEqual(['ok']);
-  world.does(ALICE, rule('lobby', 'archived', false));
+  world.does(ALICE, option('lobby', 'archived', false));
   expect([lists(), verdicts(world.say(BOB, 'lobby', 'x'))]).toEqual([[['lobby'], []], ['ok']]);
 });
 
-test('in a room without operators, nobody makes themselves one, or deletes its lines', () => {
+test('in a room without moderators, nobody makes themselves one, or deletes its lines', () => {
   const world = World.withTwo();
-  world.does(ALICE, say('lobby', 'hi'), { type: 'appoint', room: 'lobby', who: 'alice', on: false });
+  world.does(ALICE, say('lobby', 'hi'), { type: 'set-moderator', room: 'lobby', who: 'alice', on: false });
   const retain: Command = { type: 'retain', room: 'lobby', ageMs: 1, count: 0, bytes: 0, confirmed: true };
-  const done = world.does(BOB, { type: 'appoint', room: 'lobby', who: 'bob', on: true }, erase('lobby'), retain);
-  expect(verdicts(done)).toEqual(['not-operator', 'not-operator', 'not-operator']);
+  const done = world.does(BOB, { type: 'set-moderator', room: 'lobby', who: 'bob', on: true }, erase('lobby'), retain);
+  expect(verdicts(done)).toEqual(['missing-role', 'missing-role', 'missing-role']);
 });
 
 describe('a deleted room', () => {
   test('that was private is made again only on purpose, as a script would make it public', () => {
     const world = World.withTwo();
-    world.does(BOB, join('keys'), rule('keys', 'invite-only'), say('keys', 'x'), rename('keys', 'safe'), erase('safe'));
+    world.does(BOB, join('keys'), option('keys', 'invite-only'), say('keys', 'x'), rename('keys', 'safe'), erase('safe'));
     const done = world.does(BOB, join('keys'), join('safe'), join('safe', true), join('safe'));
     expect(verdicts(done)).toEqual(['no-such-room', 'no-such-room', 'ok', 'ok']);
   });
@@ -151,52 +151,52 @@ describe('a deleted room', () => {
     expect(world.state.roomNamed('lobby')).toMatchObject({
       lines: 0,
       members: [keyFor(BOB)],
-      operators: [keyFor(BOB)],
+      moderators: [keyFor(BOB)],
     });
     expect(world.say(BOB, 'lobby', 'first').events).toMatchObject([{ index: 1 }]);
   });
 });
 
 test.each([
-  ['has no operators', { type: 'appoint', room: 'lobby', who: 'alice', on: false }],
-  ['new people start in', rule('lobby', 'auto-join')],
-] as const)('only operators of the cluster rename, archive or delete a room that %s', (_, command) => {
+  ['has no moderators', { type: 'set-moderator', room: 'lobby', who: 'alice', on: false }],
+  ['new people start in', option('lobby', 'auto-join')],
+] as const)('only admins rename, archive or delete a room that %s', (_, command) => {
   const world = World.withTwo().governedBy(BOB);
   world.does(BOB, command);
-  const done = world.does(ALICE, rename('lobby', 'hall'), rule('lobby', 'archived'), erase('lobby'));
-  expect(verdicts(done)).toEqual(Array(3).fill('not-operator'));
+  const done = world.does(ALICE, rename('lobby', 'hall'), option('lobby', 'archived'), erase('lobby'));
+  expect(verdicts(done)).toEqual(Array(3).fill('missing-role'));
   expect(verdicts(world.does(BOB, rename('lobby', 'hall'), erase('hall')))).toEqual(['ok', 'ok']);
   expect(world.state.autoJoinRooms).toEqual([]);
 });
 
 describe('the rooms that new people start in', () => {
-  test('are joined with the first device of a member, and by no guest', () => {
-    const world = World.withTwo({ sessions: 100 }).governedBy(ALICE, { guests: true });
-    world.does(ALICE, rule('lobby', 'auto-join'), { type: 'invite-person', nick: 'eve', code: code('eve') });
+  test('are joined with the first device of a member, and by no anonymous user', () => {
+    const world = World.withTwo({ sessions: 100 }).governedBy(ALICE, { anonymousUsers: true });
+    world.does(ALICE, option('lobby', 'auto-join'), { type: 'invite-person', nick: 'eve', code: code('eve') });
     const joins = (...open: Parameters<World['open']>) =>
       told(world.open(...open)).filter((one) => one.startsWith('join'));
     expect(joins(id(1), '', { code: code('eve') })).toEqual(['join lobby eve']);
-    expect([joins(id(2), 'sam'), joins(id(3), 'gus', { guest: true })]).toEqual([['join lobby sam'], []]);
+    expect([joins(id(2), 'sam'), joins(id(3), 'gus', { anonymous: true })]).toEqual([['join lobby sam'], []]);
     world.does(id(1), { type: 'leave', room: 'lobby', text: '' }, { type: 'invite', code: code('phone') });
     expect(joins(id(4), '', { code: code('phone') })).toEqual([]);
   });
 
   test('are neither private nor archived, and only so many', () => {
     const world = World.withTwo({ roomsPerPerson: 100, rooms: 100 }).governedBy(ALICE);
-    const [closed, start] = [rule('lobby', 'invite-only'), rule('lobby', 'auto-join')];
+    const [closed, start] = [option('lobby', 'invite-only'), option('lobby', 'auto-join')];
     const done = world.does(
       ALICE,
       closed,
       start,
-      rule('lobby', 'invite-only', false),
+      option('lobby', 'invite-only', false),
       start,
       closed,
-      rule('lobby', 'archived'),
+      option('lobby', 'archived'),
     );
     expect(verdicts(done)).toEqual(['ok', 'bad-room', 'ok', 'ok', 'bad-room', 'bad-room']);
     const more = Array.from(
       { length: MAX_AUTO_JOINED },
-      (_, at) => verdicts(world.does(ALICE, join(`r${at}`), rule(`r${at}`, 'auto-join')))[1],
+      (_, at) => verdicts(world.does(ALICE, join(`r${at}`), option(`r${at}`, 'auto-join')))[1],
     );
     expect(more).toEqual([...Array(MAX_AUTO_JOINED - 1).fill('ok'), 'list-full']);
   });

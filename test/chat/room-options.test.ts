@@ -1,4 +1,4 @@
-/** What operators of a room may do there, and others may not. */
+/** What moderators of a room may do there, and others may not. */
 
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
@@ -11,7 +11,7 @@ import { ask, askInWords, listInvited, listMembers, listRooms } from './queries'
 import { ALICE, BOB, code, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
-const op = (who: string, on = true): Command => ({ type: 'appoint', room: 'lobby', who, on });
+const op = (who: string, on = true): Command => ({ type: 'set-moderator', room: 'lobby', who, on });
 const quiet = (who: string, on = true): Command => ({ type: 'silence', room: 'lobby', who, on });
 const topic: Command = { type: 'topic', room: 'lobby', text: 'tea' };
 const kick = (who: string, text = ''): Command => ({ type: 'kick', room: 'lobby', who, text });
@@ -25,37 +25,37 @@ function three(): World {
   return world;
 }
 
-test('whoever creates a room is its operator, and others may not change or moderate it', () => {
+test('whoever creates a room is its moderator, and others may not change or moderate it', () => {
   const world = three();
-  expect(listMembers(world.state, 'lobby').map(({ name, operator }) => [name, operator])).toEqual([
+  expect(listMembers(world.state, 'lobby').map(({ name, moderator }) => [name, moderator])).toEqual([
     ['alice', true],
     ['bob', false],
     ['carol', false],
   ]);
   const commands = [topic, keep, op('bob'), quiet('alice'), kick('carol')];
-  expect(verdicts(world.does(BOB, ...commands))).toEqual(commands.map(() => 'not-operator'));
+  expect(verdicts(world.does(BOB, ...commands))).toEqual(commands.map(() => 'missing-role'));
   const { refusal } = world.does(BOB, topic).outcomes[0] ?? {};
-  expect(refusal?.message).toBe('only operators of #lobby (alice) may set the topic');
+  expect(refusal?.message).toBe('only moderators of #lobby (alice) may set the topic');
   expect(verdicts(world.does(ALICE, topic, keep))).toEqual(['ok', 'ok']);
 });
 
-test('an operator names others, and takes that back', () => {
+test('a moderator names others, and takes that back', () => {
   const world = three();
-  expect(told(world.does(ALICE, op('BOB')))).toEqual(['operator lobby bob: alice']);
+  expect(told(world.does(ALICE, op('BOB')))).toEqual(['moderator lobby bob: alice']);
   expect(told(world.does(ALICE, op('bob')))).toEqual([]);
   expect(verdicts(world.does(BOB, topic))).toEqual(['ok']);
-  expect(told(world.does(BOB, op('alice', false)))).toEqual(['no-operator lobby alice: bob']);
-  expect(verdicts(world.does(ALICE, topic))).toEqual(['not-operator']);
+  expect(told(world.does(BOB, op('alice', false)))).toEqual(['no-moderator lobby alice: bob']);
+  expect(verdicts(world.does(ALICE, topic))).toEqual(['missing-role']);
   expect(verdicts(world.does(BOB, op('nobody')))).toEqual(['no-such-person']);
 });
 
-test('an operator mutes and removes people there, and nowhere else', () => {
+test('a moderator mutes and removes people there, and nowhere else', () => {
   const world = three();
   world.does(ALICE, { type: 'join', room: 'attic' });
   world.join(BOB, 'attic');
   expect(told(world.does(ALICE, quiet('bob')))).toEqual(['mute lobby bob: alice']);
   const { refusal } = world.say(BOB, 'lobby', 'x').outcomes[0] ?? {};
-  expect(refusal).toEqual({ code: 'muted', message: 'an operator of #lobby has muted you there' });
+  expect(refusal).toEqual({ code: 'muted', message: 'a moderator of #lobby has muted you there' });
   expect(verdicts(world.say(BOB, 'attic', 'x'))).toEqual(['ok']);
   expect(told(world.does(BOB, { type: 'leave', room: 'lobby', text: 'x' }))).toEqual(['leave lobby bob']);
   world.join(BOB, 'lobby');
@@ -67,13 +67,13 @@ test('an operator mutes and removes people there, and nowhere else', () => {
     'not-in-room',
     'ok',
   ]);
-  // Only what operators of the cluster do is on record.
+  // Only what admins do is on record.
   expect(world.history.some(({ kind }) => kind === 'audit')).toBe(false);
 });
 
-test('a room has so many operators, and mutes so many people, and nobody drops off these lists', () => {
+test('a room has so many moderators, and mutes so many people, and nobody drops off these lists', () => {
   const world = World.withTwo({ sessions: 100, people: 100 });
-  const others = Array.from({ length: 64 }, (_, at) => `guest-${at}`);
+  const others = Array.from({ length: 64 }, (_, at) => `anonymous-${at}`);
   for (const [at, nick] of others.entries()) world.open(id(1000 + at), nick);
   const all = (command: (nick: string) => Command) => verdicts(world.does(ALICE, ...others.map(command)));
   expect(all((nick) => op(nick))).toEqual([...others.slice(1).map(() => 'ok'), 'list-full']);
@@ -83,21 +83,21 @@ test('a room has so many operators, and mutes so many people, and nobody drops o
   expect(verdicts(world.does(ALICE, topic))).toEqual(['ok']);
 });
 
-test('operators of the cluster are operators everywhere', () => {
+test('admins are moderators everywhere', () => {
   const world = three().governedBy(CAROL);
   expect(verdicts(world.does(CAROL, topic, op('bob'), quiet('alice')))).toEqual(['ok', 'ok', 'ok']);
 });
 
-test('if all operators of a room are gone, everybody in it may do what can be undone, until the cluster names one', () => {
+test('if all moderators of a room are gone, everybody in it may do what can be undone, until the cluster names one', () => {
   const world = three().governedBy(ALICE);
   world.does(ALICE, op('alice', false));
-  expect(verdicts(world.does(BOB, topic, op('bob')))).toEqual(['ok', 'not-operator']);
+  expect(verdicts(world.does(BOB, topic, op('bob')))).toEqual(['ok', 'missing-role']);
   world.does(ALICE, op('bob'));
-  expect(verdicts(world.does(CAROL, topic))).toEqual(['not-operator']);
+  expect(verdicts(world.does(CAROL, topic))).toEqual(['missing-role']);
 });
 
-const isPrivate = (on: boolean): Command => ({ type: 'set-rule', room: 'lobby', rule: 'invite-only', on });
-const askIn = (nick: string): Command => ({ type: 'ask-in', room: 'lobby', nick });
+const isPrivate = (on: boolean): Command => ({ type: 'set-room-option', room: 'lobby', option: 'invite-only', on });
+const inviteToRoom = (nick: string): Command => ({ type: 'invite-to-room', room: 'lobby', nick });
 const joinLobby: Command = { type: 'join', room: 'lobby' };
 
 test('a private room lets in only whoever was there or is invited, and hides itself from everybody else', () => {
@@ -108,27 +108,27 @@ test('a private room lets in only whoever was there or is invited, and hides its
     const rooms = ask(world.state, key, 'whois', 'alice')?.[0]?.rooms.join();
     return [listRooms(world.state, key).length, rooms, mayRead(world.state, key, 'lobby')];
   };
-  expect(verdicts(world.does(BOB, isPrivate(true)))).toEqual(['not-operator']);
-  expect(told(world.does(ALICE, isPrivate(true), isPrivate(true)))).toEqual(['rule lobby alice: invite-only']);
+  expect(verdicts(world.does(BOB, isPrivate(true)))).toEqual(['missing-role']);
+  expect(told(world.does(ALICE, isPrivate(true), isPrivate(true)))).toEqual(['option lobby alice: invite-only']);
   expect([seenBy(CAROL), seenBy(BOB)]).toEqual([
     [0, '', false],
     [1, 'lobby', true],
   ]);
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['invite-only']);
-  expect(verdicts(world.does(BOB, askIn('carol')))).toEqual(['not-operator']);
+  expect(verdicts(world.does(BOB, inviteToRoom('carol')))).toEqual(['missing-role']);
 
-  const invited = world.does(ALICE, askIn('carol'));
+  const invited = world.does(ALICE, inviteToRoom('carol'));
   expect(invited.events).toMatchObject([{ kind: 'invitation', nick: 'alice', text: 'lobby', index: 1 }]);
   expect(invited.audiences[0]?.toSorted()).toEqual([ALICE, CAROL].map(keyFor).toSorted());
   expect(seenBy(CAROL)).toEqual([0, '', false]);
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['ok']);
   expect(seenBy(CAROL)).toEqual([1, 'lobby', true]);
-  expect(verdicts(world.does(ALICE, askIn('carol'), askIn('nobody')))).toEqual(['already-in-room', 'no-such-person']);
+  expect(verdicts(world.does(ALICE, inviteToRoom('carol'), inviteToRoom('nobody')))).toEqual(['already-in-room', 'no-such-person']);
 
   // Whoever is removed needs another invitation.
   world.does(ALICE, kick('carol'));
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['invite-only']);
-  expect(told(world.does(ALICE, isPrivate(false)))).toEqual(['no-rule lobby alice: invite-only']);
+  expect(told(world.does(ALICE, isPrivate(false)))).toEqual(['no-option lobby alice: invite-only']);
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['ok']);
 });
 
@@ -136,12 +136,12 @@ describe('a private room', () => {
   const leave: Command = { type: 'leave', room: 'lobby', text: '' };
   const invitedOf = ({ state }: World) => askInWords(state, keyFor(ALICE), 'invited', 'lobby');
 
-  test('lists who may join, and an operator can withdraw that', () => {
+  test('lists who may join, and a moderator can withdraw that', () => {
     const world = three();
     world.does(ALICE, op('carol'), isPrivate(true));
     for (const who of [BOB, CAROL]) world.does(who, leave);
     expect(verdicts(world.does(BOB, joinLobby))).toEqual(['invite-only']);
-    world.does(ALICE, askIn('bob'));
+    world.does(ALICE, inviteToRoom('bob'));
     expect(invitedOf(world)).toEqual(['@carol', 'bob']);
     expect(told(world.does(ALICE, kick('bob'), kick('carol')))).toEqual([
       expect.stringMatching(/^uninvited lobby bob: alice/),
@@ -155,12 +155,12 @@ describe('a private room', () => {
     const nick = fc.constantFrom('alice', 'bob', 'carol');
     const command = fc.oneof(
       fc.constantFrom<Command>(joinLobby, joinLobby, leave, isPrivate(true), isPrivate(false), say('lobby', 'x')),
-      nick.chain((who) => fc.constantFrom(askIn(who), kick(who), op(who), op(who, false))),
+      nick.chain((who) => fc.constantFrom(inviteToRoom(who), kick(who), op(who), op(who, false))),
       nick.chain((who) =>
         fc.constantFrom<Command>(
           { type: 'remove-person', who, text: '' },
           { type: 'recover', nick: who, code: code(who) },
-          { type: 'set-rule', room: 'lobby', rule: 'archived', on: who === 'bob' },
+          { type: 'set-room-option', room: 'lobby', option: 'archived', on: who === 'bob' },
         ),
       ),
     );
@@ -170,7 +170,7 @@ describe('a private room', () => {
         const world = three().governedBy(CAROL);
         const { state } = world;
         world.does(ALICE, isPrivate(true));
-        const isClosed = () => state.roomsByKey.get('lobby')?.rules.includes('invite-only');
+        const isClosed = () => state.roomsByKey.get('lobby')?.options.includes('invite-only');
         for (const [who, step] of steps) {
           const isShown = listInvited(state, 'lobby').some(({ name }) => name === state.nickOf(keyFor(who)));
           const mayJoin = !isClosed() || isShown || who === CAROL;
@@ -188,25 +188,25 @@ describe('a private room', () => {
   });
 });
 
-test('anybody in an open room may invite others, and its operators may let everybody set the topic', () => {
+test('anybody in an open room may invite others, and its moderators may let everybody set the topic', () => {
   const world = World.withTwo();
   world.open(CAROL, 'carol');
-  expect(verdicts(world.does(BOB, askIn('carol'), topic))).toEqual(['ok', 'not-operator']);
-  expect(verdicts(world.does(CAROL, askIn('bob')))).toEqual(['not-in-room']);
-  world.does(ALICE, { type: 'set-rule', room: 'lobby', rule: 'free-topic', on: true });
+  expect(verdicts(world.does(BOB, inviteToRoom('carol'), topic))).toEqual(['ok', 'missing-role']);
+  expect(verdicts(world.does(CAROL, inviteToRoom('bob')))).toEqual(['not-in-room']);
+  world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'free-topic', on: true });
   expect(verdicts(world.does(BOB, topic))).toEqual(['ok']);
 });
 
-test('a guest who departs is gone at once, and everybody else only closes the session', () => {
+test('an anonymous user who departs is gone at once, and everybody else only closes the session', () => {
   const world = World.withTwo();
-  world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
-  world.open(CAROL, 'carol', { guest: true });
+  world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
+  world.open(CAROL, 'carol', { anonymous: true });
   world.join(CAROL, 'lobby');
-  const guest = world.state.personOf(keyFor(CAROL));
+  const anonymous = world.state.personOf(keyFor(CAROL));
   world.does(CAROL, { type: 'nick', nick: 'caro' });
   expect(world.state.nicks.holderOf('carol')).toBeUndefined();
   expect(told(world.does(CAROL, { type: 'depart', text: 'bye' }))).toEqual(['quit lobby caro: bye']);
-  expect([world.state.nicks.holderOf('caro'), world.state.people.has(guest)]).toEqual([undefined, false]);
+  expect([world.state.nicks.holderOf('caro'), world.state.people.has(anonymous)]).toEqual([undefined, false]);
   expect(told(world.does(BOB, { type: 'depart', text: 'bye' }))).toEqual([]);
   expect([world.state.sessions.has(BOB), listMembers(world.state, 'lobby').length]).toEqual([false, 2]);
 });
@@ -233,11 +233,11 @@ test('tags are events and no lines, in rooms and in conversations', () => {
 
 test('people are found by a mask of their nicks while they are here', () => {
   const world = World.withTwo();
-  world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
-  world.open(CAROL, 'carol', { guest: true });
+  world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
+  world.open(CAROL, 'carol', { anonymous: true });
   const found = (mask: string) => askInWords(world.state, keyFor(BOB), 'people', mask);
-  expect(found('')).toEqual(['alice', 'bob', 'carol (guest)']);
-  expect([found('*L*'), found('?ob'), found('o*')]).toEqual([['alice', 'carol (guest)'], ['bob'], []]);
+  expect(found('')).toEqual(['alice', 'bob', 'carol (anonymous)']);
+  expect([found('*L*'), found('?ob'), found('o*')]).toEqual([['alice', 'carol (anonymous)'], ['bob'], []]);
   world.detach(ALICE);
   expect(found('alice')).toEqual([]);
 });
@@ -252,14 +252,14 @@ test.each([
   ['a', 'ab', false],
 ])('the mask %j and the text %j: %s', (mask, text, fits) => expect(matches(mask, text)).toBe(fits));
 
-test('in a moderated room only operators and speakers post', () => {
+test('in a moderated room only moderators and speakers post', () => {
   const world = three();
   const speaks = (who: string, on = true): Command => ({ type: 'let-speak', room: 'lobby', who, on });
-  world.does(ALICE, { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true });
+  world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true });
   expect(told(world.does(ALICE, speaks('bob')))).toEqual(['speaker lobby bob: alice']);
   const all = () => [ALICE, BOB, CAROL].flatMap((one) => verdicts(world.say(one, 'lobby', 'x')));
   expect(all()).toEqual(['ok', 'ok', 'muted']);
-  expect(listMembers(world.state, 'lobby').map(({ operator, speaker }) => [operator, speaker])).toEqual([
+  expect(listMembers(world.state, 'lobby').map(({ moderator, speaker }) => [moderator, speaker])).toEqual([
     [true, false],
     [false, true],
     [false, false],

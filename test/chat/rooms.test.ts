@@ -203,8 +203,8 @@ describe('people can look up', () => {
     const world = World.withTwo();
     world.detach(ALICE);
     expect(listMembers(world.state, 'lobby')).toEqual([
-      { name: 'alice', online: false, away: '', operator: true, guest: false, bot: false, speaker: false, person: 1 },
-      { name: 'bob', online: true, away: '', operator: false, guest: false, bot: false, speaker: false, person: 2 },
+      { name: 'alice', online: false, away: '', moderator: true, anonymous: false, bot: false, speaker: false, person: 1 },
+      { name: 'bob', online: true, away: '', moderator: false, anonymous: false, bot: false, speaker: false, person: 2 },
     ]);
     expect(listMembers(world.state, 'nowhere')).toEqual([]);
   });
@@ -222,7 +222,7 @@ describe('people can look up', () => {
     expect(askInWords(world.state, keyFor(ALICE), 'whois', 'BOB')).toEqual([
       'nick: bob',
       `key: ${keyFor(BOB)}`,
-      'operator: no',
+      'admin: no',
       'state: here',
       'rooms: lobby',
     ]);

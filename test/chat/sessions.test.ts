@@ -107,7 +107,7 @@ describe('opening a session', () => {
       name: 'alice',
       online: true,
       away: '',
-      operator: true,
+      admin: true,
       person: 1,
     });
   });

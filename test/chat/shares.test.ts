@@ -38,7 +38,7 @@ describe('a round', () => {
 
   test('counts the rooms that an opening joins, too', () => {
     const world = World.withTwo({ roundWork: 6400 }).governedBy(ALICE);
-    const start = (room: string): Command => ({ type: 'set-rule', room, rule: 'auto-join', on: true });
+    const start = (room: string): Command => ({ type: 'set-room-option', room, option: 'auto-join', on: true });
     for (const room of ['lobby', 'attic', 'yard']) world.does(ALICE, join(room), start(room));
     const opens = [1, 2].map((at) => opening(id(at), { key: keyFor(id(1)), nick: `carol${at}` }));
     expect(world.apply(...opens).opened.map(({ nick }) => nick)).toEqual(['carol1']);
@@ -53,7 +53,7 @@ describe('a round', () => {
   });
 
   function opening(session: string, more: Partial<Extract<Entry, { type: 'open' }>>): Entry {
-    const fields = { key: keyFor(ALICE), nick: '', device: '', code: '', named: false, guest: false };
+    const fields = { key: keyFor(ALICE), nick: '', device: '', code: '', named: false, anonymous: false };
     return { type: 'open', session, server: 1, attachment: 'a', resume: false, ...NOTHING_SEEN, ...fields, ...more };
   }
 });
@@ -67,10 +67,10 @@ describe('rooms and conversations', () => {
     expect(verdicts(world.join(ALICE, 'attic'))).toEqual(['ok']);
   });
 
-  test('are begun by guests only while the cluster is half empty, and by operators even when it is full', () => {
+  test('are begun by anonymous users only while the cluster is half empty, and by admins even when it is full', () => {
     const world = World.withTwo({ rooms: 4, sessions: 100 });
-    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyFor(ALICE), guests: true } });
-    world.open(id(1), 'guest', { guest: true });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyFor(ALICE), anonymousUsers: true } });
+    world.open(id(1), 'anonymous', { anonymous: true });
     expect(verdicts(world.join(id(1), 'third'))).toEqual(['too-many-rooms']);
     expect(verdicts(world.does(BOB, join('a'), join('b'), direct('bob')))).toEqual(['ok', 'ok', 'too-many-rooms']);
     expect(verdicts(world.does(ALICE, direct('bob')))).toEqual(['ok']);
@@ -94,7 +94,7 @@ describe('rooms and conversations', () => {
 
   test('stay while new people start in them', () => {
     const world = World.withTwo(LASTING).governedBy(ALICE);
-    world.does(ALICE, join('hall'), { type: 'set-rule', room: 'hall', rule: 'auto-join', on: true }, leave('hall'));
+    world.does(ALICE, join('hall'), { type: 'set-room-option', room: 'hall', option: 'auto-join', on: true }, leave('hall'));
     world.sweep(TEN_MINUTES + 1);
     expect(told(world.open(id(1), 'carol'))).toEqual(['join hall carol']);
   });
@@ -105,7 +105,7 @@ describe('rooms and conversations', () => {
     const { position } = world.state;
     world.sweep(TEN_MINUTES + 1);
     world.join(BOB, 'board');
-    expect(world.state.roomsByKey.get('board')).toMatchObject({ topic: '', operators: [keyFor(BOB)] });
+    expect(world.state.roomsByKey.get('board')).toMatchObject({ topic: '', moderators: [keyFor(BOB)] });
     expect(world.state.floorOf('board')).toBe(position);
   });
 });
@@ -133,17 +133,17 @@ test.each(['x'.repeat(32), 'a'.repeat(33), 'a'.repeat(31), 'A'.repeat(32)])('%s 
   expect(verdicts(done)).toEqual(Array(4).fill('bad-code'));
 });
 
-describe('guests, of whom anybody can be many,', () => {
-  const withGuests = (limits: Partial<ChatLimits>) => {
+describe('anonymous users, of whom anybody can be many,', () => {
+  const withAnonymousUsers = (limits: Partial<ChatLimits>) => {
     const world = World.withTwo({ people: 100, ...limits });
-    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
     return world;
   };
 
   test('have one share of rooms together', () => {
-    const world = withGuests({ foundedPerPerson: 2, sessions: 100 });
+    const world = withAnonymousUsers({ foundedPerPerson: 2, sessions: 100 });
     const joins = [1, 2, 3].map((number) => {
-      world.open(id(number), `guest${number}`, { guest: true });
+      world.open(id(number), `anonymous${number}`, { anonymous: true });
       return verdicts(world.join(id(number), `room${number}`))[0];
     });
     expect(joins).toEqual(['ok', 'ok', 'too-many-rooms']);
@@ -151,17 +151,17 @@ describe('guests, of whom anybody can be many,', () => {
   });
 
   test('leave half of the sessions to members', () => {
-    const world = withGuests({ sessions: 6 });
-    const opens = [true, true, false].map((guest, at) => world.open(id(at + 1), `new${at}`, { guest }).opened[0]);
+    const world = withAnonymousUsers({ sessions: 6 });
+    const opens = [true, true, false].map((anonymous, at) => world.open(id(at + 1), `new${at}`, { anonymous }).opened[0]);
     expect(opens.map((opened) => opened?.refusal?.code)).toEqual([undefined, 'too-many-sessions', undefined]);
   });
 
   test('cannot be pretended by a device of somebody who was removed', () => {
-    const world = World.withTwo().governedBy(ALICE, { guests: true });
+    const world = World.withTwo().governedBy(ALICE, { anonymousUsers: true });
     world.does(BOB, { type: 'invite', code: code('x') });
     world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
-    expect(world.knock(id(1), '', { code: code('x'), guest: true })).toBe('bad-code');
-    expect(world.knock(BOB, 'other', { guest: true })).toBe('removed');
+    expect(world.knock(id(1), '', { code: code('x'), anonymous: true })).toBe('bad-code');
+    expect(world.knock(BOB, 'other', { anonymous: true })).toBe('removed');
   });
 });
 

@@ -20,7 +20,7 @@ import { Pushes } from '../../src/chat/features/push';
 import { ReadMarkers } from '../../src/chat/features/read-markers';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
-import { GUEST_MS } from '../../src/chat/people';
+import { ANONYMOUS_MS } from '../../src/chat/people';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor, NOTHING_SEEN } from '../people';
 import {
@@ -163,7 +163,7 @@ export type Round = { readonly ms: number; readonly entries: readonly Made[] };
 
 export const logs: fc.Arbitrary<readonly Round[]> = fc.array(
   fc.record({
-    ms: fc.constantFrom(0, 0, 0, 1, 1, 30, 600, 600, 3000, 2 * GUEST_MS),
+    ms: fc.constantFrom(0, 0, 0, 1, 1, 30, 600, 600, 3000, 2 * ANONYMOUS_MS),
     entries: fc.array(made, { minLength: 1, maxLength: 3 }),
   }),
   { minLength: 10, maxLength: 60, size: 'max' },
@@ -178,7 +178,7 @@ function open(number: number, called: string, hash = ''): Open {
     code: hash,
     nick: called,
     named: false,
-    guest: false,
+    anonymous: false,
     server: 1,
     attachment: 'one',
     resume: false,
@@ -196,7 +196,7 @@ export function beginning(): readonly Batch[] {
     { type: 'birth', id: id(0xfff) },
     { type: 'version', version: PROTOCOL_VERSION },
     { type: 'limits', limits: LIMITS },
-    { type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyFor(id(1)), doorKey: keyFor(GATEWAY) } },
+    { type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyFor(id(1)), gatewayKey: keyFor(GATEWAY) } },
     open(1, 'ann'),
     open(2, 'bob'),
     { type: 'group', session: id(1), firstSeq: 1, settled: 0, commands: toGroupCommands([join, consume]) },
@@ -226,17 +226,17 @@ export function batchesOf(log: readonly Round[]): readonly Batch[] {
   return batches;
 }
 
-/** If no operator has a session, one comes back. Otherwise little would happen in the rest of the log. */
+/** If no admin has a session, one comes back. Otherwise little would happen in the rest of the log. */
 function wayBack(state: ChatMachine, round: number): readonly Entry[] {
-  if ([...state.sessions.values()].some(({ person }) => state.isOperator(person))) return [];
+  if ([...state.sessions.values()].some(({ person }) => state.isAdmin(person))) return [];
   const rescue = { nick: 'ann', code: code(`round ${round}`) };
   return [timed(state, { type: 'rescue', rescue, audited: 0 }), open(0x100 + round, '', rescue.code)];
 }
 
-/** Once the first session has ended, one of an operator stands in for it; and the latest one for the second. */
+/** Once the first session has ended, one of an admin stands in for it; and the latest one for the second. */
 function standIn(state: ChatMachine, who: SessionId): SessionId {
   const all = state.sessions.has(who) ? [] : [...state.sessions.values()];
-  if (who === id(1)) return all.find(({ person }) => state.isOperator(person))?.id ?? who;
+  if (who === id(1)) return all.find(({ person }) => state.isAdmin(person))?.id ?? who;
   return (who === id(2) && all.at(-1)?.id) || who;
 }
 
@@ -330,7 +330,7 @@ export function lookedUp(state: ChatMachine) {
       sessions: state.sessionsOf(key).map(({ id: session }) => session),
       conversations: [...state.conversations(key)],
       founded: state.foundedBy(key),
-      rights: [state.isOperator(key), state.isFirstOperator(key), state.isUnlimited(key)],
+      rights: [state.isAdmin(key), state.isFirstAdmin(key), state.isUnlimited(key)],
       links: state.linksOf(key),
       locks: state.table(Locks).ofPerson(key),
       invitees: [...state.inviteesOf(key)].sort(),
@@ -342,7 +342,7 @@ export function lookedUp(state: ChatMachine) {
     names: ROOMS.map((name) => state.roomNamed(name)?.key),
     members: [...state.roomsByKey.values()].map(({ members }) => members),
     locksOfRooms: [...state.roomsByKey.keys()].map((key) => state.table(Locks).ofRoom(key)),
-    counts: [state.nicks.size, state.operators.size, state.table(UsedKeys).size],
+    counts: [state.nicks.size, state.admins.size, state.table(UsedKeys).size],
     autoJoinRooms: state.autoJoinRooms,
   };
 }

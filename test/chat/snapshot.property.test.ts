@@ -141,7 +141,7 @@ test('the readable ranges after a position are those where the person was a memb
           ({ room, position }) =>
             position > after &&
             state.roomsByKey.has(room) &&
-            !state.isHook(who) &&
+            !state.isWebhook(who) &&
             state.people.get(who)?.state !== 'removed' &&
             wasIn(state, who, room, position),
         );

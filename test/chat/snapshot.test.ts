@@ -225,7 +225,7 @@ describe('the digest changes even without an event, by', () => {
         code: '',
         nick: '',
         named: false,
-        guest: false,
+        anonymous: false,
         server: 2,
         attachment: 'b',
         resume: true,

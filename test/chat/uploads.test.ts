@@ -63,8 +63,8 @@ test('the link of a file that has its line already is posted as a text', () => {
   ]);
 });
 
-test('sizes and quotas are checked before any piece, and all guests have one quota', () => {
-  const world = World.withTwo().governedBy(id(9), { guests: true });
+test('sizes and quotas are checked before any piece, and all anonymous users have one quota', () => {
+  const world = World.withTwo().governedBy(id(9), { anonymousUsers: true });
   expect(verdicts(world.does(ALICE, upload(1, 0), upload(1, 1001), upload(1, 1, 'other')))).toEqual([
     'bad-file',
     'file-too-large',
@@ -72,10 +72,10 @@ test('sizes and quotas are checked before any piece, and all guests have one quo
   ]);
   const tries = (who: SessionId, ...files: number[]) =>
     files.flatMap((file) => verdicts(world.does(who, upload(file, 1, ''))));
-  world.open(id(1), 'gus', { guest: true });
+  world.open(id(1), 'gus', { anonymous: true });
   expect(tries(id(1), 1, 2)).toEqual(['ok', 'ok']);
   world.does(id(1), { type: 'close' });
-  world.open(id(2), 'gil', { guest: true });
+  world.open(id(2), 'gil', { anonymous: true });
   expect(tries(id(2), 3, 4)).toEqual(['ok', 'over-quota']);
   expect(tries(ALICE, 5, 6)).toEqual(['ok', 'ok']);
   expect(world.does(BOB, upload(7)).outcomes[0]?.refusal?.message).toMatch(

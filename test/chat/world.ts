@@ -50,7 +50,7 @@ export const BOB = id(0xb);
 type OpenFields = Partial<
   Pick<
     Open,
-    'session' | 'nick' | 'key' | 'device' | 'code' | 'named' | 'guest' | 'resume' | 'attachment' | 'visit' | keyof Seen
+    'session' | 'nick' | 'key' | 'device' | 'code' | 'named' | 'anonymous' | 'resume' | 'attachment' | 'visit' | keyof Seen
   >
 >;
 
@@ -128,13 +128,13 @@ export class World {
     const isOver = !more.resume && this.state.hasEnded(this.latest(session));
     if (isOver) this.successors.set(session, id(0x1_0000_0000 + this.round));
     const who = { session: this.latest(session), key: keyFor(session), nick, server: 1, attachment: `${session}-1` };
-    const device = { device: 'laptop', code: '', named: false, guest: false };
+    const device = { device: 'laptop', code: '', named: false, anonymous: false };
     return { type: 'open', ...who, ...device, resume: false, ...NOTHING_SEEN, ...more };
   }
 
-  /** Makes the person of this session the first operator: now, or when they come. @param rules who else may come in */
-  governedBy(operator: SessionId, rules: Partial<AccessRules> = {}): this {
-    this.apply({ type: 'access', rules: { ...OPEN_TO_ALL, ...rules, firstOperator: keyFor(operator) } });
+  /** Makes the person of this session the first admin: now, or when they come. @param rules who else may come in */
+  governedBy(admin: SessionId, rules: Partial<AccessRules> = {}): this {
+    this.apply({ type: 'access', rules: { ...OPEN_TO_ALL, ...rules, firstAdmin: keyFor(admin) } });
     return this;
   }
 

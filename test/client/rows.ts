@@ -7,14 +7,14 @@ export function personRow(name: string, more: Partial<RowOf<'names'>> = {}): Row
     person: 0,
     online: true,
     away: '',
-    guest: false,
+    anonymous: false,
     bot: false,
-    operator: false,
+    admin: false,
     speaker: false,
     ...more,
   };
 }
 
 export function whoisRow(name: string, more: Partial<RowOf<'whois'>> = {}): RowOf<'whois'> {
-  return { ...personRow(name), key: 'key', sessions: 1, rooms: [], operatorOf: [], ...more };
+  return { ...personRow(name), key: 'key', sessions: 1, rooms: [], moderatorOf: [], ...more };
 }

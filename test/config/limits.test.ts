@@ -38,7 +38,7 @@ test('every valid configuration gives consistent limits above 0', () => {
     fc.property(fc.record(settings), fc.record(limits), (timeouts, limits) => {
       for (const part of Object.values(limitsOf(timeouts, limits))) {
         for (const [name, value] of Object.entries<number>(part)) {
-          // With 0, only operators invite, or nobody sends files.
+          // With 0, only admins invite, or nobody sends files.
           expect([name, /^(invitedPerPerson|fileBytes|fileQuota.*)$/.test(name) ? value >= 0 : value > 0]).toEqual([
             name,
             true,

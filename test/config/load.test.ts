@@ -74,10 +74,10 @@ describe('a configuration is accepted', () => {
 
   test('and is closed unless it says otherwise', () => {
     const without = (config: Written) => Object.assign(config, { access: undefined, people: undefined });
-    expect(load(written(without)).access).toEqual({ mode: 'closed', unlimited: [], guests: false });
-    const [firstOperator, url] = ['A'.repeat(43), 'https://chat.example.org'];
-    const open = load(written((config) => Object.assign(config, { access: 'open', url, people: { firstOperator } })));
-    expect(open).toMatchObject({ url, access: { mode: 'open', firstOperator } });
+    expect(load(written(without)).access).toEqual({ mode: 'closed', unlimited: [], anonymousUsers: false });
+    const [firstAdmin, url] = ['A'.repeat(43), 'https://chat.example.org'];
+    const open = load(written((config) => Object.assign(config, { access: 'open', url, people: { firstAdmin } })));
+    expect(open).toMatchObject({ url, access: { mode: 'open', firstAdmin } });
   });
 
   test('and each setting has its effect', () => {
@@ -225,14 +225,14 @@ describe('a configuration is refused with', () => {
       (config) => {
         config.colour = 'red';
       },
-      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, keys, access, url, door, people, timeouts, limits',
+      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, keys, access, url, gateway, people, timeouts, limits',
     ],
     [
-      'operators, who are in the log',
+      'admins, who are in the log',
       (config) => {
-        config.people = { operators: [] };
+        config.people = { admins: [] };
       },
-      'people.operators: unknown key, allowed: firstOperator, firstNick, doorKey, unlimited, guests; did you mean firstOperator?',
+      'people.admins: unknown key, allowed: firstAdmin, firstNick, gatewayKey, unlimited, anonymous users; did you mean firstAdmin?',
     ],
     [
       'a page on another host without TLS',

@@ -49,7 +49,7 @@ test('closing a client is not leaving, and a script that posts now and then adds
   for (const hour of [1, 2, 3]) expect((await synod(chat, `backup ${hour} done\n`)).status).toBe(0);
   await bob.sees(['backup 3 done'], 'hall');
   const seen = bob.events.flatMap((event) => {
-    if (event.type !== 'message' && event.type !== 'presence') return [];
+    if (event.type !== 'message' && event.type !== 'room-event') return [];
     return event.room === 'hall' && event.nick === 'cron' ? [event.type === 'message' ? event.text : event.event] : [];
   });
   expect(seen).toEqual(['join', 'backup 1 done', 'backup 2 done', 'backup 3 done']);
@@ -73,7 +73,7 @@ test('a message to somebody who is away waits, also through changes of both nick
   const welcome = await back.until(({ type }) => type === 'welcome', 'a welcome');
   expect(welcome).toMatchObject({ rooms: ['lobby', '@david'] });
   back.write('/nick caroline');
-  await dave.until((event) => event.type === 'presence' && event.text === 'caroline', 'the new nick');
+  await dave.until((event) => event.type === 'room-event' && event.text === 'caroline', 'the new nick');
   back.write('{"type":"history","room":"@david","id":"talk"}');
   const talk = await back.until((event) => event.type === 'history' && event.id === 'talk', 'the conversation');
   const { lines } = talk as unknown as HistoryEvent;
@@ -108,17 +108,17 @@ test('who reads the history becomes nobody, and can still join a person with a c
   expect(everybody).not.toContain(`"${userInfo().username}`);
 });
 
-test('somebody who has never chatted makes hooks and bots, and gets only their secrets as output', async () => {
+test('somebody who has never chatted makes webhooks and bots, and gets only their secrets as output', async () => {
   const run = async (...args: string[]) => {
     const { stdout, stderr, status } = await synod([...args, '--config', cluster.config, ...device('maker')]);
     expect([status, status === 0 ? '' : stderr]).toEqual([0, '']);
     return stdout;
   };
-  const address = await run('hook', 'add', '#alerts', '--url', 'https://chat.example.org');
+  const address = await run('webhook', 'add', '#alerts', '--url', 'https://chat.example.org');
   expect(address).toMatch(/^https:\/\/chat\.example\.org\/hooks\/\w{24}\n$/);
-  expect(JSON.parse(await run('hook', 'add', 'alerts', '--json'))).toMatchObject({ nick: 'alerts-hook-2' });
+  expect(JSON.parse(await run('webhook', 'add', 'alerts', '--json'))).toMatchObject({ nick: 'alerts-webhook-2' });
   expect(await run('bot', 'add', 'ci', '--room', 'builds')).toMatch(/^synod_\S+\n$/);
   expect(await run('bot', 'renew', 'ci')).toMatch(/^synod_\S+\n$/);
-  await run('hook', 'remove', 'alerts-hook');
-  expect(JSON.parse(await run('hook', 'list', '--json'))).toMatchObject({ name: 'alerts-hook-2', rooms: ['alerts'] });
+  await run('webhook', 'remove', 'alerts-webhook');
+  expect(JSON.parse(await run('webhook', 'list', '--json'))).toMatchObject({ name: 'alerts-webhook-2', rooms: ['alerts'] });
 });

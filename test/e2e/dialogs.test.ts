@@ -1,4 +1,4 @@
-/** What members and operators do besides talking, by the buttons of the page alone. web.test.ts has new devices. */
+/** What members and admins do besides talking, by the buttons of the page alone. web.test.ts has new devices. */
 
 import type { Page } from 'playwright-core';
 import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say, sees, testPage } from './browser';
@@ -28,12 +28,12 @@ async function close(page: Page): Promise<void> {
 }
 
 testPage(
-  'an operator on a laptop and a member on a phone manage a room, its programs and its people',
+  'an admin on a laptop and a member on a phone manage a room, its programs and its people',
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();
     const olga = await enter(await invite('olga'));
-    await ann.command('/people role olga operator');
+    await ann.command('/people role olga admin');
 
     // A private room, and a link that leads into it.
     await press(olga, 'New room');
@@ -68,8 +68,8 @@ testPage(
     // Addresses and tokens work until they are renewed or removed.
     await openSettings(olga, 'Bots and webhooks');
     await submit(olga, /^New webhook/, 'alerts');
-    const hook = await field(olga, 'Address').inputValue();
-    const post = async () => (await fetch(hook, { method: 'POST', body: 'the disk is full' })).ok;
+    const webhook = await field(olga, 'Address').inputValue();
+    const post = async () => (await fetch(webhook, { method: 'POST', body: 'the disk is full' })).ok;
     expect(await post()).toBe(true);
     await sees(bob, 'the disk is full');
     await press(olga, 'Done');
@@ -78,7 +78,7 @@ testPage(
     expect(await (await fetch(`http://127.0.0.1:${ports.web}/api/me`, { headers })).text()).toContain('deployer');
     await press(olga, 'Done');
     await confirm(olga, 'Renew: alerts', /stops working/);
-    expect(await field(olga, 'Address').inputValue()).not.toBe(hook);
+    expect(await field(olga, 'Address').inputValue()).not.toBe(webhook);
     expect(await post()).toBe(false);
     await close(olga);
     expect(await olga.evaluate('JSON.stringify(localStorage) + document.body.innerHTML')).not.toMatch(/hooks\/|synod_/);
@@ -97,7 +97,7 @@ testPage(
     await submit(olga, 'Name', 'launch');
     await sees(bob, /^#?launch$/, 'h1');
 
-    // What an operator does about a person.
+    // What an admin does about a person.
     await press(olga, /^Members/);
     await press(olga, /^bob/);
     await flip(olga, /^Muted here/);
@@ -136,7 +136,7 @@ testPage(
     // Before a removal, the admin sees the person's webhooks, and keeps one working.
     const cleo = cluster.client('cleo', await invite('cleo'));
     await cleo.joined();
-    const { link: pager } = await cleo.command('/hook add pager');
+    const { link: pager } = await cleo.command('/webhook add pager');
     await cleo.command('/bot add backups');
     await openSettings(olga, 'People');
     await press(olga, /^cleo/);

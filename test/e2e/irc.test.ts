@@ -15,7 +15,7 @@ const clients: IrcClient[] = [];
 beforeAll(async () => {
   cluster = await Cluster.create();
   cluster.configure((config) => {
-    Object.assign(config.people, { guests: true });
+    Object.assign(config.people, { anonymousUsers: true });
   });
   cluster.startAll();
   await cluster.untilServing();
@@ -143,7 +143,7 @@ test('a new nick is told once, in however many rooms somebody is', async () => {
   expect(await again.until(/ JOIN /)).toMatch(/^:gigi!gigi@\w+\.synod JOIN /);
 }, 120_000);
 
-test('a sender with a random nick is only a guest', async () => {
+test('a sender with a random nick is only an anonymous user', async () => {
   const port = await cluster.startGateway();
   const owner = await member(port, 'owner');
   await owner.does('JOIN #builds');
@@ -152,8 +152,8 @@ test('a sender with a random nick is only a guest', async () => {
   await owner.until(/^:ci-4711\S+ PRIVMSG #builds :passed$/);
   expect(await cluster.client('looker').command('/names', 'builds')).toMatchObject({
     rows: [
-      { name: 'owner', guest: false },
-      { name: 'ci-4711', guest: true },
+      { name: 'owner', anonymous: false },
+      { name: 'ci-4711', anonymous: true },
     ],
   });
 });
@@ -166,7 +166,7 @@ test('a web page cannot talk through the IRC port', async () => {
   expect(page.lines).toEqual([expect.stringContaining('this is no web server'), '*closed']);
 }, 120_000);
 
-test('people log in with a password, and guests leave nothing behind', async () => {
+test('people log in with a password, and anonymous users leave nothing behind', async () => {
   const port = await cluster.startGateway();
   await ircAccount(cluster.config, 'dora', 'open sesame');
 
@@ -180,14 +180,14 @@ test('people log in with a password, and guests leave nothing behind', async () 
     `AUTHENTICATE ${login('open sesame')}`,
     'CAP END',
   ).enter(port);
-  const guest = await client('emil').enter(port);
+  const anonymous = await client('emil').enter(port);
   await dora.does('JOIN #yard');
-  await guest.does('JOIN #yard');
+  await anonymous.does('JOIN #yard');
   expect((await dora.does('WHOIS emil')).join('\n')).not.toContain(' 330 ');
-  expect((await guest.does('WHOIS dora')).join('\n')).toContain(' 330 emil dora dora ');
+  expect((await anonymous.does('WHOIS dora')).join('\n')).toContain(' 330 emil dora dora ');
   const impostor = await client('emil').enter(port);
   expect(impostor.lines.at(-1)).toContain(' 433 ');
-  guest.send('QUIT :so long');
+  anonymous.send('QUIT :so long');
   expect(await dora.until(/ QUIT /)).toMatch(/^:emil!emil@\w+\.synod QUIT :so long$/);
   expect((await client('emil').enter(port)).lines.at(-1)).toContain(' 376 ');
 

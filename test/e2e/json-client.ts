@@ -104,7 +104,7 @@ export class JsonClient {
   /** It has joined the room, and history has been read. */
   joined(room = 'lobby'): Promise<ClientEvent> {
     return this.until(
-      (event) => event.type === 'presence' && event.event === 'join' && event.room === room && event.nick === this.nick,
+      (event) => event.type === 'room-event' && event.event === 'join' && event.room === room && event.nick === this.nick,
       `joined ${room}`,
     );
   }
@@ -126,8 +126,8 @@ export class JsonClient {
     return this.next((event) => event.id === id && event.type !== 'sent', `an answer to ${text}`);
   }
 
-  /** Adds a bot or a hook to a room that this client is in. @returns the token of a bot, or the address of a hook */
-  async add(role: 'bot' | 'hook', nick: string, room = 'lobby'): Promise<string> {
+  /** Adds a bot or a webhook to a room that this client is in. @returns the token of a bot, or the address of a webhook */
+  async add(role: 'bot' | 'webhook', nick: string, room = 'lobby'): Promise<string> {
     const answer = await this.command(`/${role} add ${nick}`, room);
     if (answer.type !== 'invited') throw new Error(`no ${role} ${nick}: ${JSON.stringify(answer)}`);
     return String(answer.token ?? answer.link);

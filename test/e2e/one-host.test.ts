@@ -30,7 +30,7 @@ const ports = { caddy: 0, nginx: 0, nginxIrc: 0, tlsIrc: 0, metrics: 0, irc: 0, 
 const started: Program[] = [];
 let host: Program;
 let token = '';
-let hook = '';
+let webhook = '';
 /** The configuration before servers are added. */
 let withOneServer = '';
 
@@ -67,7 +67,7 @@ const children = () => allProcesses().flatMap(({ pid, parent }) => (parent === h
 /** On a busy machine, a warning about that may come at any time. */
 const LAST_LINK = /\n(https:\S+#join=\S+)\n(?:$|.* warn: )/;
 
-function configure(change: (content: { door: object; limits?: object }) => void): void {
+function configure(change: (content: { gateway: object; limits?: object }) => void): void {
   const content = JSON.parse(readFileSync(config, 'utf8'));
   change(content);
   writeFileSync(config, JSON.stringify(content));
@@ -94,18 +94,18 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test('its last line invites the operator', async () => {
+test('its last line invites the admin', async () => {
   host = run();
   const link = await host.says(LAST_LINK);
   expect((await synod(['chat', link, '--identity', at('ann.pem'), '--plain'], 'hello\n')).status).toBe(0);
-  const [people, bot, hooked] = await Promise.all([
+  const [people, bot, added] = await Promise.all([
     ann('people', 'list'),
     ann('bot', 'add', 'robot', '--room', 'lobby'),
-    ann('hook', 'add', 'lobby'),
+    ann('webhook', 'add', 'lobby'),
   ]);
-  expect(people.stdout).toMatch(/^ann +operator +active/m);
+  expect(people.stdout).toMatch(/^ann +admin +active/m);
   token = bot.stdout.trim().split('.')[0] ?? '';
-  hook = hooked.stdout.trim().replace(/.*\/hooks/, 'hooks');
+  webhook = added.stdout.trim().replace(/.*\/hooks/, 'hooks');
 });
 
 test('its gateway sends pushes', () => host.says(/sends the pushes/));
@@ -148,7 +148,7 @@ async function expectAllGetsThrough(url: string, ca: () => Buffer, guesser: stri
   await once(irc, 'open');
   for (const line of [`PASS robot:${token}`, 'NICK robot', 'USER robot 0 * :robot']) irc.send(line);
   await until('the bot is in', () => lines.includes(' 376 '));
-  expect(await status(hook, {}, `through ${guesser}`)).toBe(200);
+  expect(await status(webhook, {}, `through ${guesser}`)).toBe(200);
   await until('both have the line', () => [events, lines].every((text) => text.includes(`through ${guesser}`)));
   stream.destroy();
   irc.close();
@@ -248,7 +248,7 @@ testWith(
   'SIGHUP takes a new certificate and configuration, and the one process returns when it is killed',
   async () => {
     certify('gateway', 30);
-    configure(({ door: gateway }) =>
+    configure(({ gateway: gateway }) =>
       Object.assign(gateway, { tlsPort: ports.tlsIrc, tlsCert: '../gateway.pem', tlsKey: '../gateway.key' }),
     );
     expect(await host.stop()).toBe(143);
@@ -265,7 +265,7 @@ testWith(
     host.child.kill('SIGHUP');
     await host.says(/nothing is reloaded/);
     writeFileSync(config, right);
-    configure(({ door: gateway }) => Object.assign(gateway, { tlsKey: '../missing.key' }));
+    configure(({ gateway: gateway }) => Object.assign(gateway, { tlsKey: '../missing.key' }));
     host.child.kill('SIGHUP');
     await host.says(/missing.key.*nothing is reloaded/);
     writeFileSync(config, right);
@@ -292,7 +292,7 @@ testWith(
     await host.says(/(?:gateway is ready.*){3}/s);
     expect((await ann('post', '--file', config)).stderr).toContain('10 bytes allowed');
     for (const { socket } of [irc, back]) socket.destroy();
-    // Others may read the log, and the operator is in.
+    // Others may read the log, and the admin is in.
     expect(host.log).not.toMatch(/join=|no link/);
   },
 );

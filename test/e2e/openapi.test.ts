@@ -75,11 +75,11 @@ test('real results and events have the fields and types that the document says',
   await call('edit', { room, index, text: 'deploy now' });
   await call('delete', { room, index: (await call('post', { room, text: 'oops' })).index });
   await call('retain', { room, keep: '30d' });
-  await call('set-rule', { room, rule: 'free-topic' });
+  await call('set-room-option', { room, option: 'free-topic' });
   await bot('lock', { room, name: 'staging' });
   await call('lock', { room, name: 'staging' });
   await bot('unlock', { name: 'staging' });
-  await call('add-hook', { room, nick: 'alerts' });
+  await call('add-webhook', { room, nick: 'alerts' });
   await call('add-consumer', { name: 'main' });
   const [{ position }] = (await call('consumers')).rows;
   await call('topic', { room, text: 'releases' });

@@ -1,4 +1,4 @@
-/** People on a cluster from a plain `synod init`: how they come in, lose a device and leave, and what operators do. */
+/** People on a cluster from a plain `synod init`: how they come in, lose a device and leave, and what admins do. */
 
 import { cpSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
@@ -102,7 +102,7 @@ test('a key file alone lets nobody read or write', async () => {
     expect([status, stdout + stderr]).toEqual([1, expect.stringContaining('only people who were invited get in')]);
     expect(stdout).not.toContain('for members');
   }
-  expect(await rowsOf('people', 'list')).toMatchObject([{ name: 'ann', role: 'operator', state: 'active' }]);
+  expect(await rowsOf('people', 'list')).toMatchObject([{ name: 'ann', role: 'admin', state: 'active' }]);
 });
 
 test('a link is all that a new machine needs, and only once', async () => {
@@ -195,9 +195,9 @@ test('of somebody who is removed nothing gets in any more, until that is undone'
   await back.end();
 });
 
-test('an operator keeps order and gives roles, and only operators read what was done', async () => {
+test('an admin keeps order and gives roles, and only admins read what was done', async () => {
   const mallory = await newcomer('mallory');
-  expect(await mallory.command('/people remove ann')).toMatchObject({ code: 'not-operator' });
+  expect(await mallory.command('/people remove ann')).toMatchObject({ code: 'missing-role' });
   await does(ann, '/mute mallory everywhere shouting');
   await ann.until(({ event, nick }) => event === 'mute' && nick === 'mallory', 'the mute');
   mallory.write('third');
@@ -208,18 +208,18 @@ test('an operator keeps order and gives roles, and only operators read what was 
   const audit = ['history', '--room', '!audit', ...device('mallory')];
   const refused = await attempt(...audit);
   expect([refused.status, refused.stderr]).toEqual([1, expect.stringContaining('there is no room or conversation')]);
-  expect(await rowsOf('people', 'role', 'mallory', 'operator')).toEqual([{ nick: 'mallory', role: 'operator' }]);
+  expect(await rowsOf('people', 'role', 'mallory', 'admin')).toEqual([{ nick: 'mallory', role: 'admin' }]);
   const printed = await run(...audit);
-  expect(printed).toContain('<ann> is the first operator');
+  expect(printed).toContain('<ann> is the first admin');
   expect(printed.match(/(?<=<ann> ).*/g)?.slice(-3)).toEqual([
     'muted mallory: shouting',
     'kicked mallory from #lobby',
-    'made mallory an operator',
+    'made mallory an admin',
   ]);
   await does(mallory, '/people role mallory member');
   expect(await attempt('people', 'remove', 'ann')).toMatchObject({
     status: 1,
-    stderr: 'synod: ann is the last operator; give somebody else that role first\n',
+    stderr: 'synod: ann is the last admin; give somebody else that role first\n',
   });
   await mallory.end();
 });
@@ -267,7 +267,7 @@ test('after two weeks away people are who they were, and a stolen device is stil
   const [stolen, carol] = [await newcomer('dave', 'board'), await newcomer('carol', 'board')];
   const [password, unused] = [await passwordOf(carol), await linkFor('late')];
   const desk = cluster.client('dave', String((await does(stolen, '/devices add')).link), ...device('desk'));
-  await does(ann, '/people role dave operator');
+  await does(ann, '/people role dave admin');
   const { rows } = await does(desk, '/devices');
   await does(desk, `/devices remove ${(rows as { name: string }[])[0]?.name}`);
   await Promise.all([desk.end(), carol.end(), stolen.exited]);
@@ -282,7 +282,7 @@ test('after two weeks away people are who they were, and a stolen device is stil
   });
   const [back, thief] = [cluster.client('dave', ...device('desk')), cluster.client('dave', ...device('dave'))];
   const late = cluster.client('late', unused, ...device('late'));
-  expect(await does(back, '/people show dave')).toMatchObject({ rows: [{ role: 'operator' }] });
+  expect(await does(back, '/people show dave')).toMatchObject({ rows: [{ role: 'admin' }] });
   expect(back.events.find(({ type }) => type === 'welcome')?.rooms).toContain('board');
   await (await logIn('carol', password)).until(/ JOIN #board$/);
   expect([await refusalOf(thief), await refusalOf(late)]).toMatchObject([
@@ -294,7 +294,7 @@ test('after two weeks away people are who they were, and a stolen device is stil
 
 test('a removal does nothing until the admin has chosen what becomes of the webhooks; with invitees it asks first', async () => {
   const cleo = await newcomer('cleo');
-  await does(cleo, '/hook add watchdog');
+  await does(cleo, '/webhook add watchdog');
   await cluster.client('nephew', await linkFor('nephew', cleo), ...device('nephew')).joined('lobby');
   const asked = await attempt('people', 'remove', 'cleo');
   expect([asked.status, asked.stderr]).toEqual([2, expect.stringMatching(/the webhook watchdog in #lobby.*--bots/)]);
@@ -303,8 +303,8 @@ test('a removal does nothing until the admin has chosen what becomes of the webh
   expect([tree.status, tree.stderr]).toEqual([2, expect.stringMatching(/cleo with 1 invitee, 0 bots.*nephew.*--yes/)]);
   await run('people', 'remove', 'cleo', '--with-invitees', '--yes');
   expect(await rowsOf('people', 'show', 'nephew')).toMatchObject([{ state: 'removed' }]);
-  expect(await rowsOf('hook', 'list')).toMatchObject([{ name: 'watchdog', owner: 'ann', hasToken: true }]);
-  await run('hook', 'remove', 'watchdog');
+  expect(await rowsOf('webhook', 'list')).toMatchObject([{ name: 'watchdog', owner: 'ann', hasToken: true }]);
+  await run('webhook', 'remove', 'watchdog');
 });
 
 test('erasing somebody asks first, and then leaves nothing that they wrote', async () => {
@@ -320,12 +320,12 @@ test('erasing somebody asks first, and then leaves nothing that they wrote', asy
   expect(await run('history', '--room', '!audit')).toContain('erased erna with 2 lines');
 });
 
-test('an operator who has lost everything gets back in with the key of a server', async () => {
+test('an admin who has lost everything gets back in with the key of a server', async () => {
   const link = await run('people', 'recover', 'ann', '--server-key', ...device('new laptop'));
   expect(await refusalOf(ann)).toMatchObject({ code: 'device-removed' });
   ann = cluster.client('ann', link, ...device('new laptop'));
-  expect((await audited('ann')).at(-1)).toBe('server-key: recovered the account of ann as an operator');
-  // The configuration still names the lost device as the first operator.
+  expect((await audited('ann')).at(-1)).toBe('server-key: recovered the account of ann as an admin');
+  // The configuration still names the lost device as the first admin.
   const clientKey = ['--key', path.join(cluster.folder, 'keys/client.key')];
   expect(await attempt('people', 'list', ...clientKey)).toMatchObject({ status: 1, stdout: '' });
 });
@@ -333,7 +333,7 @@ test('an operator who has lost everything gets back in with the key of a server'
 test('on the host, the key of a server manages accounts for a device that has none, and adds no member', async () => {
   const names = async () => (await rowsOf('people', 'list')).map(({ name }) => name);
   const before = await names();
-  const [link] = await Promise.all([run('invite', 'ida'), run('hook', 'add', 'lobby', '--name', 'pager')]);
+  const [link] = await Promise.all([run('invite', 'ida'), run('webhook', 'add', 'lobby', '--name', 'pager')]);
   await cluster.client('ida', link, '--room', 'lobby', ...device('ida')).joined('lobby');
   expect((await names()).filter((name) => !before.includes(name))).toEqual(['ida', 'pager']);
   expect(await audited('invited ida')).toEqual(['_server-key: invited ida']);

@@ -69,7 +69,7 @@ testWith(
     };
     await page.goto(link.trim());
     await page.getByRole('button', { name: 'Join', exact: true }).click();
-    await ann.until((event) => event.type === 'presence' && event.nick === 'bob' && event.event === 'join', 'Bob');
+    await ann.until((event) => event.type === 'room-event' && event.nick === 'bob' && event.event === 'join', 'Bob');
     await enter('/set notify desktop');
     await until('the page has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
     await enter('/devices password');

@@ -34,14 +34,14 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-testWith(['git', 'curl'], 'the hook for Git tells what was pushed', async () => {
+testWith(['git', 'curl'], 'the webhook for Git tells what was pushed', async () => {
   const [shared, own] = [path.join(cluster.folder, 'shop.git'), path.join(cluster.folder, 'own')];
   const env = { PATH: process.env.PATH, HOME: cluster.folder };
   const git = (folder: string, ...words: string[]) =>
     run('git', ['-C', folder, '-c', 'user.name=Zoë', '-c', 'user.email=zoe@example.org', ...words], { env });
   await git(cluster.folder, 'init', '--bare', shared);
   await git(cluster.folder, 'init', own);
-  await git(shared, 'config', 'synod.hook', url + (await addHook('git')));
+  await git(shared, 'config', 'synod.webhook', url + (await addWebhook('git')));
   copyFileSync(path.join(EXAMPLES, 'post-receive'), path.join(shared, 'hooks/post-receive'));
   const commit = async (title: string) => {
     await git(own, 'commit', '--allow-empty', '-m', title);
@@ -80,7 +80,7 @@ testWith(
 
     const first = await startBot();
     await alice.command('/notice #lobby !ping');
-    await fetch(url + (await addHook('robot')), { method: 'POST', body: '!ping' });
+    await fetch(url + (await addWebhook('robot')), { method: 'POST', body: '!ping' });
     await ping('first');
     await untilAnswered(1);
 
@@ -108,7 +108,7 @@ testWith(
     const [gate, alertsPort] = [await openGate(), await freePorts(1)];
     const config = path.join(cluster.folder, 'alertmanager.yml');
     const example = readFileSync(path.join(EXAMPLES, 'alertmanager.yml'), 'utf8');
-    writeFileSync(config, example.replace(/https:\S+SECRET/, `http://${gate.host}${await addHook('alerts')}`));
+    writeFileSync(config, example.replace(/https:\S+SECRET/, `http://${gate.host}${await addWebhook('alerts')}`));
     start('alertmanager', [
       `--config.file=${config}`,
       `--storage.path=${path.join(cluster.folder, 'alerts')}`,
@@ -138,7 +138,7 @@ testWith(
     await until('Alertmanager sends', () => gate.waiting.length === alerts.length);
     const { leader } = await cluster.untilServing();
     // On a busy machine its own 4 s may be too few to hear the answer.
-    const address = `mmost://${gate.host}${(await addHook('backup')).replace('/hooks', '')}?rto=60`;
+    const address = `mmost://${gate.host}${(await addWebhook('backup')).replace('/hooks', '')}?rto=60`;
     const apprise = run('apprise', ['--title', 'Backup failed', '--body', '2 <warnings> & 1 error', address]);
     await Promise.race([apprise, until('apprise sends', () => gate.waiting.length > alerts.length)]);
 
@@ -161,11 +161,11 @@ testWith(
   async () => {
     // The Python beside schemathesis has all of requirements.txt.
     const python = path.join(realpathSync(findProgram('schemathesis') as string), '../python3');
-    const hook = url + (await addHook('builds'));
+    const webhook = url + (await addWebhook('builds'));
     const reader = start(python, [path.join(__dirname, 'read-events.py'), url, await alice.add('bot', 'reader')]);
     const printed = (count: number) => until('an event', () => reader.output().split('\n').length > count);
     await printed(1);
-    await run('curl', ['-sf', '-F', 'payload_json={"content":"failed"}', '-F', `files[0]=@${__filename}`, hook]);
+    await run('curl', ['-sf', '-F', 'payload_json={"content":"failed"}', '-F', `files[0]=@${__filename}`, webhook]);
     await printed(2);
     expect(JSON.parse(`[${reader.output().trim().replaceAll('\n', ',')}]`)).toMatchObject([
       ['ready', expect.stringMatching(/^\d+$/), { type: 'ready' }],
@@ -183,8 +183,8 @@ testWith(['schemathesis'], 'the API does what its document says', async () => {
 });
 
 /** @returns the path of its address */
-async function addHook(nick: string): Promise<string> {
-  return new URL(await alice.add('hook', nick)).pathname;
+async function addWebhook(nick: string): Promise<string> {
+  return new URL(await alice.add('webhook', nick)).pathname;
 }
 
 /** All that somebody has posted so far. */

@@ -73,7 +73,7 @@ test('/me, /topic, /nick and /leave are seen by the room', async () => {
   frank.write('/leave');
   await grace.until((event) => event.type === 'message' && event.text === 'bows', 'the action');
   for (const event of ['topic', 'nick', 'leave']) {
-    await grace.until((seen) => seen.type === 'presence' && seen.event === event, event);
+    await grace.until((seen) => seen.type === 'room-event' && seen.event === event, event);
   }
 });
 

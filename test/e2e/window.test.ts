@@ -39,7 +39,7 @@ function timesOf(window: ChatWindow, text: string): number {
 
 test('what one says the other sees, and both go on when the server of one is killed, told of what became of it', async () => {
   const running = await started();
-  // So wide that the seam has one row.
+  // So wide that the outage has one row.
   const alice = await at(running, 'alice', 24, 150);
   const bob = await at(running, 'bob');
   alice.say('good morning');
@@ -53,10 +53,10 @@ test('what one says the other sees, and both go on when the server of one is kil
   await alice.until(/… alice: between two servers/);
   const killingMs = performance.now();
   await running.signal(`server ${server}`, 'SIGKILL');
-  const seam = new RegExp(
+  const outage = new RegExp(
     `-- server ${server} failed, now on server [1-3] after (\\d+\\.\\d\\d) s; nothing lost, 1 sent again`,
   );
-  const tookMs = 1000 * Number(await alice.until(seam));
+  const tookMs = 1000 * Number(await alice.until(outage));
   expect(tookMs).toBeGreaterThanOrEqual(killingMs - stoppedMs - ROUNDING_MS);
   expect(tookMs).toBeLessThanOrEqual(performance.now() - stoppingMs + BEAT_MS + ROUNDING_MS);
   await alice.until(/✓ alice: between two servers/);

@@ -31,7 +31,7 @@ let cluster: LocalCluster;
 export let runs = 0;
 
 beforeAll(async () => {
-  const access = { ...OPEN_TO_ALL, firstOperator: personKey(0) };
+  const access = { ...OPEN_TO_ALL, firstAdmin: personKey(0) };
   const noLoss = () => ({ random: seededRandom(1), loss: 0, reorder: 0, late: 0 });
   cluster = await LocalCluster.start(1, noLoss, undefined, {}, access);
   await cluster.until('it serves', ({ balancer }) => balancer.phase === 'serving');
@@ -44,8 +44,8 @@ export class TestGateway {
   /** The keys with which people come in for the first time, by nick. */
   readonly keys = new Map<string, string>();
   http!: HttpService;
-  /** Whether whoever does not log in is a guest. This cluster takes none. */
-  asksForGuests = false;
+  /** Whether whoever does not log in is an anonymous user. This cluster takes none. */
+  asksForAnonymous = false;
   private kill = () => {};
   private isCut = false;
   private tellLink: OnLink = () => {};
@@ -189,7 +189,7 @@ export class TestGateway {
       textBytes: limits.client.textBytes,
       pushes: { vapid: 'vapid', isInUse: true },
       authenticator: new Authenticator(Buffer.alloc(32), machine.timers),
-      connect: ({ nick, key, guest, code = '' }, hooks) => {
+      connect: ({ nick, key, anonymous, code = '' }, hooks) => {
         const client = new Client({
           ...fixed,
           // A client asks again until the servers have erased a message, so its time has to pass.
@@ -197,7 +197,7 @@ export class TestGateway {
           code,
           ...hooks,
           nick,
-          guest: guest && this.asksForGuests,
+          anonymous: anonymous && this.asksForAnonymous,
           signer: signerOfKey(this.keys.get(nick) ?? key),
         });
         ending(() => client.dispose());
@@ -246,8 +246,8 @@ export async function register(
   return ['CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${btoa(`\0${nick}\0${password}`)}`];
 }
 
-/** @param story gets a function that lets "op", the operator of the cluster, give a command */
-export async function withOperator(
+/** @param story gets a function that lets "op", the admin, give a command */
+export async function withAdmin(
   story: (does: (command: Command) => Promise<void>, session: ChatSession) => Promise<void>,
 ) {
   const { limits, balancers } = cluster.config;

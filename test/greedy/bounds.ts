@@ -61,7 +61,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'rooms.founder': KEY,
     'rooms.marks': 64,
     'rooms.recentPosts': 10_000,
-    'rooms.operators': 64,
+    'rooms.admins': 64,
     'rooms.quiet': 64,
     'rooms.speakers': 64,
     'rooms.invited': 500,
@@ -131,7 +131,7 @@ export function beyondBounds(state: ChatMachine): readonly string[] {
       .flatMap((lock) => lock.claims.filter(({ owner }) => owner === key));
     check('claims of a person and their bots', claims.length, MAX_CLAIMS);
   }
-  check('subscriptions', state.table(Pushes).size, MAX_SUBSCRIPTIONS + MAX_SUBSCRIPTIONS_OF_ONE * state.operators.size);
+  check('subscriptions', state.table(Pushes).size, MAX_SUBSCRIPTIONS + MAX_SUBSCRIPTIONS_OF_ONE * state.admins.size);
   return [...found];
 }
 

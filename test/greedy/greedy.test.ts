@@ -1,4 +1,4 @@
-/** Greedy members, guests and operators against the state machine, with all that they send in a moment in one round. */
+/** Greedy members, anonymous users and admins against the state machine, with all that they send in a moment in one round. */
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, GroupCommand } from '../../src/chat/commands';
@@ -35,7 +35,7 @@ const COMMAND_WORK = 8192;
 const PAUSES_MS = [0, 0, 0, 0, 500, 70_000, 11 * 60_000, 15 * 86_400_000];
 const DEVICES = [1, 2, 3, 4, 5].map((number) => keyFor(id(0x100 + number)));
 
-/** Five devices that open sessions as they like, and send bursts on them. The first is an operator, the last a guest. */
+/** Five devices that open sessions as they like, and send bursts on them. The first is an admin, the last an anonymous user. */
 class Crowd {
   readonly world = new World(SMALL);
   private readonly history = new History([], 0);
@@ -47,7 +47,7 @@ class Crowd {
     const { state } = this.world;
     this.world.open(ALICE, 'alice');
     this.world.open(BOB, 'bob');
-    this.world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: DEVICES[0], guests: true } });
+    this.world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: DEVICES[0], anonymousUsers: true } });
     this.history.append(this.world.runs);
     const others = () => [...DEVICES, ...DEVICES.map((key) => state.nickOf(state.personOf(key)))];
     this.greed = new Greed('g', { random, limits: SMALL, mostBytes: 2000, others });
@@ -99,7 +99,7 @@ class Crowd {
       code: this.pick(['', '', this.codes.at(-1) ?? '']),
       nick: this.pick([this.greed.newName(), this.pick([...people.values()])?.nick ?? '']),
       named: this.random.next() < 0.3,
-      guest: key === DEVICES.at(-1),
+      anonymous: key === DEVICES.at(-1),
       visit: this.pick([undefined, undefined, undefined, 'reading', 'command', 'passer-by'] as const),
     };
   }

@@ -107,7 +107,7 @@ export class GreedyMember {
       const commands = this.greed.burst(randomInt(random, 1, burst + 1), holdings);
       this.remember(
         commands.flatMap((one) =>
-          one.type === 'invite-person' || one.type === 'add-bot' || one.type === 'add-hook' ? [one.nick] : [],
+          one.type === 'invite-person' || one.type === 'add-bot' || one.type === 'add-webhook' ? [one.nick] : [],
         ),
       );
       // A client that posted these like other commands would repeat them in each new session, and do nothing else.
@@ -151,7 +151,7 @@ export class GreedyMember {
     this.accounts.push(new GreedyMember(seat, appetite, this.tally));
   }
 
-  private onPresence({ event, room, text }: Extract<ClientEvent, { readonly type: 'presence' }>): void {
+  private onRoomEvent({ event, room, text }: Extract<ClientEvent, { readonly type: 'room-event' }>): void {
     if (event === 'join') this.rooms.add(room);
     else if (event === 'leave' || event === 'kick' || event === 'room-deleted') this.rooms.delete(room);
     else if (event === 'renamed' && this.rooms.delete(room)) this.rooms.add(text);
@@ -169,7 +169,7 @@ export class GreedyMember {
       else if (event.type === 'error') this.tally.refused += 1;
       else if (event.type === 'welcome') this.rooms = new Set(event.rooms);
       else if (event.type === 'answer' && event.what === 'consumers') this.consumers = event.rows;
-      else if (event.type === 'presence') this.onPresence(event);
+      else if (event.type === 'room-event') this.onRoomEvent(event);
       else if (event.type === 'ended') {
         client.dispose();
         this.clients[at] = this.connect(at);

@@ -14,7 +14,7 @@ GROUPS = [
     ('no', 'join*Key*'), ('no', 'join*SingleKey*'), ('no', 'names*Secret'),
     ('no', 'list*FaketimeList*'), ('no', 'who.py*Oper*'), ('no', 'who.py*WhoInvisible*'), ('no', 'oper*'),
     ('no', 'sasl*Scram*'), ('no', 'sasl*NonAscii'), ('no', 'account_tag*Invite'), ('no', 'links*ServicesLinks*'), ('no', 'lusers*Invisible*'),
-    # ---- ops: what operators of a room can do
+    # ---- ops: what moderators of a room can do
     ('ops', 'kick*'), ('ops', 'names*testNames2812'), ('ops', 'names*testNamesModern'), ('ops', 'names*Multiple*'), ('ops', 'invite*'), ('ops', 'topic*TopicMode'),
     ('ops', 'topic*Privileges'), ('ops', 'multi_prefix*testMultiPrefix'), ('ops', 'who.py*testWhoChan'), ('ops', 'who.py*testWhoMultiChan'),
     # ---- must: what every client that was recorded sends or rests on

@@ -71,7 +71,7 @@ class Cluster:
         init = ["init", "--open", "--servers", str(SERVERS), "--storage", STORAGE, "--base-port", base, "--out", str(self.config.parent)]
         subprocess.run(BIN + init, env=self.environment, check=True, stdout=subprocess.DEVNULL)
         config = json.loads(self.config.read_text())
-        config.setdefault("people", {})["guests"] = True
+        config.setdefault("people", {})["anonymousUsers"] = True
         self.config.write_text(json.dumps(config))
         for part in [["balancer"], *(["server", "--id", str(i + 1)] for i in range(SERVERS))]:
             self.processes.append(self.run([*part, "--config", str(self.config)]))

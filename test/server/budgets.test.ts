@@ -27,7 +27,7 @@ class Crowd {
       answerBytesAtOnce: 100_000,
     },
     undefined,
-    { ...OPEN_TO_ALL, firstOperator: personKey(ADMIN) },
+    { ...OPEN_TO_ALL, firstAdmin: personKey(ADMIN) },
   );
   readonly greedy = Array.from({ length: 12 }, (_, at) => 10 + at);
   private readonly sent = new Map([ADMIN, MAL].map((who) => [who, 1]));
@@ -120,7 +120,7 @@ test('what somebody sends to another server counts against their rate here', () 
   const server = new ServerHarness({ postsPerSecond: 1, postBurst: 10 });
   server.enter(MAL, MAL, 'mal');
   const elsewhere = { session: sessionId(9), key: personKey(MAL), server: 2, attachment: 'elsewhere', resume: false };
-  const open = { ...elsewhere, ...NOTHING_SEEN, device: '', code: '', nick: '', named: false, guest: false };
+  const open = { ...elsewhere, ...NOTHING_SEEN, device: '', code: '', nick: '', named: false, anonymous: false };
   server.propose(encodeEntry({ type: 'open', ...open }));
   server.pass(20);
   server.forward(9, 1, new Array(SESSIONS_AT_FULL_RATE * 10).fill(say('there')));

@@ -15,12 +15,12 @@ const SECRET = 'tulip-4711';
 const edit = (index: number, text: string, room = 'lobby'): Command => ({ type: 'edit', room, index, text });
 const remove = (index: number, room = 'lobby'): Command => ({ type: 'delete', room, index });
 
-/** Ann is the operator. */
+/** Ann is the admin. */
 class Scene extends ServerHarness {
   private readonly sent = new Map<number, number>();
 
   constructor(limits = {}) {
-    super({ answerBytesAtOnce: 1e9, ...limits }, undefined, { ...OPEN_TO_ALL, firstOperator: personKey(ANN) });
+    super({ answerBytesAtOnce: 1e9, ...limits }, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) });
     this.enter(ANN, ANN, 'ann');
     this.enter(BOB, BOB, 'bob');
   }
@@ -136,7 +136,7 @@ test('each gets a clear sentence', async () => {
   await scene.settle();
   expect([...scene.refusals(BOB), ...scene.refusals(ANN)]).toEqual([
     'you can only edit what you wrote, and line 1 is not that',
-    "only operators of #lobby (ann) may delete other people's lines",
+    "only moderators of #lobby (ann) may delete other people's lines",
     'lobby has 3 lines so far; there is no line 9',
     'name the line by its index, from 1 on',
     'the message is empty',
@@ -158,7 +158,7 @@ test('commands keep their order while a line is looked up on the disk', async ()
   expect(delivered.slice(-3).map(({ text }) => text)).toEqual(['first', 'between', 'second']);
 });
 
-test('an operator cannot delete the notice that they have recovered an account', () => {
+test('an admin cannot delete the notice that they have recovered an account', () => {
   const scene = new Scene()
     .does(ANN, { type: 'recover', nick: 'bob', code: 'a'.repeat(32) })
     .does(ANN, remove(1, '@bob'));

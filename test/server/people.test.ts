@@ -12,9 +12,9 @@ import { ServerHarness, say } from './harness';
 const REMOVE: Command = { type: 'remove-person', who: 'bob', text: '' };
 const RECOVER: Command = { type: 'recover', nick: 'bob', code: hashOfCode('link') };
 
-/** Alice is an operator, on attachment 1. Bob is on 2. Both are in the lobby. */
+/** Alice is an admin, on attachment 1. Bob is on 2. Both are in the lobby. */
 function two(): ServerHarness {
-  const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstOperator: personKey(1) });
+  const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(1) });
   server.enter(1, 1, 'alice');
   server.enter(2, 2, 'bob');
   return server;
@@ -71,8 +71,8 @@ describe.each([
   });
 });
 
-test('the first client of a closed cluster is refused, unless it is the first operator', () => {
-  const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, mode: 'closed', firstOperator: personKey(1) });
+test('the first client of a closed cluster is refused, unless it is the first admin', () => {
+  const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, mode: 'closed', firstAdmin: personKey(1) });
   server.enter(2, 2, 'bob');
   server.enter(1, 1, 'alice');
   expect([server.toldTo(2, 'refused'), server.toldTo(1, 'welcome')]).toMatchObject([
@@ -81,7 +81,7 @@ test('the first client of a closed cluster is refused, unless it is the first op
   ]);
   // The rules came with the birth, and not after it.
   server.request(1, { type: 'history', id: 1, room: '!audit', before: 0, limit: 10 });
-  expect(eventsIn(server.toldTo(1, 'history')).map(({ text }) => text)).toEqual(['is the first operator']);
+  expect(eventsIn(server.toldTo(1, 'history')).map(({ text }) => text)).toEqual(['is the first admin']);
 });
 
 test('a rescue is done once, however often it is asked for, or says why it cannot be', () => {

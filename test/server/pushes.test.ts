@@ -15,7 +15,7 @@ const [ANN, BOB, GATEWAY] = [1, 2, 9];
 class Story {
   readonly server = new ServerHarness({ answerBytesAtOnce: 1e9 }, undefined, {
     ...OPEN_TO_ALL,
-    doorKey: personKey(GATEWAY),
+    gatewayKey: personKey(GATEWAY),
   });
   private readonly sent = new Map([ANN, BOB].map((who) => [who, 1]));
 
@@ -124,10 +124,10 @@ describe('a line is pushed', () => {
 
 describe('who may read', () => {
   const secret = (story: Story) => story.does(ANN, { type: 'join', room: 'den', create: true }, PRIVATE);
-  const PRIVATE: Command = { type: 'set-rule', room: 'den', rule: 'invite-only', on: true };
+  const PRIVATE: Command = { type: 'set-room-option', room: 'den', option: 'invite-only', on: true };
   const KICK: Command = { type: 'kick', room: 'den', who: 'bob', text: '' };
   const withBob = (story: Story) =>
-    story.does(ANN, { type: 'ask-in', room: 'den', nick: 'bob' }).does(BOB, { type: 'join', room: 'den' });
+    story.does(ANN, { type: 'invite-to-room', room: 'den', nick: 'bob' }).does(BOB, { type: 'join', room: 'den' });
 
   test('a private room calls only those who are in it, and were when the line was written', () => {
     const story = secret(new Story()).does(ANN, say('bob 1', 'den'));

@@ -21,7 +21,7 @@ export const STATE = {
 /** Rounds in which somebody joins and posts lines, one line in each round. */
 export function roundsOf(lines: number, text = (seq: number) => `line ${seq}`): readonly Uint8Array[] {
   const session = sessionId(1);
-  const who = { session, key: personKey(1), device: 'laptop', code: '', nick: 'alice', named: false, guest: false };
+  const who = { session, key: personKey(1), device: 'laptop', code: '', nick: 'alice', named: false, anonymous: false };
   const open = { type: 'open', ...who, server: 2, attachment: 'x', resume: false, ...NOTHING_SEEN } as const;
   const entries = [encodeEntry({ type: 'birth', id: '0123456789abcdef' }), encodeEntry(open)];
   for (let seq = 1; seq <= lines + 1; seq += 1) {

@@ -131,7 +131,7 @@ export class VirtualCluster {
       randomBytes: () => NONCE,
       balancers: ['the balancer'],
       balancerKey: () => '',
-      access: { ...OPEN_TO_ALL, firstOperator: personKey(1) },
+      access: { ...OPEN_TO_ALL, firstAdmin: personKey(1) },
       limits: {
         paxos: LIMITS.paxos,
         chat: { ...LIMITS.chat, ...this.options.chat?.(id) },

@@ -106,16 +106,16 @@ const ACTS = {
   kick: (s, { person }, room) =>
     s.does('ann', { type: 'kick', room: room.name, who: person, text: '' }) && room.members.delete(person),
   invite: (s, { person }, room) =>
-    s.does('ann', { type: 'ask-in', room: room.name, nick: person }) && s.model.known.get(person)?.add(room.name),
+    s.does('ann', { type: 'invite-to-room', room: room.name, nick: person }) && s.model.known.get(person)?.add(room.name),
   privacy: (s, { on }, room) =>
-    s.does('ann', { type: 'set-rule', room: room.name, rule: 'invite-only', on }) &&
+    s.does('ann', { type: 'set-room-option', room: room.name, option: 'invite-only', on }) &&
     Object.assign(room, { isPrivate: on }),
   rename: (s, _, room) => {
     const name = s.newSecret(room);
     return s.does('ann', { type: 'rename-room', room: room.name, name }) && Object.assign(room, { name });
   },
   role: (s, { person, on }) =>
-    s.does('ann', { type: 'role', who: person, role: on ? 'operator' : 'member' }) &&
+    s.does('ann', { type: 'role', who: person, role: on ? 'admin' : 'member' }) &&
     s.model.admins[on ? 'add' : 'delete'](person),
   recover: (s, { person }) =>
     s.letsIn('ann', person, (code) => ({ type: 'recover', nick: person, code })) && s.model.recover(person),
@@ -131,7 +131,7 @@ const ACTS = {
   takeOver: (s, { person, bot }) =>
     s.does(person, { type: 'take-over-bot', nick: bot }) && s.model.owners.set(bot, person),
   addToRoom: (s, { person, bot }, room) =>
-    s.does(person, { type: 'ask-in', room: room.name, nick: bot }) && room.bots.add(bot),
+    s.does(person, { type: 'invite-to-room', room: room.name, nick: bot }) && room.bots.add(bot),
   removeBot: (s, { person, bot }) => s.does(person, { type: 'remove-bot', nick: bot }),
   push: (s) => s.checkPushes(),
 } satisfies Record<string, Act>;
@@ -140,8 +140,8 @@ class Scene {
   readonly model = new Model();
   private readonly server = new ServerHarness({ answerBytesAtOnce: 1e12, questionsOfClient: 1000 }, undefined, {
     ...OPEN_TO_ALL,
-    firstOperator: personKey(1),
-    doorKey: personKey(GATEWAY),
+    firstAdmin: personKey(1),
+    gatewayKey: personKey(GATEWAY),
   });
   private readonly devices: Device[] = [];
   private readonly gateway: Device = { number: GATEWAY, nick: '', sent: 0 };
@@ -171,7 +171,7 @@ class Scene {
     for (const bot of BOTS) {
       const owner = bot === 'robot' ? 'bea' : 'mal';
       this.giveToken(owner, bot, first);
-      if (this.does(owner, { type: 'ask-in', room: second.name, nick: bot })) second.bots.add(bot);
+      if (this.does(owner, { type: 'invite-to-room', room: second.name, nick: bot })) second.bots.add(bot);
     }
     ACTS.leave(this, { act: 'leave', person: 'mal', bot: 'helper', on: true }, first);
   }
@@ -191,7 +191,7 @@ class Scene {
 
   /** @param room in which a bot starts that is new or was removed; without it, the bot is renewed */
   giveToken(owner: string, nick: string, room?: Room): void {
-    const type = nick === 'alerts' ? 'add-hook' : 'add-bot';
+    const type = nick === 'alerts' ? 'add-webhook' : 'add-bot';
     if (!this.letsIn(owner, nick, (code) => ({ type, nick, room: room?.name ?? '', renew: !room, code }))) return;
     this.model.owners.set(nick, owner);
     room?.bots.add(nick);

@@ -85,7 +85,7 @@ class Seat {
     if (lines.some(({ text }) => text === FORGED))
       throw new Violation('authors', "an edit of somebody else's line counts");
     if (event.type === 'message') this.marks.set(event.index, event.text.match(MARKS)?.[0] ?? '');
-    if (event.type === 'presence' && event.event === 'delete') {
+    if (event.type === 'room-event' && event.event === 'delete') {
       this.deleted.add(this.marks.get(event.target ?? 0) ?? '');
       this.lastDeletion = event.position;
     }

@@ -121,7 +121,7 @@ export class Checks {
   private readonly led = new Set<string>();
   private highestLed: Ballot = NO_BALLOT;
   private readonly repeats = new Repeats();
-  /** What operators did, as the record has it. */
+  /** What admins did, as the record has it. */
   private ruled = 0;
   private wholeDigest = '';
   private wholeAt = -1;
@@ -372,7 +372,7 @@ export class Checks {
     });
   }
 
-  /** What operators did is in their record: what they know of, and no more than they tried. */
+  /** What admins did is in their record: what they know of, and no more than they tried. */
   writtenDown(rulings: readonly Rulings[]): void {
     this.made += 1;
     const written = this.ruled;

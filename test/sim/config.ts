@@ -7,10 +7,10 @@ import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { personKey } from '../people';
 import type { Plan } from './plan';
 
-/** The first operator (warden.ts), its private room, and the members whom it makes operators. */
+/** The first admin (warden.ts), its private room, and the members whom it makes admins. */
 export const WARDEN = { nick: 'warden', number: 9100 };
 export const VAULT = 'vault';
-export const OPERATORS = ['c1', 'c2'];
+export const ADMINS = ['c1', 'c2'];
 /**
  * A room that keeps only its last lines, so that files with older ones are written again, and that people leave. What clients
  * see of it is not judged.
@@ -31,7 +31,7 @@ export function configOf(plan: Plan): ClusterConfig {
     balancers: [balancerOf(1), ...Array.from({ length: plan.balancers - 1 }, (_, at) => balancerOf(at + 2))],
     storage: plan.storage,
     keys: '',
-    access: { ...OPEN_TO_ALL, firstOperator: personKey(WARDEN.number) },
+    access: { ...OPEN_TO_ALL, firstAdmin: personKey(WARDEN.number) },
     limits: limits(plan),
   };
 }

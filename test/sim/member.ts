@@ -8,7 +8,7 @@ import { unreachable } from '../../src/lib/assert';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/protocol/transport/transport';
-import { OPERATORS, SHORT_LIVED, VAULT, WARDEN } from './config';
+import { ADMINS, SHORT_LIVED, VAULT, WARDEN } from './config';
 import type { Page, Posted, Shown, Transcript } from './history';
 import { secretsIn } from './history';
 import type { VirtualProcess } from './process';
@@ -21,8 +21,8 @@ const EXPECTED_ERRORS = [
   'not-in-room',
   'nick-in-use',
   'muted',
-  'not-operator',
-  'is-operator',
+  'missing-role',
+  'is-admin',
   'no-such-person',
   'bad-room',
   'no-such-room',
@@ -31,10 +31,10 @@ const EXPECTED_ERRORS = [
 const SOMEWHERE = -1;
 /** What the ids begin with of questions for all lines of a conversation. */
 const WHOLE = 'whole';
-/** What the ids of what operators do begin with. */
+/** What the ids of what admins do begin with. */
 const RULING = 'ruling';
 
-/** What somebody did as an operator: how often, and what came of it. */
+/** What somebody did as an admin: how often, and what came of it. */
 export interface Rulings {
   tried: number;
   acked: number;
@@ -241,7 +241,7 @@ export class Member {
     this.post(text, `@${nick}`, { type: 'direct', nick, text, kind: 'message' });
   }
 
-  /** Does what only operators may, whether it is one or not. */
+  /** Does what only admins may, whether it is one or not. */
   private rule(): void {
     const who = this.pickNick();
     const text = `${this.name} has a reason`;
@@ -294,7 +294,7 @@ export class Member {
         this.lastIndex.set(event.room, event.index);
         this.options.note(`is shown ${event.position}: ${event.text} in ${event.room}`);
         break;
-      case 'presence':
+      case 'room-event':
         if (event.event === 'join' && firstNick(event.nick) === this.person) this.onJoined(event.room, event.index);
         if (event.event === 'nick' && firstNick(event.text) !== firstNick(event.nick))
           throw new Violation('nicks are owned', `${event.nick} took ${event.text}`);
@@ -315,9 +315,9 @@ export class Member {
       }
       case 'ended':
         throw new Violation('sessions stay', `the session of ${this.name} ended with ${event.status}`);
-      case 'seam':
+      case 'outage':
         if (event.lost + event.doubled > 0) {
-          throw new Violation('seams hold', `${this.name}: ${event.lost} lost, ${event.doubled} doubled`);
+          throw new Violation('outages hold', `${this.name}: ${event.lost} lost, ${event.doubled} doubled`);
         }
         this.options.note(`goes on at server ${event.to}, ${event.resent} sent again`);
         break;
@@ -399,8 +399,8 @@ export class Member {
 
   private onRuled(id: string): void {
     this.rulings.acked += 1;
-    if (OPERATORS.includes(this.person)) return;
-    throw new Violation('operators rule', `${this.name} did ${id}, and is no operator`);
+    if (ADMINS.includes(this.person)) return;
+    throw new Violation('admins rule', `${this.name} did ${id}, and is no admin`);
   }
 
   private pick<Item>(items: readonly Item[]): Item {

@@ -392,7 +392,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('anybody-reads-a-private-room', {
     path: 'src/chat/visibility.ts',
-    from: "return !found.rules.includes('invite-only') || reader?.rooms.has(room) === true;",
+    from: "return !found.options.includes('invite-only') || reader?.rooms.has(room) === true;",
     to: 'return true;',
   }),
   // These were real, until the simulator found them.
@@ -408,8 +408,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('anybody-rules', {
     path: 'src/chat/checks.ts',
-    from: "if (state.isOperator(key)) return undefined;\n  return { code: 'not-operator', message: `only operators of the cluster",
-    to: "if (state !== undefined) return undefined;\n  return { code: 'not-operator', message: `only operators of the cluster",
+    from: "if (state.isAdmin(key)) return undefined;\n  return { code: 'missing-role', message: `only admins",
+    to: "if (state !== undefined) return undefined;\n  return { code: 'missing-role', message: `only admins",
   }),
   mutant('rulings-without-a-record', {
     path: 'src/chat/application.ts',

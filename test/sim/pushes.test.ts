@@ -36,7 +36,7 @@ class Run {
   ) {
     this.cluster = new VirtualCluster({ ...plan, clients: 0 }, new Trace(false));
     const { config } = this.cluster;
-    this.cluster.config = { ...config, access: { ...config.access, doorKey: personKey(GATEWAY) } };
+    this.cluster.config = { ...config, access: { ...config.access, gatewayKey: personKey(GATEWAY) } };
     this.random = streamOf(seed, 46);
     this.cluster.start();
   }
@@ -75,7 +75,7 @@ class Run {
     const log = createLogger('gateway', 'error', () => {});
     const connect = (hooks: Pick<ConnectOptions, 'onEvent'>) =>
       this.client(machine, GATEWAY, { ...hooks, visit: 'reading' });
-    new PushSender({ connect, doorKey: '', vapid: VAPID, write: pageMessage, deliver, machine, log });
+    new PushSender({ connect, gatewayKey: '', vapid: VAPID, write: pageMessage, deliver, machine, log });
   }
 
   /** Goes on until it is so, or for that long. */

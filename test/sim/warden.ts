@@ -1,5 +1,5 @@
 /**
- * The first operator. While the faults come, it invites a visitor into a private room, recovers the account, and removes it.
+ * The first admin. While the faults come, it invites a visitor into a private room, recovers the account, and removes it.
  *
  * It counts each recovery and removal, and writes the count into every secret that it says. Its commands are applied in order. So a
  * device that it let in at one count may never get a secret with a higher one, and nobody else may get any.
@@ -11,7 +11,7 @@ import type { ClientEvent } from '../../src/client/session/events';
 import type { Random } from '../../src/lib/prng';
 import { person } from '../people';
 import type { VirtualCluster } from './cluster';
-import { OPERATORS, SHORT_LIVED, VAULT, WARDEN } from './config';
+import { ADMINS, SHORT_LIVED, VAULT, WARDEN } from './config';
 import { secretsIn } from './history';
 import { streamOf } from './plan';
 import { Host, type VirtualProcess } from './process';
@@ -36,8 +36,8 @@ export class Warden {
   private readonly client: Client;
   private readonly random: Random;
   private readonly devices: Device[] = [];
-  /** Members who are no operators yet, and should be. */
-  private readonly awaited = new Set(OPERATORS);
+  /** Members who are no admins yet, and should be. */
+  private readonly awaited = new Set(ADMINS);
   private count = 0;
   private sent = 0;
   private isCalm = false;
@@ -58,7 +58,7 @@ export class Warden {
       { type: 'retain', room, ageMs: 0, count, bytes: 0, confirmed: true },
       { type: 'leave', room, text: '' },
     );
-    this.post({ type: 'join', room: VAULT }, { type: 'set-rule', room: VAULT, rule: 'invite-only', on: true });
+    this.post({ type: 'join', room: VAULT }, { type: 'set-room-option', room: VAULT, option: 'invite-only', on: true });
     this.process.timers.every(ACT_MS, () => this.act());
   }
 
@@ -82,7 +82,7 @@ export class Warden {
 
   private act(): void {
     if (this.client.unconfirmed > 0) return;
-    for (const who of this.awaited) this.client.post({ type: 'role', who, role: 'operator' }, who);
+    for (const who of this.awaited) this.client.post({ type: 'role', who, role: 'admin' }, who);
     const dice = this.isCalm ? 1 : this.random.next();
     if (dice < 0.2) this.invite('invite-person');
     else if (dice < 0.35) this.invite('recover');
@@ -104,7 +104,7 @@ export class Warden {
     if (type === 'recover') this.count += 1;
     this.sent += 1;
     this.client.invite({ type, nick: VISITOR }, { id: `${this.count} ${this.sent}`, line: 0 });
-    this.post({ type: 'ask-in', room: VAULT, nick: VISITOR });
+    this.post({ type: 'invite-to-room', room: VAULT, nick: VISITOR });
   }
 
   private post(...commands: readonly Command[]): void {

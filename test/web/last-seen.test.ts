@@ -7,7 +7,7 @@ import { run } from '../../src/client/model/run-command';
 import { opening } from '../../src/client/model/update';
 import type { ClientEvent } from '../../src/client/session/events';
 import { lastSeenOf, withLastSeen, withoutLastSeen } from '../../src/web/last-seen';
-import { message, OWN, presence, TIME } from '../client/terminal/window-model';
+import { message, OWN, roomEvent, TIME } from '../client/terminal/window-model';
 
 const fresh = () => opening({ nick: '', room: 'dev', isDefaultRoom: true, greeting: [] }, TIME).model;
 const welcome = (rooms: readonly string[]) =>
@@ -46,9 +46,9 @@ test('a room is not kept after a kick, as no deletion there would be heard of', 
   const kicked = hear(fresh(), [
     welcome(['dev']),
     message({ room: 'dev', index: 1, position: 1, text: 'one' }),
-    presence({ ...own, event: 'kick', by: 'op', position: 2 }),
+    roomEvent({ ...own, event: 'kick', by: 'op', position: 2 }),
   ]);
-  const back = hear(kicked, [presence({ ...own, position: 3 })]);
+  const back = hear(kicked, [roomEvent({ ...own, position: 3 })]);
   expect([kicked, back].map((model) => kept(model).rooms.length)).toEqual([0, 1]);
 });
 

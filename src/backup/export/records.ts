@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/kinds';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { MAX_DEVICES } from '../../chat/people';
-import { ROOM_RULES } from '../../chat/rooms';
+import { ROOM_OPTIONS } from '../../chat/rooms';
 import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
@@ -58,7 +58,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     nick: name,
     otherNicks: z.array(name).optional(),
     key: key.optional(),
-    role: z.enum(['operator', 'member', 'bot', 'hook']).optional(),
+    role: z.enum(['admin', 'member', 'bot', 'webhook']).optional(),
     removed: z.boolean().optional(),
     muted: z.string().optional(),
     devices: z
@@ -73,9 +73,9 @@ export const ChatRecord = z.discriminatedUnion('type', [
     type: z.literal('room'),
     name,
     topic: z.string().optional(),
-    rules: z.array(z.enum(ROOM_RULES)).optional(),
+    options: z.array(z.enum(ROOM_OPTIONS)).optional(),
     members: people,
-    operators: people,
+    moderators: people,
     invited: people,
     speakers: people,
     muted: people,

@@ -65,7 +65,7 @@ export class Catalogue {
     else if (record.type === 'person') describe(this.addPerson(record.nick), record, where);
     else if (record.type === 'room' && !isAudit(record.name)) {
       describe(this.rooms.add(record.name), record, where);
-      for (const list of [record.members, record.operators, record.invited, record.speakers, record.muted])
+      for (const list of [record.members, record.moderators, record.invited, record.speakers, record.muted])
         this.mention(list);
     } else if (record.type === 'line' || record.type === 'event') {
       this.people.add(record.nick);
@@ -101,7 +101,7 @@ export class Catalogue {
 }
 
 export function isPrivate({ record }: RoomEntry): boolean {
-  return record?.rules?.includes('invite-only') ?? false;
+  return record?.options?.includes('invite-only') ?? false;
 }
 
 type Described = RecordOf<'person'> | RecordOf<'room'>;

@@ -19,7 +19,7 @@ import { Nicks } from '../../chat/nick-index';
 import { findPerson } from '../../chat/nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../../chat/people';
 import { KEEP_ALL } from '../../chat/retention';
-import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type RoomRule } from '../../chat/rooms';
+import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type RoomOption } from '../../chat/rooms';
 import { isLongerThan, shorten, withReason } from '../../chat/text';
 import { splitLine } from '../../gateway/irc/text';
 import { hexOf } from '../../lib/format';
@@ -237,12 +237,12 @@ export class NewChat {
       if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
       if (!hasDevice(person, key))
         state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
-      state.setRights(person, 'operator');
+      state.setRights(person, 'admin');
     }
   }
 
   private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {
-    const record: Partial<RecordOf<'room'>> = entry.record ?? { rules: mayBePrivate ? ['invite-only'] : [] };
+    const record: Partial<RecordOf<'room'>> = entry.record ?? { options: mayBePrivate ? ['invite-only'] : [] };
     const name = this.naming.give('room', entry, (one) => !this.state.roomsByKey.has(fold(one)));
     const room = roomOfKey(this.state, fold(name), name);
     this.rooms.set(entry, room.key);
@@ -250,13 +250,13 @@ export class NewChat {
       this.options.tell(`#${name} is invite-only, as a private room has the same name`);
     }
     room.topic = this.note(record.topic ?? '', `the topic of #${name}`);
-    const has = (rule: RoomRule) => record.rules?.includes(rule) || (rule === 'archived' && record.closed);
+    const has = (option: RoomOption) => record.options?.includes(option) || (option === 'archived' && record.closed);
     const mayStart = !has('invite-only') && !has('archived') && this.state.autoJoinRooms.length < MAX_AUTO_JOINED;
-    this.state.setRoomRules(
+    this.state.setRoomOptions(
       room,
-      ROOM_RULES.filter((rule) => has(rule) && (rule !== 'auto-join' || mayStart)),
+      ROOM_OPTIONS.filter((option) => has(option) && (option !== 'auto-join' || mayStart)),
     );
-    room.operators = this.keysOf(record.operators);
+    room.moderators = this.keysOf(record.moderators);
     room.invited = this.keysOf(record.invited);
     room.speakers = this.keysOf(record.speakers);
     room.quiet = this.keysOf(record.muted);

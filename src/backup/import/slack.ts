@@ -122,11 +122,11 @@ export class SlackExport {
       type: 'room',
       name: channel.id,
       topic: plainMessage({ text }, this.seenFrom(channel, this.folder)),
-      rules: channel.isOpen ? [] : ['invite-only'],
+      options: channel.isOpen ? [] : ['invite-only'],
       members: channel.is_archived ? [] : members,
       invited: channel.isOpen ? [] : members,
       // An operator can read a private room, so it must not be one who has left.
-      operators: members.filter((id) => id === channel.creator),
+      moderators: members.filter((id) => id === channel.creator),
     };
   }
 

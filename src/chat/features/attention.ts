@@ -84,7 +84,7 @@ const absent = query(
         if (person?.state !== 'active') return [];
         const isIn = isConversation(room.key) ? listenersOf(room).includes(person.key) : person.rooms.has(room.key);
         const why = !isIn ? 'outside' : person.away ? 'away' : state.isOnline(person.key) ? undefined : 'offline';
-        const hidden = isConversation(room.key) || room.rules.includes('invite-only');
+        const hidden = isConversation(room.key) || room.options.includes('invite-only');
         return why ? [{ name: person.nick, room: name, why, away: person.away, private: hidden } as const] : [];
       });
     },

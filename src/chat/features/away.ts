@@ -30,7 +30,7 @@ const people = query('people', PERSON_ROW, {
         ({ key, nick }) => key !== HOST_ADMIN && state.isOnline(key) && (name === '' || matches(mask, fold(nick))),
       )
       .slice(0, limit)
-      .map(({ key }) => personRow(state, key, state.isOperator(key)));
+      .map(({ key }) => personRow(state, key, state.isAdmin(key)));
   },
   scans: ({ state }) => state.people.size,
   words: (rows) => listed('who is here', rows.map(personWords)),
@@ -39,7 +39,7 @@ const people = query('people', PERSON_ROW, {
 /** One row about the owner of a nick. `sessions`: how many are online. Rooms that the asker may not read are left out. */
 const whois = query(
   'whois',
-  { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), operatorOf: listOf(text) },
+  { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), moderatorOf: listOf(text) },
   {
     answer: ({ state, person: asker, name }) => {
       const person = state.people.get(state.nicks.holderOf(name) ?? '');
@@ -47,14 +47,14 @@ const whois = query(
       if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
       const { key } = person;
       const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, asker, room));
-      const runs = rooms.filter((room) => state.roomsByKey.get(room)?.operators.includes(key));
+      const runs = rooms.filter((room) => state.roomsByKey.get(room)?.moderators.includes(key));
       return [
         {
-          ...personRow(state, key, state.isOperator(key)),
+          ...personRow(state, key, state.isAdmin(key)),
           key,
           sessions: state.sessionsOf(key).filter(({ online }) => online).length,
           rooms: rooms.map((room) => state.nameOf(room)),
-          operatorOf: runs.map((room) => state.nameOf(room)),
+          moderatorOf: runs.map((room) => state.nameOf(room)),
         },
       ];
     },
@@ -64,11 +64,11 @@ const whois = query(
         rows.flatMap((row) => [
           `nick: ${row.name}`,
           `key: ${row.key}`,
-          `operator: ${row.operator ? 'yes' : 'no'}`,
+          `admin: ${row.admin ? 'yes' : 'no'}`,
           `state: ${row.online ? (row.away ? `away: ${row.away}` : 'here') : 'offline'}`,
           withReason('rooms', row.rooms.join(' ')),
-          ...(row.operatorOf.length > 0 ? [`operator of: ${row.operatorOf.join(' ')}`] : []),
-          ...(row.guest ? ['guest: yes'] : []),
+          ...(row.moderatorOf.length > 0 ? [`moderator of: ${row.moderatorOf.join(' ')}`] : []),
+          ...(row.anonymous ? ['anonymous: yes'] : []),
           ...(row.bot ? ['bot: yes'] : []),
         ]),
       ),
@@ -86,14 +86,14 @@ const directory = query(
     answer: ({ state, person: asker, name, limit }) => {
       const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(asker)?.role];
       const isListed = (key: PersonKey) =>
-        role === 'operator' || (role === 'member' ? state.people.get(key)?.state === 'active' : state.isOnline(key));
+        role === 'admin' || (role === 'member' ? state.people.get(key)?.state === 'active' : state.isOnline(key));
       const found = state.nicks.holdersWith(part).filter(({ key }) => isListed(key));
       return firstOf(
         found,
         limit,
         (a, b) => Number(b.folded === part) - Number(a.folded === part) || (a.folded < b.folded ? -1 : 1),
       ).map(({ key }) => ({
-        ...personRow(state, key, state.isOperator(key)),
+        ...personRow(state, key, state.isAdmin(key)),
         state: (state.people.get(key) as Person).state,
       }));
     },

@@ -12,7 +12,7 @@ import {
   refuseBotMembership,
   refuseCode,
   refuseMuted,
-  requireOperator,
+  requireModerator,
   roomOf,
 } from '../checks';
 import { type Asking, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
@@ -28,7 +28,7 @@ import type { ChatState } from '../state';
 import { excerpt } from '../text';
 import { mayRead } from '../visibility';
 import { refuseBotName, refuseOneMore } from './invitations';
-import { anyRoom, type Done, operatorCommand } from './moderation';
+import { anyRoom, type Done, adminCommand } from './moderation';
 import { lockOut, remove } from './people';
 
 /** How many earlier tokens of a bot the state remembers. */
@@ -40,7 +40,7 @@ const NAMED_ROOMS = 8;
  * `code`: the hash of its token. `room`: where it starts; a bot needs none. With `renew`, one that exists gets this token in place of its own.
  * The name of one that was removed can be used again by its owner.
  */
-function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
+function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
   const fields = { nick: text, room: withDefault(text, ''), renew: withDefault(flag, false), code: text };
   return command(type, fields, (request, { nick, room: name, renew, code }): Result => {
     const { application, state, person: owner, author } = request;
@@ -48,7 +48,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
     const own = known?.role === role && mayRun(state, owner, known) ? known : undefined;
     const key = own?.key ?? madeUpKey('bot', author.session, application.round, author.seq);
     const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
-    const isRoomWanted = !renew && (name !== '' || role === 'hook');
+    const isRoomWanted = !renew && (name !== '' || role === 'webhook');
     const refusal =
       refuseOwner(state, owner) ??
       (renew ? refuseRenewal(own, role, nick) : refuseNew(request, own, nick)) ??
@@ -86,19 +86,19 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
 }
 
 function secretOf({ role }: Person): string {
-  return role === 'hook' ? 'URL' : 'token';
+  return role === 'webhook' ? 'URL' : 'token';
 }
 
 /**
  * An admin becomes its owner, and its URL or token stays the same. A webhook's URL that ended with its owner's devices works again.
  * A bot's token does not: its former owner could read with it what was said since.
  */
-const takeOver = operatorCommand('take-over-bot', { nick: text }, ({ application, state, person }, { nick }): Done => {
+const takeOver = adminCommand('take-over-bot', { nick: text }, ({ application, state, person }, { nick }): Done => {
   const found = findBot(state, nick);
   if (!('key' in found)) return found;
   const bot = state.editPerson(found.key);
   if (bot.devices.length === 0) {
-    const key = bot.role === 'hook' ? bot.revoked.at(-1) : undefined;
+    const key = bot.role === 'webhook' ? bot.revoked.at(-1) : undefined;
     if (key === undefined)
       return {
         code: 'no-such-device',
@@ -111,7 +111,7 @@ const takeOver = operatorCommand('take-over-bot', { nick: text }, ({ application
 });
 
 /** With `own`, a bot or webhook has the rates and quotas of one person for itself. Without, it shares those of its owner. */
-const setBudget = operatorCommand(
+const setBudget = adminCommand(
   'set-bot-budget',
   { nick: text, own: withDefault(flag, true) },
   ({ state }, { nick, own }): Done => {
@@ -125,20 +125,20 @@ const setBudget = operatorCommand(
 function findBot(state: ChatState, nick: string): Person | Refusal {
   const found = findPerson(state, nick);
   if (found && isBot(found) && found.state !== 'removed') return found;
-  return { code: 'no-such-person', message: `there is no bot or webhook ${excerpt(nick)}; /bot and /hook list them` };
+  return { code: 'no-such-person', message: `there is no bot or webhook ${excerpt(nick)}; /bot and /webhook list them` };
 }
 
 /** Its token stops working, and it leaves its rooms. Its lines stay. */
 const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Result => {
   const { application, state, person, author } = request;
   const found = state.people.get(state.nicks.holderOf(nick) ?? '');
-  if (!found || found.state === 'removed' || !mayRun(state, person, found)) return notYours('bot or hook', nick);
+  if (!found || found.state === 'removed' || !mayRun(state, person, found)) return notYours('bot or webhook', nick);
   application.audit(author, remove(request, state.editPerson(found.key), ''));
 });
 
 function refuseOwner(state: ChatState, owner: Person): Refusal | undefined {
-  if (owner.role === 'guest' || isBot(owner))
-    return { code: 'not-allowed', message: 'only members can have bots and hooks' };
+  if (owner.role === 'anonymous' || isBot(owner))
+    return { code: 'not-allowed', message: 'only members can have bots and webhooks' };
   return refuseMuted(state, owner.key);
 }
 
@@ -158,15 +158,15 @@ function refuseMissingRoom({ key }: Person, name: string): Refusal {
 }
 
 function refuseLettingIn(state: ChatState, { key }: Person, room: Room): Refusal | undefined {
-  const isPrivate = room.rules.includes('invite-only');
+  const isPrivate = room.options.includes('invite-only');
   return (
-    (isPrivate ? requireOperator(state, room, key, 'let bots and hooks in') : undefined) ??
+    (isPrivate ? requireModerator(state, room, key, 'let bots and webhooks in') : undefined) ??
     refuseBotMembership(state, key)
   );
 }
 
 function notYours(what: string, nick: string): Refusal {
-  return { code: 'no-such-person', message: `you have no ${what} ${excerpt(nick)}; /bot and /hook list yours` };
+  return { code: 'no-such-person', message: `you have no ${what} ${excerpt(nick)}; /bot and /webhook list yours` };
 }
 
 /**
@@ -206,17 +206,17 @@ function formatUse({ hasToken, online, lastUse }: BotRow, dateOf: DateOf): strin
 const byAge = (a: Person, b: Person) => a.number - b.number;
 
 /** One's own; for operators, all. */
-function list<const What extends string>(what: What, role: 'bot' | 'hook') {
+function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
   return query(what, BOT_ROW, {
     answer: (asking) => {
       const { state, person, limit } = asking;
-      return (state.isOperator(person) ? [...state.people.values()] : ownedBy(state, person))
+      return (state.isAdmin(person) ? [...state.people.values()] : ownedBy(state, person))
         .filter((one) => one.role === role && one.state !== 'removed')
         .sort(byAge)
         .slice(0, limit)
         .map((bot) => botRow(asking, bot));
     },
-    scans: ({ state, person }) => (state.isOperator(person) ? state.people.size : 0),
+    scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
     words: (rows, _, dateOf) =>
       listed(
         what,
@@ -231,19 +231,19 @@ function list<const What extends string>(what: What, role: 'bot' | 'hook') {
 /** The bots and webhooks of the person with this nick, the oldest first. Only admins may name somebody else. */
 const owned = query(
   'owned-bots',
-  { ...BOT_ROW, role: oneOf(['bot', 'hook']), ownBudget: flag },
+  { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
   {
     answer: (asking) => {
       const { state, person, name, limit } = asking;
       const owner = name === '' ? state.people.get(person) : findPerson(state, name);
-      if (owner?.key !== person && !state.isOperator(person)) return 'only admins may list the bots of somebody else';
+      if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
       if (!owner) return noSuchPerson(name).message;
       return ownedBy(state, owner.key)
         .toSorted(byAge)
         .slice(0, limit)
         .map((bot) => ({
           ...botRow(asking, bot),
-          role: bot.role as 'bot' | 'hook',
+          role: bot.role as 'bot' | 'webhook',
           ownBudget: state.table(OwnBudgets).has(bot.key),
         }));
     },
@@ -261,11 +261,11 @@ const owned = query(
 export const bots = feature({
   commands: [
     internal(add('add-bot', 'bot')),
-    internal(add('add-hook', 'hook')),
+    internal(add('add-webhook', 'webhook')),
     removeBot,
     since(BUDGETS_VERSION, takeOver),
     since(BUDGETS_VERSION, setBudget),
   ],
-  queries: [list('bots', 'bot'), list('hooks', 'hook'), owned],
+  queries: [list('bots', 'bot'), list('webhooks', 'webhook'), owned],
   tables: [OwnBudgets],
 });

@@ -18,7 +18,7 @@ import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
 import { retention } from './retention';
 import { roomLife } from './room-lifecycle';
-import { roomRules } from './room-options';
+import { roomOptions } from './room-options';
 import { topic } from './topic';
 import { uploads } from './uploads';
 
@@ -30,7 +30,7 @@ export const FEATURES = [
   away,
   nicks,
   devices,
-  roomRules,
+  roomOptions,
   moderation,
   retention,
   invitations,

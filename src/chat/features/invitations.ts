@@ -53,13 +53,13 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
   if (
     !invited ||
     isBot(invited) ||
-    (![invited.inviter, invited.codeBy].includes(person.key) && !state.isOperator(person.key))
+    (![invited.inviter, invited.codeBy].includes(person.key) && !state.isAdmin(person.key))
   ) {
     return { code: 'no-such-person', message: `you have not invited ${excerpt(nick)}` };
   }
-  if (invited.code === '' || (invited.codeBy !== person.key && !state.isOperator(person.key))) {
+  if (invited.code === '' || (invited.codeBy !== person.key && !state.isAdmin(person.key))) {
     const what =
-      invited.devices.length === 0 ? 'has no link of yours' : 'has joined already; an operator can remove them';
+      invited.devices.length === 0 ? 'has no link of yours' : 'has joined already; an admin can remove them';
     return { code: 'bad-code', message: `${invited.nick} ${what}` };
   }
   application.audit(author, `took back the link for ${invited.nick}`);
@@ -72,7 +72,7 @@ const openLinks = query(
   { name: text, by: text, until: count },
   {
     answer: ({ state, person, limit }) => {
-      const all = state.isOperator(person)
+      const all = state.isAdmin(person)
         ? [...state.people.values()]
         : state.linksOf(person).flatMap((key) => state.people.get(key) ?? []);
       const open = all.filter(
@@ -86,7 +86,7 @@ const openLinks = query(
         }),
       );
     },
-    scans: ({ state, person }) => (state.isOperator(person) ? state.people.size : 0),
+    scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
     words: (rows, _, dateOf) =>
       listed(
         'open invitations',
@@ -98,8 +98,8 @@ const openLinks = query(
 export const invitations = feature({ commands: [internal(invitePerson), uninvite], queries: [openLinks] });
 
 function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undefined {
-  if (role !== 'guest' && !isBot({ role })) return refuseMuted(state, key);
-  return { code: 'not-operator', message: `a ${role} cannot invite people` };
+  if (role !== 'anonymous' && !isBot({ role })) return refuseMuted(state, key);
+  return { code: 'missing-role', message: `a ${role} cannot invite people` };
 }
 
 /** Whoever makes a link can use it. So a member gets a new one only for a plain member whom their own link has made. */
@@ -108,11 +108,11 @@ function refuseAgain(
   inviter: Person,
   { nick, role, state: now, ...known }: Person,
 ): Refusal | undefined {
-  const isOperator = state.isOperator(inviter.key);
-  if (now === 'invited' && (isOperator || (known.inviter === inviter.key && known.until > 0 && role === 'member')))
+  const isAdmin = state.isAdmin(inviter.key);
+  if (now === 'invited' && (isAdmin || (known.inviter === inviter.key && known.until > 0 && role === 'member')))
     return undefined;
   const advice =
-    isOperator && role !== 'guest' && !isBot({ role })
+    isAdmin && role !== 'anonymous' && !isBot({ role })
       ? `; for a new link to the same person: synod people recover ${nick}`
       : '';
   return { code: 'nick-in-use', message: `${nick} belongs to somebody else${advice}` };
@@ -120,7 +120,7 @@ function refuseAgain(
 
 /** Refuses a member one more invitee or bot. Those who were removed or have a budget of their own do not count. Operators can always add one. */
 export function refuseOneMore({ application, state, person: { key } }: Request): Refusal | undefined {
-  if (state.isOperator(key)) return undefined;
+  if (state.isAdmin(key)) return undefined;
   if (state.isUnlimited(key)) return refuseNewPerson(state, false);
   const { people, limits } = state;
   const most = limits.invitedPerPerson;
@@ -129,8 +129,8 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
   );
   if (counted.length >= most) {
     const why =
-      most === 0 ? 'only operators may invite people' : `you have invited ${most} people and bots, the most allowed`;
-    return tooManyPeople(`${why}; ask an operator`);
+      most === 0 ? 'only admins may invite people' : `you have invited ${most} people and bots, the most allowed`;
+    return tooManyPeople(`${why}; ask an admin`);
   }
   const table = {
     name: 'accounts',
@@ -145,7 +145,7 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
 /** Refuses a member a bot with a new name. */
 export function refuseBotName(state: ChatState, { key }: Person): Refusal | undefined {
   const max = BOT_NAMES_FACTOR * state.limits.invitedPerPerson;
-  if (state.botsOf(key).size < max || state.isOperator(key) || state.isUnlimited(key)) return undefined;
+  if (state.botsOf(key).size < max || state.isAdmin(key) || state.isUnlimited(key)) return undefined;
   return tooManyPeople(
     `you have made ${max} bots and webhooks, the most allowed; use the name of one that you removed`,
   );
@@ -153,7 +153,7 @@ export function refuseBotName(state: ChatState, { key }: Person): Refusal | unde
 
 /** Invitations count against everybody above the inviter in their invitation tree, too. */
 function refuseByTree(state: ChatState, { key }: Person): Refusal | undefined {
-  if (state.isLegacy || state.isOperator(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0)
+  if (state.isLegacy || state.isAdmin(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0)
     return undefined;
   const root = pathToRoot(state, key).at(-1) ?? key;
   const others = root === key ? 'the people whom you invited' : `${state.nickOf(root)} and their invitees`;

@@ -259,7 +259,7 @@ function end(request: Request, found: Lock, claim: Claim): Result {
   const { application, state, person } = request;
   if (mayEnd(request, claim)) return revoke(application, found, claim, person.nick);
   const what = `${state.nickOf(claim.person)} ${claim.fence > 0 ? 'holds' : 'waits for'} ${found.name}`;
-  return { code: 'not-operator', message: `${what}; only they or an operator can end that` };
+  return { code: 'missing-role', message: `${what}; only they or an admin can end that` };
 }
 
 function endAll(request: Request, { key, nick }: Person): Result {
@@ -376,7 +376,7 @@ function tell(application: Application, { claims }: Lock, about: Claim, happenin
 }
 
 function postsFreely(state: ChatState, { key, rooms }: Person, room: Room): boolean {
-  const isSlowed = state.isLegacy && room.pauseMs > 0 && !state.isOperator(key);
+  const isSlowed = state.isLegacy && room.pauseMs > 0 && !state.isAdmin(key);
   return rooms.has(room.key) && !isSlowed && !requireVoice(state, room, key) && !refuseMuted(state, key);
 }
 
@@ -404,7 +404,7 @@ function refuseLease(id: string, leaseMs: number): Result {
 function refuseClaim({ application, state, person }: Request, { name, claims }: Lock): Result {
   const { key, role } = person;
   const full = (message: string): Refusal => ({ code: 'list-full', message });
-  if (role === 'guest') return { code: 'not-allowed', message: 'a guest cannot take locks' };
+  if (role === 'anonymous') return { code: 'not-allowed', message: 'an anonymous user cannot take locks' };
   if (!LOCK_NAME.test(name))
     return {
       code: 'bad-text',
@@ -424,8 +424,8 @@ function refuseClaim({ application, state, person }: Request, { name, claims }: 
   )
     return full(`${who} have ${MAX_CLAIMS} claims to locks, the most allowed; /unlock one first`);
   const locks = state.table(Locks);
-  if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isOperator(key))
-    return full(`there are ${MAX_LOCKS} locks, the most allowed; an operator can /unlock some`);
+  if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isAdmin(key))
+    return full(`there are ${MAX_LOCKS} locks, the most allowed; an admin can /unlock some`);
   const table =
     claims.length === 0
       ? { name: 'locks', capacity: MAX_LOCKS, used: locks.byName.size, usedBy: (one: PersonKey) => locks.heldBy(one) }
@@ -442,7 +442,7 @@ function claimsBy(claims: readonly Claim[]): UsedBy {
 /** A claim can be ended by its person, by the owner of that bot, and by operators of its room or of the cluster. */
 function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
   const claimant = state.people.get(claim.person);
-  if (claim.person === key || (claimant && isBot(claimant) && claimant.inviter === key) || state.isOperator(key))
+  if (claim.person === key || (claimant && isBot(claimant) && claimant.inviter === key) || state.isAdmin(key))
     return true;
   const room = state.roomsByKey.get(claim.room);
   return room !== undefined && !requireOwner(state, room, key, '');
@@ -466,7 +466,7 @@ const list = query('locks', CLAIM_ROW, {
   answer: ({ state, person, name, limit }) => {
     const isSeen = (claim: Claim) =>
       claim.person === person || (claim.room !== '' && mayRead(state, person, claim.room));
-    const isListed = ({ claims }: Lock) => state.isOperator(person) || claims.some(isSeen);
+    const isListed = ({ claims }: Lock) => state.isAdmin(person) || claims.some(isSeen);
     const all = name === '' ? state.table(Locks).rows().filter(isListed) : [lockNamed(state, name)];
     return all
       .flatMap((one) => one.claims.map((claim) => ({ name: one.name, claim })))

@@ -91,7 +91,7 @@ const depart = command('depart', { text }, (request, { text }): Result => {
   const { application, state, person } = request;
   const refusal = refuseNote(text, state.limits);
   if (refusal) return refusal;
-  if (person.role !== 'guest') return close.apply(request, {});
+  if (person.role !== 'anonymous') return close.apply(request, {});
   forget(application, person, refuseMuted(state, person.key) ? '' : text);
 });
 
@@ -103,32 +103,32 @@ export const PERSON_ROW = {
   online: flag,
   /** The away text; '' if they are not away. */
   away: text,
-  guest: flag,
+  anonymous: flag,
   /** A bot or a hook. */
   bot: flag,
-  operator: flag,
+  admin: flag,
   /** Whether they may post while the room is moderated. */
   speaker: flag,
 };
 export type PersonRow = ValuesOf<typeof PERSON_ROW>;
 
-export function personRow(state: ChatState, key: PersonKey, operator: boolean, speaker = false): PersonRow {
+export function personRow(state: ChatState, key: PersonKey, admin: boolean, speaker = false): PersonRow {
   const { nick, number, away, role } = state.people.get(key) as Person;
-  const guest = role === 'guest';
+  const anonymous = role === 'anonymous';
   return {
     name: nick,
     person: number,
     online: state.isOnline(key),
     away,
-    guest,
+    anonymous,
     bot: isBot({ role }),
-    operator,
+    admin,
     speaker,
   };
 }
 
-export function personWords({ name, online, away, guest, bot, operator }: PersonRow): string {
-  const who = `${operator ? '@' : ''}${name}${guest ? ' (guest)' : bot ? ' (bot)' : ''}`;
+export function personWords({ name, online, away, anonymous, bot, admin }: PersonRow): string {
+  const who = `${admin ? '@' : ''}${name}${anonymous ? ' (anonymous)' : bot ? ' (bot)' : ''}`;
   return online ? withReason(who, away) : `${who} (offline)`;
 }
 
@@ -140,7 +140,7 @@ const names = query('names', PERSON_ROW, {
     return listenersOf(room)
       .filter((key) => asking.state.people.has(key))
       .slice(0, MAX_MEMBER_ROWS)
-      .map((key) => personRow(asking.state, key, room.operators.includes(key), room.speakers.includes(key)));
+      .map((key) => personRow(asking.state, key, room.moderators.includes(key), room.speakers.includes(key)));
   },
   words: (rows, name) => listed(`in ${roomLabel(name)}`, rows.map(personWords)),
 });
@@ -155,13 +155,13 @@ function roomRows({ state, person, limit }: Asking, all: readonly Room[]): reado
     .map(roomRow);
 }
 
-function roomRow({ name, topic, members, rules }: Room): ValuesOf<typeof ROOM_ROW> {
-  return { name, topic, members: members.length, private: rules.includes('invite-only') };
+function roomRow({ name, topic, members, options }: Room): ValuesOf<typeof ROOM_ROW> {
+  return { name, topic, members: members.length, private: options.includes('invite-only') };
 }
 
 const roomWords = (row: ValuesOf<typeof ROOM_ROW>) =>
   withReason(`${row.name} (${row.members}${row.private ? ', private' : ''})`, row.topic);
-const isArchived = ({ rules }: Room) => rules.includes('archived');
+const isArchived = ({ options }: Room) => options.includes('archived');
 
 const archived = query('archived', ROOM_ROW, {
   answer: (asking) => roomRows(asking, [...asking.state.roomsByKey.values()].filter(isArchived)),
@@ -216,8 +216,8 @@ export const membership = feature({
   commands: [join, leave, internal(close), internal(depart)],
   events: [
     event('join', {
-      details: { guest: optional(flag), bot: optional(flag) },
-      words: ({ nick, guest, bot }) => `${nick} has joined${guest ? ' as a guest' : bot ? ' as a bot' : ''}`,
+      details: { anonymous: optional(flag), bot: optional(flag) },
+      words: ({ nick, anonymous, bot }) => `${nick} has joined${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : ''}`,
     }),
     event('leave', { words: hasLeft }),
     // Somebody left all rooms: a guest for good, or somebody who was removed. One event in each room.

@@ -118,7 +118,7 @@ function targetIn({ lines }: Room, { target }: Answering): number | undefined {
 
 /** The key of the conversation with these people. It begins only if all would read it, and goes on while one of them would. */
 export function conversationFor(state: ChatState, { key }: Person, named: string): string | Refusal {
-  const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isHook(one);
+  const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isWebhook(one);
   const nicks = nicksIn(`@${named}`);
   const found = state.conversationWith(key, named);
   const people = found === undefined ? [] : conversationOf(found);
@@ -132,10 +132,10 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
   // Its name would change without a word when they are forgotten, and their nick may go to a stranger.
   const passing =
     people.length > 2 &&
-    people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'guest' || one.until > 0));
+    people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'anonymous' || one.until > 0));
   if (passing)
     return {
-      code: 'no-guests',
+      code: 'no-anonymous-users',
       message: `${passing.nick} is no member, and only members can be in a conversation of three or more`,
     };
   if (found !== undefined && (isGoingOn || people.every(isReading))) return found;
@@ -143,7 +143,7 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
     return { code: 'no-such-nick', message: `you have no conversation ${named}, or nobody is left in it` };
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
   const other = state.people.get(state.nicks.holderOf(nick) ?? '');
-  const why = other?.state === 'removed' ? 'is no longer in this chat' : 'is a hook, and reads nothing';
+  const why = other?.state === 'removed' ? 'is no longer in this chat' : 'is a webhook, and reads nothing';
   const message = other ? `${other.nick} ${why}` : `nobody has the nick ${excerpt(nick)}`;
   return { code: 'no-such-nick', message };
 }

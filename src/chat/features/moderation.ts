@@ -1,7 +1,7 @@
 /** How operators keep order. The audit room records what operators of the cluster do; only they can read it. */
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
-import { invitedTo, noSuchRoom, requireClusterOperator } from '../checks';
+import { invitedTo, noSuchRoom, requireAdmin } from '../checks';
 import { command, event, feature, internal, line, type Result } from '../feature';
 import { PAUSE, setSlowMode, slowModeEvent } from '../legacy-slow-mode';
 import { findPerson, findPresent } from '../nicks';
@@ -18,7 +18,7 @@ export type Done = string | Refusal;
 export const reason = withDefault(text, '');
 
 /** A command that only operators may give. Its field `who` is a person's key or nick, and `text` the reason. */
-export function operatorCommand<const Type extends string, const Described extends Fields>(
+export function adminCommand<const Type extends string, const Described extends Fields>(
   type: Type,
   fields: Described,
   perform: (request: Request, command: ValuesOf<Described>) => Done,
@@ -27,13 +27,13 @@ export function operatorCommand<const Type extends string, const Described exten
     const { application, state, person, author } = request;
     const { text = '' } = given as { readonly text?: string };
     const done =
-      requireClusterOperator(state, person.key, 'do that') ?? refuseNote(text, state.limits) ?? perform(request, given);
+      requireAdmin(state, person.key, 'do that') ?? refuseNote(text, state.limits) ?? perform(request, given);
     if (typeof done !== 'string') return done;
     application.audit(author, withReason(done, text));
   });
 }
 
-const kickAnywhere = operatorCommand(
+const kickAnywhere = adminCommand(
   'kick',
   { room: text, who: text, text: reason },
   (request, { room: name, who, text }): Done => {
@@ -45,7 +45,7 @@ const kickAnywhere = operatorCommand(
 /** Operators of a room may do it there, too. */
 const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
   const { state, person } = request;
-  if (state.isOperator(person.key)) return kickAnywhere.apply(request, given);
+  if (state.isAdmin(person.key)) return kickAnywhere.apply(request, given);
   const found = findIn(request, given, 'remove people');
   if ('code' in found) return found;
   const done = refuseNote(given.text, state.limits) ?? removeFrom(request, found.room, given.who, given.text);
@@ -60,7 +60,7 @@ function removeFrom({ application, state, author }: Request, room: EditableRoom,
     return { code: 'no-such-person', message: `${excerpt(who)} is not in ${room.name}; /names lists who is` };
   const person = state.editPerson(key);
   room.invited = room.invited.filter((one) => one !== key);
-  if (room.rules.includes('invite-only')) room.operators = room.operators.filter((one) => one !== key);
+  if (room.options.includes('invite-only')) room.moderators = room.moderators.filter((one) => one !== key);
   application.addAbout(room, person, { kind: isIn ? 'kick' : 'uninvited', by: author.nick, text }, author.number);
   if (isIn) application.remove(person, room);
   removeBotsOf(application, person, room);
@@ -68,7 +68,7 @@ function removeFrom({ application, state, author }: Request, room: EditableRoom,
 }
 
 /** Stops somebody from posting anywhere, or takes that back. Every room that they are in is told. */
-const mute = operatorCommand(
+const mute = adminCommand(
   'mute',
   { who: text, on: withDefault(flag, true), text: reason },
   (request, { who, on, text }): Done => {
@@ -76,8 +76,8 @@ const mute = operatorCommand(
     const found = findPresent(state, who);
     if (!('key' in found)) return found;
     const { key, nick, role, muted } = found;
-    if (on && role === 'operator')
-      return { code: 'is-operator', message: `${nick} is an operator; make them a member first` };
+    if (on && role === 'admin')
+      return { code: 'is-admin', message: `${nick} is an admin; make them a member first` };
     if (!on && muted === '') return { code: 'no-such-person', message: `${nick} is not muted` };
     state.editPerson(key).muted = on ? withReason(author.nick, text) : '';
     application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', by: author.nick, text }, author.number);
@@ -94,7 +94,7 @@ const mute = operatorCommand(
 
 /** Only clients of 0.2.0 send this. It keeps its place, which is its number in the log. */
 const legacySlow = internal(
-  operatorCommand('slow', { room: text, ...PAUSE }, (request, { room: name, pauseMs }): Done => {
+  adminCommand('slow', { room: text, ...PAUSE }, (request, { room: name, pauseMs }): Done => {
     const room = anyRoom(request.state, name);
     return room ? setSlowMode(request, room, pauseMs) : badRoom(name);
   }),

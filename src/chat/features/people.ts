@@ -18,7 +18,7 @@ import {
 import { type Application, type Author, type Releasing, type Request, roomOfKey } from '../application';
 import { OwnBudgets, treeOf } from '../budgets';
 import { refuseCode } from '../checks';
-import { HAS_OPERATOR } from '../events';
+import { HAS_ADMIN } from '../events';
 import { setConsumers } from '../exactly-once';
 import { type Asking, event, feature, internal, listed, query, since } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
@@ -44,7 +44,7 @@ import { excerpt, withReason } from '../text';
 import { DEVICE_ROW, deviceRows, useWords } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
-import { type Done, operatorCommand, reason } from './moderation';
+import { type Done, adminCommand, reason } from './moderation';
 
 /** How many rooms and conversations get an event when somebody is erased. */
 const MAX_TOLD_ROOMS = 768;
@@ -59,18 +59,18 @@ const NOT_UPGRADED: Refusal = {
     'the key of a server manages accounts only when all servers run this version; synod members shows their versions',
 };
 
-const setRole = operatorCommand(
+const setRole = adminCommand(
   'role',
-  { who: text, role: oneOf(['operator', 'member']) },
+  { who: text, role: oneOf(['admin', 'member']) },
   (request, { who, role }): Done => {
     const { application, state } = request;
     const found = findPerson(state, who) ?? unknown(who);
     if (!('key' in found)) return found;
     const refusal =
-      refuseNonMember(found) ?? (role === 'operator' ? refusePromotion(state, found) : refuseLast(state, found));
+      refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLast(state, found));
     if (refusal) return refusal;
     // They may have made a link to somebody else's account.
-    if (role === 'member' && found.role === 'operator') {
+    if (role === 'member' && found.role === 'admin') {
       endLinksOf(application, found.key);
       detachInvitees(state, found);
     }
@@ -81,9 +81,9 @@ const setRole = operatorCommand(
     );
     state.setRights(state.editPerson(found.key), role);
     announceMuted(request.author, `its owner, ${found.nick}, is no longer an admin`);
-    if (role === 'operator') state.editPerson(found.key).muted = '';
+    if (role === 'admin') state.editPerson(found.key).muted = '';
     else removeStrayBots(application, roomsOfAll(bots));
-    return `made ${found.nick} ${role === 'operator' ? 'an operator' : 'a member'}`;
+    return `made ${found.nick} ${role === 'admin' ? 'an admin' : 'a member'}`;
   },
 );
 
@@ -94,7 +94,7 @@ function detachInvitees(state: ChatState, admin: Person): void {
 }
 
 /** All devices of somebody stop working, and a new one can join with the code, of which this is the hash. Undoes a removal, too. */
-const recover = operatorCommand('recover', { nick: text, code: text }, (request, { nick, code }): Done => {
+const recover = adminCommand('recover', { nick: text, code: text }, (request, { nick, code }): Done => {
   const { application, state, person, author } = request;
   const found = findPerson(state, nick) ?? unknown(nick);
   if (!('key' in found)) return found;
@@ -110,7 +110,7 @@ const recover = operatorCommand('recover', { nick: text, code: text }, (request,
 });
 
 /** Their lines and their nick stay. A guest, and somebody who has not used their invitation, is forgotten. */
-const removePerson = operatorCommand('remove-person', { who: text, text: reason }, (request, { who, text }): Done => {
+const removePerson = adminCommand('remove-person', { who: text, text: reason }, (request, { who, text }): Done => {
   const { state } = request;
   const found = findPerson(state, who) ? findPresent(state, who) : unknown(who);
   if (!('key' in found)) return found;
@@ -121,7 +121,7 @@ const removePerson = operatorCommand('remove-person', { who: text, text: reason 
  * Removes somebody, everybody whom they invited, directly or through others, and all their bots and webhooks. Invitees who are
  * admins stay, with their own invitees. It also works if the person was removed before. Without `confirmed` it is refused, and says whom it would remove.
  */
-const removeWithInvitees = operatorCommand(
+const removeWithInvitees = adminCommand(
   'remove-with-invitees',
   { who: text, text: reason, confirmed: withDefault(flag, false) },
   (request, { who, text, confirmed }): Done => {
@@ -131,14 +131,14 @@ const removeWithInvitees = operatorCommand(
     if (root.key === request.person.key) return { code: 'last-device', message: 'ask another admin to remove you' };
     const refusal = refuseLast(state, root);
     if (refusal) return refusal;
-    const tree = treeOf(state, root.key, ({ role }) => role !== 'operator').toSorted();
+    const tree = treeOf(state, root.key, ({ role }) => role !== 'admin').toSorted();
     const present = tree.map((key) => state.people.get(key) as Person).filter((one) => one.state !== 'removed');
     const bots = tree.flatMap((key) => ownedBy(state, key));
     const invitees = present
       .filter(({ key }) => key !== root.key)
       .map(({ nick }) => nick)
       .sort();
-    const what = `${root.nick} with ${counted(invitees.length, 'invitee')}, ${counted(bots.filter(({ role }) => role === 'bot').length, 'bot')} and ${counted(bots.filter(({ role }) => role === 'hook').length, 'webhook')}`;
+    const what = `${root.nick} with ${counted(invitees.length, 'invitee')}, ${counted(bots.filter(({ role }) => role === 'bot').length, 'bot')} and ${counted(bots.filter(({ role }) => role === 'webhook').length, 'webhook')}`;
     if (confirmed) {
       removeAll(request, [...bots, ...present], text);
       return `removed ${what}`;
@@ -210,12 +210,12 @@ function expel(
   setConsumers(state, person, []);
   if (state.isLegacy) endClaimsOf(application, new Set([person.key]));
   application.removeEverywhere(person, why, 'quit');
-  if (person.role === 'operator') detachInvitees(state, person);
+  if (person.role === 'admin') detachInvitees(state, person);
   state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);
   if (state.isLegacy || !isBot(person)) return;
   // The files and rooms that it leaves behind must not burden an admin who took it over in order to remove it.
-  if (state.isOperator(person.inviter)) state.table(OwnBudgets).set(person.key, true);
+  if (state.isAdmin(person.inviter)) state.table(OwnBudgets).set(person.key, true);
 }
 
 /** Frees what these accounts have taken of the cluster's tables, such as claims to locks. */
@@ -231,12 +231,12 @@ function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms
 /** To be called before `lockOut` ends the tokens of somebody's bots. @param what completes `its owner, cleo, …` */
 function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
   const why = (bot: Person) =>
-    `its owner, ${nick}, ${what}. An admin can restore it with ${bot.role === 'hook' ? '/hook take-over' : '/bot renew'} ${bot.nick}`;
+    `its owner, ${nick}, ${what}. An admin can restore it with ${bot.role === 'webhook' ? '/webhook take-over' : '/bot renew'} ${bot.nick}`;
   announceStopped(application, by, workingBotsOf(application.state, key), why);
 }
 
 /** Removes somebody, and deletes all their lines, edits and reactions. Without `confirmed` it is refused, and says how many lines. */
-const erasePerson = operatorCommand(
+const erasePerson = adminCommand(
   'erase-person',
   { who: text, confirmed: withDefault(flag, false) },
   (request, { who, confirmed }): Done => {
@@ -248,7 +248,7 @@ const erasePerson = operatorCommand(
       state.sessionsOf(key).reduce((sum, session) => sum + session.lines, found.lines),
       'line',
     );
-    if (key === request.person.key) return { code: 'last-device', message: 'ask another operator to erase you' };
+    if (key === request.person.key) return { code: 'last-device', message: 'ask another admin to erase you' };
     if (!confirmed) {
       const message = `${nick} has written ${lines}; this would remove ${nick}, and erase all of them for everybody`;
       const bots = state.isLegacy ? [] : workingBotsOf(state, key).map((bot) => bot.nick);
@@ -285,7 +285,7 @@ export type Rescue = Of<typeof Rescue>;
 export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue): Refusal | undefined {
   if (nick === HOST_ADMIN_NICK) return state.isLegacy ? NOT_UPGRADED : refuseCode(state, code);
   const found = findPerson(state, nick);
-  if (isFirst && state.operators.size > 0) return { code: 'not-allowed', message: HAS_OPERATOR };
+  if (isFirst && state.admins.size > 0) return { code: 'not-allowed', message: HAS_ADMIN };
   if (isFirst && found && found.state !== 'invited')
     return { code: 'nick-in-use', message: `${found.nick} is somebody's nick` };
   return (found ? refuseNonMember(found) : refuseNick(state, nick, '')) ?? refuseCode(state, code);
@@ -308,9 +308,9 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
     state.addPerson({ ...newPerson(key, nickName(rescue.nick, state.limits) as string), until: steady + LINK_MS });
   const person = state.editPerson(key);
   const done = recoverPerson(application, person, rescue.code, author);
-  state.setRights(person, 'operator');
+  state.setRights(person, 'admin');
   person.muted = '';
-  application.audit(author, `${done} as an operator`);
+  application.audit(author, `${done} as an admin`);
 }
 
 /** @param by undefined: whoever has the key of a server @returns what was done, in words */
@@ -361,13 +361,13 @@ export function lockOut(application: Application, person: EditablePerson, refusa
     person.devices.map(({ key }) => key),
   );
   endLinksOf(application, person.key);
-  const message = `this token has ended with the devices of its owner, ${person.nick}; an operator can renew it`;
+  const message = `this token has ended with the devices of its owner, ${person.nick}; an admin can renew it`;
   for (const { key } of workingBotsOf(state, person.key))
     lockOut(application, state.editPerson(key), { code: 'device-removed', message });
 }
 
 function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
-  return roomsByKey.get(room)?.rules.includes('invite-only') ?? false;
+  return roomsByKey.get(room)?.options.includes('invite-only') ?? false;
 }
 
 function unknown(who: string): Refusal {
@@ -383,22 +383,22 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
       code: 'no-such-person',
       message: `${nick} is a ${role}, and stays one; /${role} renew gives it a new token`,
     };
-  return role === 'guest'
-    ? { code: 'no-such-person', message: `${nick} is only a guest; invite them instead` }
+  return role === 'anonymous'
+    ? { code: 'no-such-person', message: `${nick} is only an anonymous user; invite them instead` }
     : undefined;
 }
 
 function refuseLast(state: ChatState, { key, nick }: Person): Refusal | undefined {
   // One without a device may be waiting for a link of this one, which would end now.
   const canTakeOver = (other: string) => other !== key && state.people.get(other)?.devices.length !== 0;
-  if (!state.isOperator(key) || [...state.operators].some(canTakeOver)) return undefined;
-  return { code: 'last-operator', message: `${nick} is the last operator; give somebody else that role first` };
+  if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
+  return { code: 'last-admin', message: `${nick} is the last admin; give somebody else that role first` };
 }
 
 /** A member who has made somebody's link could use it, and be the operator. */
 function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person): Refusal | undefined {
   if (now === 'removed') return { code: 'no-such-person', message: `${nick} was removed; recover them first` };
-  if (now === 'active' || codeBy === '' || state.isOperator(codeBy)) return undefined;
+  if (now === 'active' || codeBy === '' || state.isAdmin(codeBy)) return undefined;
   return {
     code: 'no-such-person',
     message: `${nick} has not joined yet, and ${state.nickOf(codeBy)} has their link; wait until then`,
@@ -445,14 +445,14 @@ function accountWords(row: AccountRow, dateOf: (time: number) => string): string
 
 /** The first operator may look before they have a nick. */
 function maySee({ state, person, device }: Asking): boolean {
-  return state.isOperator(person) || state.isFirstOperator(device);
+  return state.isAdmin(person) || state.isFirstAdmin(device);
 }
-const NOT_OPERATOR = 'only operators of the cluster may see that';
+const NOT_ADMIN = 'only admins may see that';
 
 /** Everybody in the order of their nicks, from after the one that is named. */
 const accounts = query('accounts', ACCOUNT_ROW, {
   answer: (asking) => {
-    if (!maySee(asking)) return NOT_OPERATOR;
+    if (!maySee(asking)) return NOT_ADMIN;
     const [{ state }, after] = [asking, fold(asking.name)];
     const later = state.nicks.holdersWith('').filter(({ folded }) => folded > after);
     return firstOf(later, PEOPLE_ROWS, (a, b) => (a.folded < b.folded ? -1 : 1)).map(({ key }) =>
@@ -475,7 +475,7 @@ const account = query(
   { ...ACCOUNT_ROW, formerNicks: listOf(text), invited: listOf(text), devices: listOf(record(DEVICE_ROW)) },
   {
     answer: (asking) => {
-      if (!maySee(asking)) return NOT_OPERATOR;
+      if (!maySee(asking)) return NOT_ADMIN;
       const [{ state, name }, person] = [asking, findPerson(asking.state, asking.name)];
       if (!person) return unknown(name).message;
       const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key))

@@ -102,7 +102,7 @@ export type Subscriber = Of<typeof Subscriber>;
 export const PushSender = record({ session: text, vapid: text, position: count });
 export type PushSender = Of<typeof PushSender>;
 
-const NOT_SENDER: Refusal = { code: 'not-allowed', message: 'another door sends the pushes' };
+const NOT_SENDER: Refusal = { code: 'not-allowed', message: 'another gateway sends the pushes' };
 const NEVER_ACTIVE: Subscriber['active'] = { session: '', device: '', at: 0, on: false };
 
 export class Pushes implements Table<Subscriber> {
@@ -184,17 +184,17 @@ export class Pushes implements Table<Subscriber> {
   /** A page has one subscription. IRC clients that share a password have one each. */
   subscribe({ state, person, author }: Request, wanted: ValuesOf<typeof WANTED>): Result {
     const { endpoint, p256dh, auth, form, ignored, vapid } = wanted;
-    if (person.role === 'guest' || isBot(person)) return { code: 'not-allowed', message: 'only members get pushes' };
+    if (person.role === 'anonymous' || isBot(person)) return { code: 'not-allowed', message: 'only members get pushes' };
     if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth))
       return { code: 'bad-text', message: 'a subscription needs an https address, and the keys p256dh and auth' };
     if (vapid === '' || vapid !== this.sender.vapid)
-      return { code: 'not-allowed', message: 'no door of this chat sends pushes with this key' };
+      return { code: 'not-allowed', message: 'no gateway of this chat sends pushes with this key' };
     const { device } = state.sessions.get(author.session) as Session;
     const { active = NEVER_ACTIVE, subscriptions: before = [] } = this.of(person.key) ?? {};
     const same = before.find((one) => one.endpoint === endpoint);
     const isReplaced = (one: Subscription) => form === 'page' && one.form === 'page' && one.device === device;
     const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
-    if (others.length === before.length && this.size >= MAX_SUBSCRIPTIONS && person.role !== 'operator')
+    if (others.length === before.length && this.size >= MAX_SUBSCRIPTIONS && person.role !== 'admin')
       return { code: 'list-full', message: `the chat has ${MAX_SUBSCRIPTIONS} subscriptions, the most allowed` };
     if (this.size === 0) this.setSender({ ...this.sender, position: state.position });
     const kept = same ?? { number: state.newNumber(), through: state.position, failures: 0, retryAt: 0, calls: [] };
@@ -263,7 +263,7 @@ const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, (
 });
 
 /** The session of a sender belongs to no person. */
-const ofPerson = (): Result => ({ code: 'not-allowed', message: 'only a door sends pushes' });
+const ofPerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway sends pushes' });
 
 /** The session is the sender from now on, unless another one is. All calls of the lines up to `position` were added. */
 const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, ofPerson);
@@ -317,7 +317,7 @@ export function isSenderCommand(command: { readonly type: string }): command is 
 /** Whether a session is that of a gateway which has proved that it may send. */
 export function maySend({ sessions, people, access }: ChatState, id: SessionId): boolean {
   const session = sessions.get(id);
-  return session !== undefined && session.device === access.doorKey && !people.has(session.person);
+  return session !== undefined && session.device === access.gatewayKey && !people.has(session.person);
 }
 
 /** The session that sends; '' if there is none, or if its gateway is gone. */

@@ -1,6 +1,6 @@
 /** Setting how much of a room is kept. ../retention.ts says when lines are deleted. */
 import { count, flag, text } from '../../lib/schema';
-import { notInRoom, refuseInRoom, refuseMuted, requireOperator, requireOwner, roomOf } from '../checks';
+import { notInRoom, refuseInRoom, refuseMuted, requireModerator, requireOwner, roomOf } from '../checks';
 import { command, event, feature, internal, type Result } from '../feature';
 import type { Refusal } from '../refusals';
 import { forecast, keepsLess, type Retention, retentionText } from '../retention';
@@ -21,7 +21,7 @@ const retain = command(
     const isLess = keepsLess(limits, room.retention);
     const refusal =
       refuseMuted(state, person.key) ??
-      (isLess ? requireOwner : requireOperator)(state, room, person.key, 'set how much is kept') ??
+      (isLess ? requireOwner : requireModerator)(state, room, person.key, 'set how much is kept') ??
       (isLess && !asked.confirmed ? refuseDeletion(room, limits, application.steady) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;

@@ -55,9 +55,9 @@ const deleteRoom = command(
       endMembership(state.editPerson(key), room.key, state.position);
       for (const table of state.tables) table.onRoomLeft?.(key);
     }
-    const nobody = { members: [], operators: [], invited: [], speakers: [], quiet: [], recentPosts: [] };
+    const nobody = { members: [], moderators: [], invited: [], speakers: [], quiet: [], recentPosts: [] };
     state.markDeleted(room);
-    Object.assign(room, { ...nobody, topic: '', rules: [] });
+    Object.assign(room, { ...nobody, topic: '', options: [] });
     application.audit(author, `deleted ${what}`);
   },
 );

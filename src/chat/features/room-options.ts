@@ -16,9 +16,9 @@ import {
   refuseBotMembership,
   refuseMuted,
   refuseRoom,
-  requireClusterOperator,
+  requireAdmin,
   requireKeeper,
-  requireOperator,
+  requireModerator,
   requireOwner,
   roomOf,
 } from '../checks';
@@ -31,7 +31,7 @@ import { isStray, removeStrayBots, watchForMuting } from '../owners';
 import { isBot, type Person } from '../people';
 import type { Refusal } from '../refusals';
 import { Retention, retentionText } from '../retention';
-import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type Room, RoomRule } from '../rooms';
+import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
 import type { ChatState } from '../state';
 import { PERSON_ROW, personRow, personWords } from './membership';
 
@@ -50,7 +50,7 @@ export const BY = { by: text };
  * `kinds`: the events of adding and of removing.
  */
 const LISTS = {
-  appoint: { list: 'operators', name: 'operators', what: 'name others', kinds: ['operator', 'no-operator'] },
+  'set-moderator': { list: 'moderators', name: 'moderators', what: 'name others', kinds: ['moderator', 'no-moderator'] },
   silence: { list: 'quiet', name: 'muted people', what: 'mute people', kinds: ['mute', 'unmute'] },
   'let-speak': { list: 'speakers', name: 'speakers', what: 'do that', kinds: ['speaker', 'no-speaker'] },
 } as const;
@@ -63,7 +63,7 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
     const found = findIn(request, change, what);
     if ('code' in found) return found;
     const { room, key } = found;
-    const refusal = type === 'appoint' ? requireOwner(state, room, request.person.key, what) : undefined;
+    const refusal = type === 'set-moderator' ? requireOwner(state, room, request.person.key, what) : undefined;
     if (refusal) return refusal;
     dropForgotten(state, room.key);
     const others = room[list].filter((one) => one !== key);
@@ -82,20 +82,20 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
 }
 
 /** Turns a rule of a room on or off. Invitations end with the rule that made them necessary. */
-const setRule = command('set-rule', { room: text, rule: RoomRule, on }, (request, { room: name, rule, on }): Result => {
+const setRoomOption = command('set-room-option', { room: text, option: RoomOption, on }, (request, { room: name, option, on }): Result => {
   const { application, state, person } = request;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  const rules = ROOM_RULES.filter((one) => (one === rule ? on : room.rules.includes(one)));
-  const refusal = refuseRule(state, room, person.key, rule) ?? refuseAutoJoin(state, room, rules);
+  const options = ROOM_OPTIONS.filter((one) => (one === option ? on : room.options.includes(one)));
+  const refusal = refuseOption(state, room, person.key, option) ?? refuseAutoJoin(state, room, options);
   if (refusal) return refusal;
-  if (room.rules.includes(rule) === on) return undefined;
-  const announceMuted = watchRoom(request, room, rule === 'moderated' && on ? room.members : []);
-  state.setRoomRules(room, rules);
-  if (rule === 'invite-only') room.invited = [];
-  request.emit(room, { kind: on ? 'rule' : 'no-rule', rule });
+  if (room.options.includes(option) === on) return undefined;
+  const announceMuted = watchRoom(request, room, option === 'moderated' && on ? room.members : []);
+  state.setRoomOptions(room, options);
+  if (option === 'invite-only') room.invited = [];
+  request.emit(room, { kind: on ? 'option' : 'no-option', option });
   announceMuted();
-  if (rule === 'invite-only') removeStrayBots(application, [room.key]);
+  if (option === 'invite-only') removeStrayBots(application, [room.key]);
 });
 
 /** `watchForMuting` for one room. The sender's rate pays for the number of accounts. */
@@ -110,18 +110,18 @@ function watchRoom(
   return () => announce(author, `${author.nick} has changed who may post here`);
 }
 
-function refuseRule(state: ChatState, room: Room, key: PersonKey, rule: RoomRule): Result {
-  if (rule === 'auto-join') return requireClusterOperator(state, key, 'choose the rooms of new people');
-  return (rule === 'archived' ? requireKeeper : requireOperator)(state, room, key, 'do that');
+function refuseOption(state: ChatState, room: Room, key: PersonKey, option: RoomOption): Result {
+  if (option === 'auto-join') return requireAdmin(state, key, 'choose the rooms of new people');
+  return (option === 'archived' ? requireKeeper : requireModerator)(state, room, key, 'do that');
 }
 
 /** Any member can invite somebody. So new people start only in rooms that everybody could join. */
-function refuseAutoJoin(state: ChatState, room: Room, rules: readonly RoomRule[]): Result {
-  if (!rules.includes('auto-join')) return undefined;
-  if (rules.includes('invite-only') || rules.includes('archived')) {
+function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOption[]): Result {
+  if (!options.includes('auto-join')) return undefined;
+  if (options.includes('invite-only') || options.includes('archived')) {
     return { code: 'bad-room', message: 'a room that new people start in (/autojoin) cannot be private or archived' };
   }
-  if (room.rules.includes('auto-join') || state.autoJoinRooms.length < MAX_AUTO_JOINED) return undefined;
+  if (room.options.includes('auto-join') || state.autoJoinRooms.length < MAX_AUTO_JOINED) return undefined;
   return {
     code: 'list-full',
     message: `new people start in ${MAX_AUTO_JOINED} rooms, the most allowed; /autojoin off in one first`,
@@ -129,14 +129,14 @@ function refuseAutoJoin(state: ChatState, room: Room, rules: readonly RoomRule[]
 }
 
 /** Invites somebody into a room. They read it in their conversation with whoever invites them. A bot is in the room at once. */
-const askIn = command('ask-in', { room: text, nick: text }, (request, { room: name, nick }): Result => {
+const inviteToRoom = command('invite-to-room', { room: text, nick: text }, (request, { room: name, nick }): Result => {
   const { application, state, person } = request;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  const isClosed = room.rules.includes('invite-only');
+  const isClosed = room.options.includes('invite-only');
   const refusal =
     refuseMuted(state, person.key) ??
-    (isClosed ? requireOperator(state, room, person.key, 'invite people') : undefined);
+    (isClosed ? requireModerator(state, room, person.key, 'invite people') : undefined);
   if (refusal) return refusal;
   const invited = findPresent(state, nick);
   if (!('key' in invited)) return invited;
@@ -158,8 +158,8 @@ const askIn = command('ask-in', { room: text, nick: text }, (request, { room: na
 
 /** Puts a bot into a room, where a person would only be invited. */
 function letBotIn({ application, state, person }: Request, bot: Person, room: Room): Result {
-  if (bot.role === 'hook' && bot.rooms.size > 0)
-    return { code: 'not-allowed', message: `${bot.nick} is a hook, and has only one room` };
+  if (bot.role === 'webhook' && bot.rooms.size > 0)
+    return { code: 'not-allowed', message: `${bot.nick} is a webhook, and has only one room` };
   if (!mayRun(state, person, bot)) {
     return {
       code: 'not-allowed',
@@ -176,14 +176,14 @@ function letBotIn({ application, state, person }: Request, bot: Person, room: Ro
 }
 
 /** The rules of a room that are on. */
-const rules = query(
-  'rules',
-  { name: RoomRule },
+const options = query(
+  'options',
+  { name: RoomOption },
   {
-    answer: (asking) => readableRoom(asking)?.rules.map((name) => ({ name })) ?? noSuchRoom(asking.name),
+    answer: (asking) => readableRoom(asking)?.options.map((name) => ({ name })) ?? noSuchRoom(asking.name),
     words: (rows, room) =>
       listed(
-        `rules of ${roomLabel(room)}`,
+        `options of ${roomLabel(room)}`,
         rows.map(({ name }) => name),
       ),
   },
@@ -194,7 +194,7 @@ const invited = query('invited', PERSON_ROW, {
   answer: (asking) => {
     const [{ state }, room] = [asking, readableRoom(asking)];
     if (!room) return noSuchRoom(asking.name);
-    return invitedTo(state, room).map((key) => personRow(state, key, room.operators.includes(key)));
+    return invitedTo(state, room).map((key) => personRow(state, key, room.moderators.includes(key)));
   },
   words: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows.map(personWords)),
 });
@@ -207,35 +207,35 @@ const settings = query(
   'settings',
   {
     name: text,
-    rules: listOf(RoomRule),
+    options: listOf(RoomOption),
     /** Clients of 0.2.0 require this field (legacy-slow-mode.ts). */
     pauseMs: count,
     retention: Retention,
     lines: count,
     muted: listOf(text),
-    mayOperate: flag,
-    mayAppoint: flag,
+    mayModerate: flag,
+    maySetModerator: flag,
     mayDelete: flag,
   },
   {
     answer: (asking) => {
       const [{ state, person }, room] = [asking, readableRoom(asking)];
       if (!room || isConversation(room.key)) return noSuchRoom(asking.name);
-      const { name, rules, pauseMs, retention } = room;
-      const may = (check: typeof requireOperator) =>
+      const { name, options, pauseMs, retention } = room;
+      const may = (check: typeof requireModerator) =>
         state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
       return [
         {
-          ...{ name, rules, pauseMs, retention, lines: room.lines - room.floor.index },
+          ...{ name, options, pauseMs, retention, lines: room.lines - room.floor.index },
           muted: room.quiet.flatMap((key) => state.people.get(key)?.nick ?? []),
-          ...{ mayOperate: may(requireOperator), mayAppoint: may(requireOwner), mayDelete: may(requireKeeper) },
+          ...{ mayModerate: may(requireModerator), maySetModerator: may(requireOwner), mayDelete: may(requireKeeper) },
         },
       ];
     },
     words: (rows) =>
-      rows.flatMap(({ name, rules, retention, muted }) =>
+      rows.flatMap(({ name, options, retention, muted }) =>
         listed(`settings of #${name}`, [
-          `rules: ${rules.join(', ') || 'none'}`,
+          `options: ${options.join(', ') || 'none'}`,
           `kept: ${retentionText(retention)}`,
           `muted: ${muted.join(', ') || 'nobody'}`,
         ]),
@@ -244,33 +244,33 @@ const settings = query(
 );
 
 /** What somebody did who turned a rule on, and off. */
-const RULE_WORDS: Readonly<Record<RoomRule, readonly [on: string, off: string]>> = {
+const OPTION_WORDS: Readonly<Record<RoomOption, readonly [on: string, off: string]>> = {
   'invite-only': [
     'made this room private: only people who are invited can join and see it',
     'opened this room to everybody',
   ],
   moderated: [
-    'moderates this room: only its operators and those whom they let speak may post',
+    'moderates this room: only its moderators and those whom they let speak may post',
     'lets everybody here post again',
   ],
-  'free-topic': ['lets everybody here set the topic', 'lets only operators of this room set the topic'],
+  'free-topic': ['lets everybody here set the topic', 'lets only moderators of this room set the topic'],
   archived: ['archived this room: it can be read, but nobody can post', 'took this room out of the archive'],
   'auto-join': ['lets new people start in this room', 'no longer lets new people start in this room'],
 };
 
-export const roomRules = feature({
-  commands: [changeList('appoint'), changeList('silence'), changeList('let-speak'), setRule, askIn],
+export const roomOptions = feature({
+  commands: [changeList('set-moderator'), changeList('silence'), changeList('let-speak'), setRoomOption, inviteToRoom],
   events: [
-    event('operator', { details: BY, words: ({ nick, by }) => `${nick} was made an operator here by ${by}` }),
-    event('no-operator', { details: BY, words: ({ nick, by }) => `${by} took back that ${nick} is an operator here` }),
+    event('moderator', { details: BY, words: ({ nick, by }) => `${nick} was made a moderator here by ${by}` }),
+    event('no-moderator', { details: BY, words: ({ nick, by }) => `${by} took back that ${nick} is a moderator here` }),
     event('speaker', { details: BY, words: ({ nick, by }) => `${by} gave ${nick} voice` }),
     event('no-speaker', { details: BY, words: ({ nick, by }) => `${by} took voice from ${nick}` }),
-    event('rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][0]}` }),
-    event('no-rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][1]}` }),
+    event('option', { details: { option: RoomOption }, words: ({ nick, option }) => `${nick} ${OPTION_WORDS[option][0]}` }),
+    event('no-option', { details: { option: RoomOption }, words: ({ nick, option }) => `${nick} ${OPTION_WORDS[option][1]}` }),
     // Its text names the room.
     line('invitation', 'posted', {}),
   ],
-  queries: [rules, invited, settings],
+  queries: [options, invited, settings],
 });
 
 /** The room and the person that a command names, if whoever gives it is an operator there. */
@@ -281,7 +281,7 @@ export function findIn(
 ): { readonly room: EditableRoom; readonly key: PersonKey } | Refusal {
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  const refusal = requireOperator(state, room, person.key, what);
+  const refusal = requireModerator(state, room, person.key, what);
   if (refusal) return refusal;
   const found = findPresent(state, who);
   return 'key' in found ? { room, key: found.key } : found;

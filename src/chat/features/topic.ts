@@ -1,6 +1,6 @@
 /** The topic of a room. */
 import { text } from '../../lib/schema';
-import { notInRoom, refuseInRoom, refuseMuted, requireOperator, roomOf } from '../checks';
+import { notInRoom, refuseInRoom, refuseMuted, requireModerator, roomOf } from '../checks';
 import { command, event, feature, type Result } from '../feature';
 import { refuseNote } from '../text';
 
@@ -12,7 +12,7 @@ const setTopic = command('topic', { room: text, text }, (request, { room: name, 
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
   const blocked =
-    (room.rules.includes('free-topic') ? undefined : requireOperator(state, room, person.key, 'set the topic')) ??
+    (room.options.includes('free-topic') ? undefined : requireModerator(state, room, person.key, 'set the topic')) ??
     refuseInRoom(application, person.key, room);
   if (blocked) return blocked;
   room.topic = text;

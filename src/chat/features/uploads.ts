@@ -330,7 +330,7 @@ export function attachmentOf(
 
 /** Anybody can be many guests, so all of them have one quota together. */
 function shareOf(person: Person | undefined): string {
-  return !person || person.role === 'guest' ? 'guests' : person.key;
+  return !person || person.role === 'anonymous' ? 'anonymousUsers' : person.key;
 }
 
 /** The key of the room or conversation, if the person may post there. A conversation need not have begun. */
@@ -359,13 +359,13 @@ function refuseSize({ application, state, person }: Request, size: Pick<StoredFi
     const message = `${whose} take ${formatBytes(used)} of ${formatBytes(quota)}, and this one does not fit; ${advice}`;
     return used + chargeOf(size) > quota ? { code: 'over-quota', message } : undefined;
   };
-  const who = person.role === 'guest' ? 'guests' : budgetName(state, person.key);
+  const who = person.role === 'anonymous' ? 'anonymousUsers' : budgetName(state, person.key);
   const usedBy = (account: string) => files.usedBy(account);
   const own = isExempt(state, person.key) ? 0 : totalOf(accountsOf(state, shareOf(person)), usedBy);
   const whose = who === 'you' ? 'your files' : `the files of ${who}`;
   const refusal =
     over(whose, own, limits.fileQuotaPerPerson, `delete some: /search has:file from:${person.nick}`) ??
-    over('the files of this cluster', files.used, limits.fileQuota, 'an operator can raise limits.fileQuota');
+    over('the files of this cluster', files.used, limits.fileQuota, 'an admin can raise limits.fileQuota');
   const table = {
     name: 'file storage',
     code: 'over-quota',

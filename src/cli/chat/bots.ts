@@ -12,7 +12,7 @@ import type { IdentityFlags } from './identity';
 import { type OwnSession, withOwnSession } from './own-session';
 import { type Target, type TargetFlags, targetOf } from './target';
 
-type Kind = 'bot' | 'hook';
+type Kind = 'bot' | 'webhook';
 
 export interface BotFlags extends TargetFlags, IdentityFlags {
   readonly json?: boolean;
@@ -31,14 +31,14 @@ export function addBot(nick: string, flags: BotFlags & { readonly room?: string 
   });
 }
 
-export function addHook(asked: string, flags: BotFlags & { readonly name?: string }): Promise<void> {
+export function addWebhook(asked: string, flags: BotFlags & { readonly name?: string }): Promise<void> {
   const target = targetOf(flags);
   const room = roomOf(asked, target.limits.chat);
-  const stem = nickName(`${room}-hook-${MAX_NUMBER}`, target.limits.chat) ? `${room}-hook` : 'hook';
+  const stem = nickName(`${room}-webhook-${MAX_NUMBER}`, target.limits.chat) ? `${room}-webhook` : 'webhook';
   return asOwner(target, flags, room, async ({ session, inTime }) => {
     for (let number = 1; ; number += 1) {
       const nick = flags.name ?? (number === 1 ? stem : `${stem}-${number}`);
-      const outcome = await inTime(session.invite({ type: 'add-hook', nick, room, renew: false }));
+      const outcome = await inTime(session.invite({ type: 'add-webhook', nick, room, renew: false }));
       if (outcome.type === 'invited') return printSecret(outcome, flags);
       if (outcome.code !== 'nick-in-use' || flags.name !== undefined || number === MAX_NUMBER)
         throw new ExitError(EXIT.failure, outcome.message);

@@ -49,7 +49,7 @@ export interface ChatFlags extends TargetFlags, IdentityFlags {
   /** The code with which this device joins its person. */
   readonly join?: string;
   /** With a key that is thrown away. */
-  readonly guest?: boolean;
+  readonly anonymous?: boolean;
   readonly plain?: boolean;
   readonly json?: boolean;
   /** Lines that begin with a slash are commands, even if they do not come from a terminal. */
@@ -101,7 +101,7 @@ export async function chat(
   const invitation = invitationIn(given);
   const flags = invitation ? withInvitation(given, invitation) : given;
   const { endpoints, cluster, limits, security, wayIn, byToken } = chatTargetOf(flags, invitation?.key);
-  const isTemporary = context.isTemporary || flags.guest === true || byToken !== undefined;
+  const isTemporary = context.isTemporary || flags.anonymous === true || byToken !== undefined;
   // Files are named after the first one, so they stay when balancers are added.
   const [endpoint = ''] = endpoints;
   const signers = byToken ?? signersFor(flags, flags.nick ?? '');
@@ -125,7 +125,7 @@ export async function chat(
     ...signers,
     device: hostname(),
     named: flags.nick !== undefined,
-    guest: flags.guest ?? false,
+    anonymous: flags.anonymous ?? false,
     ...(flags.join !== undefined && { code: flags.join }),
     wayIn: () => wayIn,
     onFirstWelcome: () => keeping.push(keepKey(invitation?.key)),
@@ -272,8 +272,8 @@ function roomOfLink(link: string, room: readonly string[] | undefined, mode: Cha
 
 /** A window needs a terminal for input and output that can move its cursor (not TERM=dumb). */
 function modeOf(flags: ChatFlags): ChatSettings['mode'] {
-  if (flags.guest && flags.join !== undefined) {
-    throw new ExitError(EXIT.usage, '--guest and --join: use only one of them; a guest has no devices');
+  if (flags.anonymous && flags.join !== undefined) {
+    throw new ExitError(EXIT.usage, '--anonymous and --join: use only one of them; an anonymous user has no devices');
   }
   if (flags.json && flags.plain) throw new ExitError(EXIT.usage, '--json and --plain: use only one of them');
   if (flags.json) return 'json';

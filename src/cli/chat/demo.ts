@@ -49,7 +49,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
       basePort,
       out: folder,
       open: true,
-      operator: keyText(signerFor(flags).key),
+      admin: keyText(signerFor(flags).key),
     });
     const config = path.join(folder, 'cluster.json');
     const log = await open(path.join(folder, 'cluster.log'), 'a');

@@ -23,10 +23,10 @@ export function signerFor({ identity }: IdentityFlags): Signer {
  * key each time.
  */
 export function signersFor(
-  flags: IdentityFlags & { readonly guest?: boolean },
+  flags: IdentityFlags & { readonly anonymous?: boolean },
   nick: string,
 ): Pick<IdentityOptions, 'signer' | 'otherSigner' | 'onOtherNick'> {
-  if (flags.guest) return { signer: makeSigner() };
+  if (flags.anonymous) return { signer: makeSigner() };
   if (flags.identity !== undefined) return { signer: signerFor(flags) };
   return {
     signer: signerFor(flags),
@@ -50,7 +50,7 @@ export function identity(flags: IdentityFlags): string {
   return key;
 }
 
-const DEFAULT_NICK = 'guest';
+const DEFAULT_NICK = 'anonymous';
 const SPARE_NICKS = 8;
 
 /**

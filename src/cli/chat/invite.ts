@@ -58,9 +58,9 @@ export function qrCode(text: string, columns: number): string {
 
 /** Invites into the room if it is private. The link is valid by now, so a failure is only a warning. */
 async function letIn({ session, inTime }: OwnSession, nick: string, room: string): Promise<void> {
-  const rules = await inTime(session.query('rules', room));
-  if (!rules) return tell(`you see no #${room}: ${nick} will create it, unless it exists and is private`);
-  if (!rules.some(({ name }) => name === 'invite-only')) return;
-  const outcome = await inTime(session.post({ type: 'ask-in', room, nick }));
+  const options = await inTime(session.query('options', room));
+  if (!options) return tell(`you see no #${room}: ${nick} will create it, unless it exists and is private`);
+  if (!options.some(({ name }) => name === 'invite-only')) return;
+  const outcome = await inTime(session.post({ type: 'invite-to-room', room, nick }));
   if (outcome.type === 'error') tell(`${nick} cannot join #${room} without an /invite: ${outcome.message}`);
 }

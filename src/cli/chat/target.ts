@@ -47,7 +47,7 @@ export interface Target {
 }
 
 /** The options that say who the user is. A token says that itself. */
-const OF_PERSON = ['nick', 'identity', 'join', 'guest'] as const;
+const OF_PERSON = ['nick', 'identity', 'join', 'anonymous'] as const;
 
 /**
  * For the commands that a bot can run. With SYNOD_TOKEN they need no file: the token says who it is and, unless the flags do, where the

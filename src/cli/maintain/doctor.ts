@@ -62,7 +62,7 @@ export async function doctor(flags: DoctorFlags): Promise<number> {
 async function checkGateway(config: ClusterConfig): Promise<GatewayCheck> {
   const url = config.url && pageAddress(config.url);
   const page = url ? { url, ...(await visit(url)) } : undefined;
-  return { nowMs: systemClock.wallMs(), page, own: certificateIn(config.door?.tlsCert) };
+  return { nowMs: systemClock.wallMs(), page, own: certificateIn(config.gateway?.tlsCert) };
 }
 
 function certificateIn(file: string | undefined): GatewayCheck['own'] {

@@ -61,7 +61,7 @@ export async function handleBotsOf(
       secret = token ?? link;
     } else await done(session.post({ type: choice === 'remove' ? 'remove-bot' : 'take-over-bot', nick }));
     // Told at once, so that a new secret is not lost if a later step fails.
-    tell(`${labels[at]} ${DONE[choice]}${secret ? `. New ${role === 'hook' ? 'URL' : 'token'}: ${secret}` : ''}`);
+    tell(`${labels[at]} ${DONE[choice]}${secret ? `. New ${role === 'webhook' ? 'URL' : 'token'}: ${secret}` : ''}`);
     handled.push({ nick, choice, secret });
   }
   return handled;

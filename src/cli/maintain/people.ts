@@ -59,13 +59,13 @@ export function show(nick: string, flags: PeopleFlags): Promise<void> {
   });
 }
 
-export function role(nick: string, wanted: 'operator' | 'member', flags: PeopleFlags): Promise<void> {
+export function role(nick: string, wanted: 'admin' | 'member', flags: PeopleFlags): Promise<void> {
   return asAdmin(flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'role', who: nick, role: wanted }));
     print([
       flags.json
         ? JSON.stringify({ nick, role: wanted })
-        : `${nick} is ${wanted === 'operator' ? 'an' : 'a'} ${wanted} now`,
+        : `${nick} is ${wanted === 'admin' ? 'an' : 'a'} ${wanted} now`,
     ]);
   });
 }
@@ -83,7 +83,7 @@ export function remove(
     const bots = await handleBotsOf(own, nick, flags.bots);
     await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
     if (flags.json) return print([JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots })]);
-    if (before?.state !== 'active' || before.role === 'guest') return print([`${nick} is removed`]);
+    if (before?.state !== 'active' || before.role === 'anonymous') return print([`${nick} is removed`]);
     print([
       `${nick} is removed: all devices, passwords and open invitations of theirs have ended`,
       `their lines and their nick stay; synod people recover ${nick} undoes this`,
@@ -145,9 +145,9 @@ async function recoverByServerKey(nick: string, flags: PeopleFlags): Promise<voi
   const code = newCode('recover', thisMachine);
   const refusal = await rescue(config, flags, { nick, code });
   if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
-  const words = `${invitationWords({ what: 'recover', nick })}; ${nick} is an operator`;
+  const words = `${invitationWords({ what: 'recover', nick })}; ${nick} is an admin`;
   printLink(nick, linkOf(wayIn, { join: code, nick }), words, flags);
-  tell(`any webhooks and bots of ${nick} have stopped; synod hook take-over and synod bot renew restore them`);
+  tell(`any webhooks and bots of ${nick} have stopped; synod webhook take-over and synod bot renew restore them`);
 }
 
 function asAdmin(flags: PeopleFlags, visit: 'reading' | 'command', work: (own: OwnSession) => Promise<void>) {

@@ -1,5 +1,5 @@
 /** The link that `synod run` prints for the first operator. Others may read its log, so it prints none once there is an operator. */
-import { HAS_OPERATOR } from '../../chat/events';
+import { HAS_ADMIN } from '../../chat/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
@@ -9,20 +9,20 @@ import { targetOf } from '../chat/target';
 import { rescue } from '../maintain/rescue';
 
 /** Never rejects: the chat runs without it. */
-export async function inviteFirstOperator(
+export async function inviteFirstAdmin(
   config: ClusterConfig,
   nick: string,
   json: boolean,
   log: Logger,
 ): Promise<void> {
   const onFailure = (why: string) =>
-    log.warn(`no link for the first operator: ${why}. Get one with synod people recover NICK --server-key`);
+    log.warn(`no link for the first admin: ${why}. Get one with synod people recover NICK --server-key`);
   try {
     const code = newCode('recover', thisMachine);
     const refusal = await rescue(config, {}, { nick, code, isFirst: true });
-    if (refusal === HAS_OPERATOR) return;
+    if (refusal === HAS_ADMIN) return;
     if (refusal !== undefined) return onFailure(refusal);
-    const words = `open this link to be ${nick}, the first operator. It works once, within a week; until then each start replaces it`;
+    const words = `open this link to be ${nick}, the first admin. It works once, within a week; until then each start replaces it`;
     printLink(nick, linkOf(targetOf({ config: config.file }).wayIn, { join: code, nick }), words, { json });
   } catch (error) {
     onFailure((error as Error).message);

@@ -100,7 +100,7 @@ function pushSenderOf(link: ClusterLink, secret: Uint8Array, url: string, server
     (await import('../../gateway/push/deliver')).deliver({ publicKey, privateKey, origin }, ...push);
   return new PushSender({
     connect: (hooks) => new Client({ ...link, ...visit, ...hooks }),
-    doorKey: gatewayKeyOf(secret),
+    gatewayKey: gatewayKeyOf(secret),
     vapid: publicKey,
     write: (push) => (push.form === 'page' ? pageMessage(push) : ircMessage(push, server)),
     deliver,

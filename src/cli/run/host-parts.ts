@@ -24,7 +24,7 @@ const KINDS = ['server', 'balancer', 'gateway'] as const;
 /** The gateway is beside the first balancer. @throws ConfigError if nothing belongs here */
 export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostPart[] {
   const isHere = belongsHere(config);
-  const { servers, balancers, door: gateway } = config;
+  const { servers, balancers, gateway: gateway } = config;
   const offsets = new Set<number>();
   const common = (kind: HostPart['kind']) => {
     const usual = KINDS.indexOf(kind);

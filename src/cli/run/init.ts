@@ -35,7 +35,7 @@ export interface InitFlags extends IdentityFlags {
   readonly storage?: string;
   readonly cluster?: string;
   /** The public key of the cluster's operator. By default that of the user. */
-  readonly operator?: string;
+  readonly admin?: string;
   /** Whether everybody with the clients' key file gets in, invited or not. */
   readonly open?: boolean;
   /** Without `hosts`, this host gets all that people need to reach it there (one-host.ts). */
@@ -72,17 +72,17 @@ export async function init(flags: InitFlags): Promise<string> {
   const balancers = balancersOf(flags, hosts.length);
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
   // On the host of a page this runs as root or in a container, which is nobody's device.
-  const operator = flags.operator ?? (page && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
+  const admin = flags.admin ?? (page && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
   const secret = newGatewaySecret();
   const people = {
-    ...(operator !== undefined && { firstOperator: operator }),
+    ...(admin !== undefined && { firstAdmin: admin }),
     ...(page && { firstNick: firstNickOf(nick) }),
-    doorKey: gatewayKeyOf(secret),
+    gatewayKey: gatewayKeyOf(secret),
   };
   const config = configurationOf(flags, hosts, balancers, people, page);
   const file = path.join(out, FILE);
   const folders = isHere ? config.servers.map(({ dataDir }) => dataDir) : hosts.map(folderOf);
-  const others = page && config.door ? oneHostFiles(page, config.door.webPort) : {};
+  const others = page && config.gateway ? oneHostFiles(page, config.gateway.webPort) : {};
   await refuseExisting(out, [FILE, ...Object.keys(others)], [KEYS, ...folders]);
   try {
     for (const folder of folders) makeFolder(path.join(out, folder), BY_UMASK);
@@ -153,7 +153,7 @@ function configurationOf(
   { basePort, storage, cluster, open, url }: InitFlags,
   hosts: readonly string[],
   count: number,
-  people: { readonly firstOperator?: string },
+  people: { readonly firstAdmin?: string },
   page: string | undefined,
 ) {
   const address = (host = THIS_HOST, offset = 0) => `tcp://${host}:${basePort + offset}`;
@@ -171,7 +171,7 @@ function configurationOf(
     keys: KEYS,
     access: open ? 'open' : 'closed',
     ...(url !== undefined && { url }),
-    ...(page && { door: gatewayFor(page, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
+    ...(page && { gateway: gatewayFor(page, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
     people,
     servers: hosts.map((host, index) => ({
       id: index + 1,
@@ -183,10 +183,10 @@ function configurationOf(
   // Only a value from a flag can be wrong, and each flag has the name of its key.
   const [issue] = clusterSchema.safeParse(config).error?.issues ?? [];
   if (!issue) return config;
-  if (issue.path[0] === 'door')
+  if (issue.path[0] === 'gateway')
     throw new ExitError(EXIT.usage, `--base-port ${basePort}: the gateway needs two more ports`);
-  const key = issue.path[0] === 'people' ? 'operator' : showPath(issue.path);
-  const found = key === 'operator' ? people.firstOperator : Reflect.get(config, key);
+  const key = issue.path[0] === 'people' ? 'admin' : showPath(issue.path);
+  const found = key === 'admin' ? people.firstAdmin : Reflect.get(config, key);
   throw new ExitError(EXIT.usage, `--${key} ${found}: allowed: ${issue.message}`);
 }
 
@@ -230,7 +230,7 @@ function nextSteps(file: string, { servers, people, access }: Configuration, por
   const config = `--config ${shellWord(file)}`;
   return [
     `${file}: a new cluster of ${servers.length} on this host, ports ${ports}`,
-    whoGetsIn(access, people.firstOperator),
+    whoGetsIn(access, people.firstAdmin),
     'Start it:',
     `  ${ownName()} run ${config}`,
     ...usingIt(config),
@@ -249,7 +249,7 @@ function nextStepsOnHosts(
     balancers
       ? `Balancers run on ${hosts.slice(0, balancers.length).join(', ')}. Clients need to reach only one of them.`
       : `The balancer runs on ${hosts[0]}. All clients connect to it.`,
-    whoGetsIn(access, people.firstOperator),
+    whoGetsIn(access, people.firstAdmin),
     'Install synod on each host, then copy its folder there:',
     ...hosts.map((host) => `  scp -r ${shellWord(path.join(folder, folderOf(host)))} ${shellWord(`${host}:`)}`),
     'Start it on each host, or use its service manager:',
@@ -259,9 +259,9 @@ function nextStepsOnHosts(
   ].join('\n');
 }
 
-function whoGetsIn(access: string, operator: string | undefined): string {
+function whoGetsIn(access: string, admin: string | undefined): string {
   const who = access === 'open' ? 'Everybody with keys/client.key gets in' : 'Only people who are invited get in';
-  return `${who}. Its first operator has the public key ${operator}.`;
+  return `${who}. Its first admin has the public key ${admin}.`;
 }
 
 /** @param config the option that names the configuration */

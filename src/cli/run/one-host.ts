@@ -90,7 +90,7 @@ export function oneHostSteps(folder: string, url: string, clientsPort: number): 
     ...ifProxy(
       `Let ${hostOf(url)} lead to this host. Open the ports 80 and ${new URL(url).port || 443}, and ${clientsPort} for terminals.`,
     ),
-    'Start it in one of three ways. Its last line is your invitation: open it, and you are the operator.',
+    'Start it in one of three ways. Its last line is your invitation: open it, and you are the admin.',
     '',
     'With systemd, as root:',
     `  mv -T ${out} /var/lib/synod && cd /var/lib/synod`,

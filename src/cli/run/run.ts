@@ -128,7 +128,7 @@ class Host {
     const commands = new Map(wanted.map(({ name, kind, flags }) => [name, commandOf(kind, flags)]));
     for (const [name, command] of commands) if (!this.parts.has(name)) this.add(name, command, false);
     if (gateway && gateway.command.join() !== commands.get(GATEWAY)?.join())
-      log.warn('changes of "door" count only after a restart');
+      log.warn('changes of "gateway" count only after a restart');
     if (hasChanged) gateway?.replace();
     else gateway?.process.signal('SIGHUP');
   }
@@ -194,8 +194,8 @@ class Host {
     const hasGateway = this.wanted.some(({ kind }) => kind === 'gateway');
     log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config, {})}`);
     if (!hasGateway || config.firstNick === undefined) return;
-    const { inviteFirstOperator } = await import('./first-admin');
-    await inviteFirstOperator(config, config.firstNick, this.flags.log === 'json', log);
+    const { inviteFirstAdmin } = await import('./first-admin');
+    await inviteFirstAdmin(config, config.firstNick, this.flags.log === 'json', log);
   }
 }
 

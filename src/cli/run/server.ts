@@ -70,9 +70,9 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   await refuseOtherMembers(config);
   let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
-  const { firstOperator = starterOf(flags), doorKey = flags.keygen ? ownGatewayKey(config) : undefined } =
+  const { firstAdmin = starterOf(flags), gatewayKey = flags.keygen ? ownGatewayKey(config) : undefined } =
     config.access;
-  const access = { ...config.access, firstOperator, doorKey };
+  const access = { ...config.access, firstAdmin, gatewayKey };
   const random = freshRandom();
   const log = logOf(`server ${self.id}`);
   const security = await securityOf(config, serverHolder(self.id), flags, log);

@@ -7,12 +7,12 @@ import { MAX_HISTORY } from './queries';
 
 const DEFAULT_AUDIT_LINES = 50;
 
-export const FOR_OPERATORS: readonly CommandEntry[] = [
+export const FOR_ADMINS: readonly CommandEntry[] = [
   {
     name: 'audit',
     usage: '[COUNT]',
-    operators: true,
-    help: 'show what operators did',
+    admins: true,
+    help: 'show what admins did',
     action: (count) => {
       const limit = count === '' ? DEFAULT_AUDIT_LINES : Number(count);
       const isCount = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY;

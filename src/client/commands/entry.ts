@@ -14,7 +14,7 @@ export interface CommandEntry {
   readonly usage: string;
   readonly help: string;
   /** Only operators may use the command, so `/help` lists it separately. */
-  readonly operators?: true;
+  readonly admins?: true;
   /** Modes without this command, and what to do there instead. */
   readonly missing?: { readonly in: readonly Mode[]; readonly instead: string };
   /**

@@ -4,10 +4,10 @@ import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, ask, needs, post, problem, say } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
-import { PEOPLE_FOR_OPERATORS, PEOPLE_JSON } from './people';
+import { PEOPLE_FOR_ADMINS, PEOPLE_JSON } from './people';
 import { PROGRAMS_JSON } from './programs';
 import { HISTORY_JSON } from './queries';
-import { COMMANDS, findCommand, helpOf, meaningOf, OPERATORS, unknown } from './table';
+import { COMMANDS, findCommand, helpOf, meaningOf, ADMINS, unknown } from './table';
 
 /** Arguments that may be many words. */
 const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE|PATH)$/;
@@ -139,21 +139,21 @@ export type HelpRow = readonly [what: string, does: string];
 export function helpLines(about: string, mode: Mode): readonly string[] {
   const entry = findCommand(about);
   if (entry) return [withUsage(entry), `  ${absence(entry, mode) ?? helpOf(entry)}`];
-  const { rows, last } = helpOn(about === OPERATORS, mode);
+  const { rows, last } = helpOn(about === ADMINS, mode);
   const width = Math.max(...rows.map(([command]) => command.length));
   return [...rows.map(([command, help]) => `${command.padEnd(width)}  ${help}`), last];
 }
 
 /** Each command with its explanation, and a last remark. @param operators whether to list only what operators may do */
-export function helpOn(operators: boolean, mode: Mode): { readonly rows: readonly HelpRow[]; readonly last: string } {
-  const shown = COMMANDS.filter((each) => (each.operators ?? false) === operators && !absence(each, mode));
+export function helpOn(admins: boolean, mode: Mode): { readonly rows: readonly HelpRow[]; readonly last: string } {
+  const shown = COMMANDS.filter((each) => (each.admins ?? false) === admins && !absence(each, mode));
   return {
     rows: [
-      ...(operators ? PEOPLE_FOR_OPERATORS : []),
+      ...(admins ? PEOPLE_FOR_ADMINS : []),
       ...shown.map((entry) => [withUsage(entry), helpOf(entry)] as const),
     ],
-    last: operators
-      ? 'Operators of the cluster can also /mute NICK everywhere, and do what those of a room can in any room that they join.'
+    last: admins
+      ? 'Admins can also /mute NICK everywhere, and do what those of a room can in any room that they join.'
       : 'Anything else is posted in the current room, also a /path/to/a/file; //text posts "/text".',
   };
 }

@@ -17,10 +17,10 @@ export const PEOPLE: CommandEntry = {
 };
 
 /** What `/help operators` says about it. */
-export const PEOPLE_FOR_OPERATORS = [
+export const PEOPLE_FOR_ADMINS = [
   ['/people list', 'list everybody, with role and last visit'],
   ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
-  ['/people role NICK operator|member', 'give somebody that role'],
+  ['/people role NICK admin|member', 'give somebody that role'],
   ['/people recover NICK', 'end all their devices and passwords, and get a new link for them; undoes remove'],
   ['/people remove NICK [WHY]', 'put somebody out at once; their lines and their nick stay'],
   [
@@ -28,8 +28,8 @@ export const PEOPLE_FOR_OPERATORS = [
     'also remove everybody whom they invited, and all their bots; asks first',
   ],
   ['/people erase NICK', 'remove somebody, and erase all that they wrote from all servers; asks first'],
-  ['/hook take-over NAME', 'become the owner of a webhook, with the same URL; /bot does so for a bot'],
-  ['/bot budget NAME own|owner', "give a bot rates and quotas of its own, or let it share its owner's; also /hook"],
+  ['/webhook take-over NAME', 'become the owner of a webhook, with the same URL; /bot does so for a bot'],
+  ['/bot budget NAME own|owner', "give a bot rates and quotas of its own, or let it share its owner's; also /webhook"],
 ] as const;
 
 /**
@@ -40,7 +40,7 @@ export function reviewBefore(action: Action): { readonly question: Question; rea
   const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;
   const nick = sent?.type === 'remove-person' ? sent.who : sent?.type === 'recover' ? sent.nick : undefined;
   if (nick === undefined) return undefined;
-  const keep = '/hook take-over NAME keeps one with the same URL, /hook renew NAME with a new one; /bot does the same';
+  const keep = '/webhook take-over NAME keeps one with the same URL, /webhook renew NAME with a new one; /bot does the same';
   return {
     question: { type: 'query', what: 'owned-bots', name: nick },
     advice: `Nothing was changed yet: enter it again to confirm. The webhooks and bots of ${nick} then stop working. ${keep}`,
@@ -78,7 +78,7 @@ function people(typed: string): Action {
     case 'erase':
       return withNick(post({ type: 'erase-person', who: nick, confirmed: true }));
     case 'role':
-      if (rest !== 'operator' && rest !== 'member') return needs('people role', 'NICK, and operator or member');
+      if (rest !== 'admin' && rest !== 'member') return needs('people role', 'NICK, and admin or member');
       return post({ type: 'role', who: nick, role: rest });
     default:
       return who === '' ? here(verb) : needs('people', 'a MASK; or invite, list, show, role, recover, remove or erase');

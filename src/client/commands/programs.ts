@@ -26,17 +26,17 @@ export const PROGRAMS: readonly CommandEntry[] = [
     action: (name) => ask({ type: 'query', what: 'locks', name }),
     json: jsonForm('locks', { name: withDefault(text, '') }, ({ name }) => ask({ type: 'query', what: 'locks', name })),
   },
-  entryOf('hook', 'list your webhooks; add gives an address that posts into this room'),
+  entryOf('webhook', 'list your webhooks; add gives an address that posts into this room'),
   entryOf('bot', 'list your bots; add gives the token of a new one, which starts in this room'),
 ];
 
-export const PROGRAMS_JSON: readonly JsonForm[] = (['add-bot', 'add-hook'] as const).map((type) =>
+export const PROGRAMS_JSON: readonly JsonForm[] = (['add-bot', 'add-webhook'] as const).map((type) =>
   jsonForm(type, { nick: text, room: withDefault(text, ''), renew: withDefault(flag, false) }, (fields) =>
     invite({ type, ...fields }),
   ),
 );
 
-function entryOf(name: 'bot' | 'hook', help: string): CommandEntry {
+function entryOf(name: 'bot' | 'webhook', help: string): CommandEntry {
   const action = (typed: string, _: string, room: string): Action => {
     const [verb = '', who = '', more] = typed.split(/\s+/);
     const [type, nick] = [`add-${name}`, bareNick(who)] as const;

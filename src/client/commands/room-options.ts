@@ -1,13 +1,13 @@
 /** Commands that say who may come into a room and who may do what there, and what becomes of it. */
 
 import { isConversation } from '../../chat/names';
-import type { RoomRule } from '../../chat/rooms';
+import type { RoomOption } from '../../chat/rooms';
 import { text } from '../../lib/schema';
 import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
 /** The rules, as people call them. */
-export const RULES: ReadonlyMap<string, RoomRule> = new Map([
+export const OPTIONS: ReadonlyMap<string, RoomOption> = new Map([
   ['private', 'invite-only'],
   ['moderated', 'moderated'],
   ['freetopic', 'free-topic'],
@@ -15,7 +15,7 @@ export const RULES: ReadonlyMap<string, RoomRule> = new Map([
   ['autojoin', 'auto-join'],
 ]);
 
-export const ROOM_RULES: readonly CommandEntry[] = [
+export const ROOM_OPTIONS: readonly CommandEntry[] = [
   {
     name: 'invite',
     usage: '[NICK]',
@@ -24,25 +24,25 @@ export const ROOM_RULES: readonly CommandEntry[] = [
       if (nick === '') return ofRoom('invitations', room, (name) => ask({ type: 'query', what: 'invited', name }));
       if (isConversation(room))
         return problem('a conversation takes nobody else in; /msg with all their nicks begins another one');
-      return inRoom(room, (name) => post({ type: 'ask-in', room: name, nick: bareNick(nick) }));
+      return inRoom(room, (name) => post({ type: 'invite-to-room', room: name, nick: bareNick(nick) }));
     },
-    json: jsonForm('invite', { room: text, nick: text }, ({ room, nick }) => post({ type: 'ask-in', room, nick })),
+    json: jsonForm('invite', { room: text, nick: text }, ({ room, nick }) => post({ type: 'invite-to-room', room, nick })),
   },
   {
-    name: 'rules',
-    usage: '[RULE on|off]',
-    help: `show the rules of this room, or change one: ${[...RULES.keys()].join(', ')}`,
+    name: 'options',
+    usage: '[OPTION on|off]',
+    help: `show the options of this room, or change one: ${[...OPTIONS.keys()].join(', ')}`,
     action: (typed, _, room) => {
-      if (typed === '') return ofRoom('rules', room, (name) => ask({ type: 'query', what: 'rules', name }));
+      if (typed === '') return ofRoom('options', room, (name) => ask({ type: 'query', what: 'options', name }));
       const [word = '', on, more] = typed.split(/\s+/);
-      const rule = RULES.get(word) ?? [...RULES.values()].find((one) => one === word);
-      if (!rule) return needs('rules', `one of ${[...RULES.keys()].join(', ')}, and on or off`);
-      if ((on !== 'on' && on !== 'off') || more) return needs(`rules ${word}`, 'on or off');
-      return ofRoom('rules', room, (place) => post({ type: 'set-rule', room: place, rule, on: on === 'on' }));
+      const option = OPTIONS.get(word) ?? [...OPTIONS.values()].find((one) => one === word);
+      if (!option) return needs('options', `one of ${[...OPTIONS.keys()].join(', ')}, and on or off`);
+      if ((on !== 'on' && on !== 'off') || more) return needs(`options ${word}`, 'on or off');
+      return ofRoom('options', room, (place) => post({ type: 'set-room-option', room: place, option, on: on === 'on' }));
     },
   },
-  ofRoomOperators('voice', 'let-speak', 'let somebody post here while the room is moderated'),
-  ofRoomOperators('op', 'appoint', 'make somebody an operator of this room, as whoever created it is'),
+  ofRoomModerators('voice', 'let-speak', 'let somebody post here while the room is moderated'),
+  ofRoomModerators('op', 'set-moderator', 'make somebody a moderator of this room, as whoever created it is'),
   {
     name: 'mute',
     usage: 'NICK [everywhere] [off] [WHY]',
@@ -86,7 +86,7 @@ function mute(nick: string, rest: string, room: string): Action {
 }
 
 /** A command about somebody in this room, for its operators. */
-function ofRoomOperators(name: string, type: 'appoint' | 'let-speak', help: string): CommandEntry {
+function ofRoomModerators(name: string, type: 'set-moderator' | 'let-speak', help: string): CommandEntry {
   const action = (who: string, off: string, room: string) =>
     onOrOff(name, off, (on) => inRoom(room, (place) => post({ type, room: place, who: bareNick(who), on })));
   return { name, usage: 'NICK [off]', help, action };

@@ -1,13 +1,13 @@
 /** All commands, in the order of `/help`, and their other names. `input.ts` reads lines by this table. */
 import { optional, text } from '../../lib/schema';
 import { type Action, problem } from './actions';
-import { FOR_OPERATORS } from './admin';
+import { FOR_ADMINS } from './admin';
 import { DEVICES } from './devices';
 import { type CommandEntry, jsonForm } from './entry';
 import { LOCAL } from './local';
 import { PROGRAMS } from './programs';
 import { LOOK_UPS } from './queries';
-import { ROOM_RULES } from './room-options';
+import { ROOM_OPTIONS } from './room-options';
 import { OWN_POSTS, TALK } from './talk';
 
 export const COMMANDS: readonly CommandEntry[] = [
@@ -15,17 +15,17 @@ export const COMMANDS: readonly CommandEntry[] = [
   ...LOOK_UPS,
   ...OWN_POSTS,
   ...DEVICES,
-  ...ROOM_RULES,
+  ...ROOM_OPTIONS,
   ...PROGRAMS,
-  ...FOR_OPERATORS,
+  ...FOR_ADMINS,
   ...LOCAL,
   {
     name: 'help',
-    usage: '[COMMAND|operators]',
-    help: 'show this list, one command, or the commands for operators',
+    usage: '[COMMAND|admins]',
+    help: 'show this list, one command, or the commands for admins',
     action: (rest) => {
       const about = rest.replace(/^\//, '').toLowerCase();
-      return about === '' || about === OPERATORS || findCommand(about) ? { type: 'help', about } : unknown(about);
+      return about === '' || about === ADMINS || findCommand(about) ? { type: 'help', about } : unknown(about);
     },
   },
   {
@@ -47,7 +47,7 @@ export function lineCommand(title: string): LineCommand {
 }
 
 /** The topic of `/help` about the commands for operators. No command has this name. */
-export const OPERATORS = 'operators';
+export const ADMINS = 'admins';
 
 /** Other names of commands: short ones, and those that people know from other chats. Some stand for a command
  * with arguments: `$` is the first word that was typed. */
@@ -65,12 +65,12 @@ const ALIASES: Readonly<Record<string, string>> = {
   invited: 'invite',
   theme: 'set theme',
   since: 'goto unread',
-  private: 'rules private',
-  moderated: 'rules moderated',
-  freetopic: 'rules freetopic',
-  autojoin: 'rules autojoin',
-  archive: 'rules archived on',
-  unarchive: 'rules archived off',
+  private: 'options private',
+  moderated: 'options moderated',
+  freetopic: 'options freetopic',
+  autojoin: 'options autojoin',
+  archive: 'options archived on',
+  unarchive: 'options archived off',
   unreact: 'react $ off',
   unignore: 'ignore $ off',
   devoice: 'voice $ off',

@@ -102,7 +102,7 @@ function linesOf(
 ): readonly string[] {
   const { nick, ignored } = viewer;
   switch (event.type) {
-    case 'presence':
+    case 'room-event':
       if (event.room === '' || event.again) return [];
       return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored));
     case 'message': {
@@ -116,7 +116,7 @@ function linesOf(
         .flatMap((line) => page.dated(line.time, logLine(line, ignored)));
     case 'status':
       return remarks([`${event.state}: ${inertLine(event.reason)}`]);
-    case 'seam':
+    case 'outage':
       return remarks([outageText(event)]);
     case 'discontinuity':
       return remarks([missingText(event)]);

@@ -253,8 +253,8 @@ class Headless {
   }
 
   private noteState(event: ClientEvent): void {
-    if (event.type === 'presence' && event.event === 'renamed') this.currentRoom.onRenamed(event.room, event.text);
-    if (event.type === 'presence' && event.event === 'join' && event.nick === this.client.nick) this.hasJoined = true;
+    if (event.type === 'room-event' && event.event === 'renamed') this.currentRoom.onRenamed(event.room, event.text);
+    if (event.type === 'room-event' && event.event === 'join' && event.nick === this.client.nick) this.hasJoined = true;
     if (event.type !== 'status' || event.state === 'connecting') return;
     this.hasFoundBalancer = true;
     if (event.server !== 0 || (event.connected ?? 0) > 0) this.hasFoundServer = true;
@@ -374,7 +374,7 @@ class Headless {
 
   private print(event: ClientEvent): void {
     const text = this.options.format.show(event, this.nick, this.recent);
-    if (event.type === 'message' || event.type === 'presence') this.recent.add(event);
+    if (event.type === 'message' || event.type === 'room-event') this.recent.add(event);
     this.nick = this.client.nick;
     if (text === '') return;
     this.output.write(text);

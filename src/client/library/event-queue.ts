@@ -89,7 +89,7 @@ export class EventQueue {
 /** @returns undefined: it is not in the log */
 export function chatEventOf(happened: ClientEvent, me: Me): ChatEvent | undefined {
   if (happened.type === 'message') return messageOf(happened, me);
-  if (happened.type !== 'presence' || happened.room === '' || happened.again) return undefined;
+  if (happened.type !== 'room-event' || happened.room === '' || happened.again) return undefined;
   const { type, session, index, event, ...fields } = happened;
   return { type: event, ...fields, isOwn: fields.author === me.person } as RoomEvent;
 }

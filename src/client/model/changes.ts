@@ -83,7 +83,7 @@ function changeListings(room: RoomModel, event: RoomEvent, model: ChatModel): Ro
 
 /** @returns the same list if nothing changes */
 export function changeList(lines: readonly MessageEvent[], event: MessageEvent | RoomEvent): readonly MessageEvent[] {
-  const isErased = event.type === 'presence' && event.event === 'erased';
+  const isErased = event.type === 'room-event' && event.event === 'erased';
   const isConcerned = (line: MessageEvent) => isErased || isInSameRoom(line, event);
   const changed = lines.map((line) => (isConcerned(line) ? afterLater(line, event) : line));
   return changed.every((line, at) => line === lines[at]) ? lines : changed;

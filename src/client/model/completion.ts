@@ -7,7 +7,7 @@ import { LEVELS } from '../../chat/levels';
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
-import { RULES } from '../commands/room-options';
+import { OPTIONS } from '../commands/room-options';
 import { COMMANDS, meaningOf } from '../commands/table';
 import type { AnswerEvent } from '../session/events';
 import { emojiNamed } from '../text/emoji';
@@ -83,7 +83,7 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => re
   [/^\/set +\S+ .*$/i, () => []],
   [/^\/goto +\S*$/i, () => ['unread', 'today', 'yesterday', 'synod://']],
   [/^\/level +\S*$/i, () => LEVELS],
-  [/^\/rules +\S*$/i, () => [...RULES.keys()]],
+  [/^\/options +\S*$/i, () => [...OPTIONS.keys()]],
   [/^\/(msg|whois) +\S*$/i, ({ people }) => people],
   [/^\/ignore +\S*$/i, ({ people, ignored }) => [...new Set([...people, ...ignored])]],
 ];

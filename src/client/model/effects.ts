@@ -41,7 +41,7 @@ type ViewEffect =
   /** Open a link in the browser. */
   | { readonly type: 'open-link'; readonly address: string }
   /** List the commands: those for operators, or all others. */
-  | { readonly type: 'help'; readonly operators: boolean }
+  | { readonly type: 'help'; readonly admins: boolean }
   /** The room was scrolled to its highlighted message, which is now the last visible one. A view may move it further up. */
   | { readonly type: 'reveal'; readonly room: string };
 

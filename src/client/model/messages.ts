@@ -66,12 +66,12 @@ const UNITS_OF_LINE = 4096;
 const MAX_NOTICES = 8;
 
 export function isLogLine(line: Line | undefined): line is LogLine {
-  return line?.type === 'message' || line?.type === 'presence';
+  return line?.type === 'message' || line?.type === 'room-event';
 }
 
 /** Whether the person prefers not to see a line. */
 export function isHidden(line: Line, { ignored, joins }: Pick<Preferences, 'ignored' | 'joins'>): boolean {
-  if (line.type === 'presence' && joins === 'off' && ['join', 'leave', 'quit'].includes(line.event)) return true;
+  if (line.type === 'room-event' && joins === 'off' && ['join', 'leave', 'quit'].includes(line.event)) return true;
   return (isLogLine(line) || line.type === 'past') && isIgnored(ignored, line.nick);
 }
 

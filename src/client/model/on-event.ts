@@ -49,7 +49,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
   switch (event.type) {
     case 'message':
       return onMessage(model, event);
-    case 'presence':
+    case 'room-event':
       return onRoomEvent(model, event);
     case 'sent':
     case 'ack':
@@ -83,7 +83,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':
       return noEffects(onAlarm(model, event));
-    case 'seam': {
+    case 'outage': {
       const line = { type: 'outage', outage: event, time: model.time } as const;
       return noEffects(changeCurrent(model, (room) => appendNotice(room, line, outageText(event))));
     }
@@ -154,7 +154,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     const told = { ...model, deletion: { ...request, isTold: true } };
     return notice(told, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
   }
-  if (['no-such-nick', 'too-many-people', 'no-guests'].includes(code)) {
+  if (['no-such-nick', 'too-many-people', 'no-anonymous-users'].includes(code)) {
     const without = withoutDeadConversation(model, id);
     if (without) return errorNotice(backInInput(without, id), `not posted: ${message}`);
   }
@@ -213,7 +213,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
 function topicSetter(model: ChatModel, { name, rows }: AnswerEvent<'rooms'>): string {
   const topic = rows[0]?.topic ?? '';
   const set = [...(findRoom(model, name)?.lines ?? [])].findLast((line) => {
-    return line.type === 'presence' && line.event === 'topic' && line.text === topic;
+    return line.type === 'room-event' && line.event === 'topic' && line.text === topic;
   });
-  return set?.type === 'presence' ? `, set by ${set.nick} on ${dateOf(set.time)} at ${clockOf(set.time)}` : '';
+  return set?.type === 'room-event' ? `, set by ${set.nick} on ${dateOf(set.time)} at ${clockOf(set.time)}` : '';
 }

@@ -93,7 +93,7 @@ export interface Person {
   /** Whether their client has no connection. */
   readonly offline: boolean;
   /** Whether they are an operator of this room. */
-  readonly operator: boolean;
+  readonly moderator: boolean;
   /** A bot or a hook. */
   readonly bot: boolean;
 }
@@ -172,7 +172,7 @@ export function afterRoomEvent(before: RoomModel, event: RoomEvent, viewer: Room
     people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),
     isKicked: isOwn && (event.event === 'kick' || event.event === 'join') ? event.event === 'kick' : room.isKicked,
     topic: event.event === 'topic' ? event.text : room.topic,
-    isPrivate: 'rule' in event && event.rule === 'invite-only' ? event.event === 'rule' : room.isPrivate,
+    isPrivate: 'option' in event && event.option === 'invite-only' ? event.event === 'option' : room.isPrivate,
   };
   if (!isOwn || event.event !== 'join' || room.people.length > 0) return next;
   // If this person has never read here, nothing from before the join counts as unread.
@@ -206,8 +206,8 @@ export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
   if (event.what === 'rooms')
     return { ...room, topic: event.rows[0]?.topic ?? '', isPrivate: event.rows[0]?.private ?? false };
   if (event.what !== 'names') return room;
-  const people = event.rows.map(({ name: nick, online, away, operator, bot }) => {
-    return { nick, away: online && away !== '', offline: !online, operator, bot };
+  const people = event.rows.map(({ name: nick, online, away, moderator, bot }) => {
+    return { nick, away: online && away !== '', offline: !online, moderator, bot };
   });
   return { ...room, people, namesAsked: false };
 }
@@ -273,7 +273,7 @@ export function asPast(line: Line): Line {
         ...marksOf(kindOf(line)),
         time,
       };
-    case 'presence':
+    case 'room-event':
       return { type: 'notice', text: eventText(line), time };
     default:
       return line;
@@ -293,7 +293,7 @@ function peopleAfter(people: readonly Person[], happened: RoomEvent): readonly P
     people.map((person) => (person.nick === nick ? { ...person, ...change } : person));
   switch (event) {
     case 'join':
-      return [...others(), { nick, away: false, offline: false, operator: false, bot: happened.bot === true }];
+      return [...others(), { nick, away: false, offline: false, moderator: false, bot: happened.bot === true }];
     case 'leave':
     case 'quit':
     case 'kick':
@@ -305,9 +305,9 @@ function peopleAfter(people: readonly Person[], happened: RoomEvent): readonly P
     case 'online':
     case 'away':
       return changed({ offline: false, away: event === 'away' });
-    case 'operator':
-    case 'no-operator':
-      return changed({ operator: event === 'operator' });
+    case 'moderator':
+    case 'no-moderator':
+      return changed({ moderator: event === 'moderator' });
     default:
       return people;
   }

@@ -279,9 +279,9 @@ function askServer(model: ChatModel, question: Question): Updated {
 
 /** Prints the help on one command. How the list of all commands is shown is up to the view. */
 function showHelp(model: ChatModel, about: string): Updated {
-  const operators = about === 'operators';
-  if (about !== '' && !operators) return noEffects(notice(model, helpLines(about, 'window').join('\n')));
-  return { model, effects: [{ type: 'help', operators }] };
+  const admins = about === 'admins';
+  if (about !== '' && !admins) return noEffects(notice(model, helpLines(about, 'window').join('\n')));
+  return { model, effects: [{ type: 'help', admins }] };
 }
 
 export function quit(model: ChatModel): Updated {
@@ -397,7 +397,7 @@ function openLink(model: ChatModel, back: number): Updated {
   for (let at = findMessage(lines, highlighted) ?? lines.length - 1; at >= 0; at -= 1) {
     const line = lines.at(at);
     if (!line || !('nick' in line) || isIgnored(model.preferences.ignored, line.nick)) continue;
-    const links = linksIn(line.type === 'presence' ? eventText(line) : `${line.text} ${line.file?.url ?? ''}`);
+    const links = linksIn(line.type === 'room-event' ? eventText(line) : `${line.text} ${line.file?.url ?? ''}`);
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);
     left -= links.length;

@@ -137,7 +137,7 @@ export type OutageReason = 'lost' | 'left' | 'differed' | 'cannot-serve' | 'too-
 
 /** An outage is over: the session has a server again, and everything that was on its way has an outcome. */
 export interface OutageEvent {
-  readonly type: 'seam';
+  readonly type: 'outage';
   readonly reason: OutageReason;
   /** The servers before and after the outage. */
   readonly from: number;
@@ -164,7 +164,7 @@ type Named<One> = One extends { readonly kind: infer Kind } ? { readonly event: 
 export type RoomEvent = RoomEventBase & (Named<DetailedOther> | { readonly event: Presence });
 
 interface RoomEventBase {
-  readonly type: 'presence';
+  readonly type: 'room-event';
   readonly position: number;
   readonly room: string;
   readonly nick: string;

@@ -23,7 +23,7 @@ export interface IdentityOptions {
   /** Whether the person must have the nick that is asked for. */
   readonly named?: boolean;
   /** Whether a new person is only a guest, and forgotten soon after leaving. */
-  readonly guest?: boolean;
+  readonly anonymous?: boolean;
   /** For a session that is no chat. */
   readonly visit?: Visit;
   readonly onFirstWelcome?: () => void;
@@ -95,8 +95,8 @@ export class Identity {
   }
 
   /** Whether the person is forgotten soon after leaving. */
-  get isGuest(): boolean {
-    return this.options.guest === true;
+  get isAnonymous(): boolean {
+    return this.options.anonymous === true;
   }
 
   /** Whether the log has this session, as far as is known. */
@@ -111,7 +111,7 @@ export class Identity {
     seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>,
   ): OpenRequest | Promise<OpenRequest> {
     const { signer, salt, nick, session, birth, isOpen: resume } = this;
-    const { device, code = '', named = false, guest = false, balancerKey } = this.options;
+    const { device, code = '', named = false, anonymous = false, balancerKey } = this.options;
     const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
     const isNew = birth === '';
     const signed = (signature: Uint8Array): OpenRequest => ({
@@ -123,7 +123,7 @@ export class Identity {
       code: isNew || this.codeState === 'needed' ? code : '',
       nick,
       named: isNew && named,
-      guest,
+      anonymous,
       visit: this.options.visit,
       ...seen,
       birth,

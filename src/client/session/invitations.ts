@@ -6,7 +6,7 @@ import type { InvitedEvent } from './events';
 type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> : never;
 /** `invite`: another device of one's own. */
 export type Invitation = WithoutCode<
-  CommandOf<'invite' | 'add-password' | 'add-token' | 'add-bot' | 'add-hook' | 'invite-person' | 'recover'>
+  CommandOf<'invite' | 'add-password' | 'add-token' | 'add-bot' | 'add-webhook' | 'invite-person' | 'recover'>
 >;
 
 /** Without signs that look alike. Each has 5 bits. */
@@ -39,7 +39,7 @@ export function formOf(
     const way = btoa(wayIn).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
     return { token: `synod_${secret}${way && `.${way}`}` };
   }
-  if (what === 'add-hook') return { link: `${wayIn.replace(/\/?(#.*)?$/, '')}/hooks/${secret}` };
+  if (what === 'add-webhook') return { link: `${wayIn.replace(/\/?(#.*)?$/, '')}/hooks/${secret}` };
   return what === 'add-password' || wayIn === '' ? {} : { link: linkOf(wayIn, invited) };
 }
 

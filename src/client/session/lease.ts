@@ -75,7 +75,7 @@ export class Lease {
       return this.stop({ ...event, message });
     }
     // Events about the lock only save time: the lease looks at the lock with each renewal anyway.
-    if (event.type !== 'presence' || (event.event !== 'locked' && event.event !== 'unlocked')) return;
+    if (event.type !== 'room-event' || (event.event !== 'locked' && event.event !== 'unlocked')) return;
     if (event.lock !== this.options.name.toLowerCase()) return;
     if (this.state === 'held' && !(event.event === 'unlocked' && event.how === 'stopping')) return;
     this.hasNews = true;

@@ -141,7 +141,7 @@ export class Outages {
     this.outage = undefined;
     const { from, fallbackReason, reason = fallbackReason, end, resent } = outage;
     this.emit({
-      type: 'seam',
+      type: 'outage',
       reason,
       from,
       to: end.to,

@@ -201,8 +201,8 @@ export class Rooms {
    * before the client had read any of it, the person may not be there, and nothing else shows that. A guest who was away is
    * forgotten, and so in no room any more.
    */
-  takeLost(isGuest = false): readonly string[] {
-    const rooms = [...this.joining.keys(), ...this.entering, ...(isGuest ? this.joined : [])];
+  takeLost(isAnonymous = false): readonly string[] {
+    const rooms = [...this.joining.keys(), ...this.entering, ...(isAnonymous ? this.joined : [])];
     this.joining.clear();
     this.entering = [];
     return rooms;
@@ -257,7 +257,7 @@ export class Rooms {
   private showEntry({ room, position, index }: Entry): void {
     const { session, nick } = this.me();
     const entered = { event: 'join', text: '', time: this.lastTime, session, again: true } as const;
-    this.emit({ type: 'presence', position, room, nick, index, ...entered });
+    this.emit({ type: 'room-event', position, room, nick, index, ...entered });
   }
 
   /** @param later for a line from before the join: the events that have a line of its page as their target */
@@ -299,7 +299,7 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
   if (kind === 'deleted') return { ...line, ...more, deleted: true };
   // Object.assign, because with spreads V8 would give each event a hidden class of its own (findings/node-spread-classes.sh).
   if (LINES.has(kind)) return Object.assign(line, more, marksOf(kind));
-  const happened = { type: 'presence', position, room, nick, author, event: kind, text, time, session, index };
+  const happened = { type: 'room-event', position, room, nick, author, event: kind, text, time, session, index };
   return details && (Object.assign(happened, more) as RoomEvent);
 }
 
@@ -313,10 +313,10 @@ export function withLater(line: MessageEvent, later: readonly WireEvent[]): Mess
 
 /** A line after a later event of its room; the line itself if that does not change it. */
 export function afterLater(line: MessageEvent, later: MessageEvent | RoomEvent): MessageEvent {
-  if (later.type === 'presence' && later.event === 'erased')
+  if (later.type === 'room-event' && later.event === 'erased')
     return line.author === later.person && !line.deleted ? amended(line, 'delete', later) : line;
   if (later.target !== line.index) return line;
-  if (later.type === 'presence') return amended(line, later.event, later);
+  if (later.type === 'room-event') return amended(line, later.event, later);
   return amended(line, 'reply', { ...later, ...{ line: later.index } });
 }
 

@@ -362,7 +362,7 @@ export class ClientSession {
     this.nowMs = nowMs;
     if (this.posts.isClosing || this.ended) return [];
     this.markers.postAll();
-    this.posts.close(this.options.guest ? { type: 'depart', text } : { type: 'close' });
+    this.posts.close(this.options.anonymous ? { type: 'depart', text } : { type: 'close' });
     return this.flush(nowMs);
   }
 
@@ -548,7 +548,7 @@ export class ClientSession {
     const sameLog = !isOtherLog(code);
     this.gaps.restart();
     this.outages.onRestart();
-    if (sameLog && code !== SESSION_SHARED) posts.restart(identity.session, this.rooms.takeLost(identity.isGuest));
+    if (sameLog && code !== SESSION_SHARED) posts.restart(identity.session, this.rooms.takeLost(identity.isAnonymous));
     else {
       if (code === SESSION_SHARED) posts.assumeSavedWereSent();
       const rooms = sameLog ? [] : this.rooms.restart();
@@ -719,7 +719,7 @@ export class ClientSession {
       const event = !online ? 'offline' : text === '' ? 'online' : 'away';
       const renamed = before !== nick && { before };
       this.out.emit({
-        type: 'presence',
+        type: 'room-event',
         position,
         nick,
         author: person || undefined,
@@ -741,7 +741,7 @@ export class ClientSession {
   private emitNick(before: string, position: number): void {
     const { nick, person } = this.identity;
     const author = person || undefined;
-    this.out.emit({ type: 'presence', position, nick: before, author, event: 'nick', text: nick, ...this.nowhere });
+    this.out.emit({ type: 'room-event', position, nick: before, author, event: 'nick', text: nick, ...this.nowhere });
   }
 
   /** The fields of an event that is in no room. */

@@ -20,7 +20,7 @@ export function withChat(before: WindowState, changed: ChatModel | Updated): Win
   let state = followDrafts(before.chat, { ...before, chat });
   const effects: WindowEffect[] = [];
   for (const effect of wanted) {
-    if (effect.type === 'help') state = { ...state, overlay: { type: 'help', operators: effect.operators, top: 0 } };
+    if (effect.type === 'help') state = { ...state, overlay: { type: 'help', admins: effect.admins, top: 0 } };
     else if (effect.type === 'reveal') state = reveal(state, effect.room);
     else if (effect.type === 'found') state = showFound(state);
     else effects.push(effect);

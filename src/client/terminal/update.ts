@@ -123,7 +123,7 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
       withNotice(told, `F3 lets you copy the ${event.token ? 'token' : 'link'}`),
     );
   }
-  if (event.type === 'presence' && (event.event === 'delete' || event.event === 'erased')) {
+  if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) {
     return withChat(withoutCopies(state, event), onEvent(state.chat, event));
   }
   return withChat(event.type === 'error' ? onClusterError(state, event.id) : state, onEvent(state.chat, event));

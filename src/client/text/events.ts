@@ -159,7 +159,7 @@ export function invitationWords({ what, nick }: Pick<InvitedEvent, 'what' | 'nic
 export function invitationLines(invited: InvitedEvent): readonly string[] {
   const { what, nick, code, link, token } = invited;
   if (token) return [inertLine(`whoever has this token is ${nick}; it is shown only now`), token];
-  if (what === 'add-hook')
+  if (what === 'add-webhook')
     return [inertLine(`what is sent to this address is posted as ${nick}; it is shown only now`), link ?? ''];
   if (what === 'add-password') return [`log in to IRC as ${nick} with this password; it is shown only now`, code];
   const byCode = `synod chat --join ${code}`;
@@ -225,7 +225,7 @@ export function fileWords({ name, bytes }: Attachment, text = ''): string {
 }
 
 export function auditLines({ lines }: HistoryEvent): readonly string[] {
-  const head = lines.length === 0 ? 'operators have done nothing yet' : 'what operators did';
+  const head = lines.length === 0 ? 'admins have done nothing yet' : 'what admins did';
   const rows = lines.map(
     ({ time, nick, text }) => `  ${dateOf(time)} ${clockOf(time)} ${inertLine(nick)} ${inertLine(text)}`,
   );

@@ -154,7 +154,7 @@ export class PageLink implements Handler {
     if (this.held) return undefined;
     this.isOpening = true;
     // Without a nick, nobody becomes a new person.
-    return this.codec.encodeRequest({ ...request, nick: '', named: false, guest: false, visit: undefined });
+    return this.codec.encodeRequest({ ...request, nick: '', named: false, anonymous: false, visit: undefined });
   }
 
   private toPage(frames: Frames): Promise<void> | undefined {

@@ -63,7 +63,7 @@ export class GatewayCache {
   /** By the person's number. */
   private readonly profiles = new Map<number, Profile>();
   /** By the person's number. Only somebody who is known not to be a guest has an account. */
-  private readonly isGuest = new Map<number, boolean>();
+  private readonly isAnonymous = new Map<number, boolean>();
   private most = 0;
   private readonly awayTexts = new Map<string, string>();
   private readonly topicChanges = new Map<string, TopicChange>();
@@ -79,12 +79,12 @@ export class GatewayCache {
   profileOf({ nick, author = 0 }: Who): Profile {
     const known = this.profiles.get(author);
     if (known) return known;
-    const account = this.isGuest.get(author) === false ? nick : '';
+    const account = this.isAnonymous.get(author) === false ? nick : '';
     return { user: userName(nick), realName: nick, account, isInvisible: false, isBot: false };
   }
 
-  setGuest({ author }: Who, isGuest: boolean): void {
-    if (author && this.isGuest.get(author) !== isGuest) remember(this.isGuest, author, isGuest);
+  setAnonymous({ author }: Who, isAnonymous: boolean): void {
+    if (author && this.isAnonymous.get(author) !== isAnonymous) remember(this.isAnonymous, author, isAnonymous);
   }
 
   /** How lines name their author: `nick!user@host`. */
@@ -149,14 +149,14 @@ export class GatewayCache {
   }
 
   /** Several connections may report the same event. That does no harm. */
-  onPresence(happened: RoomEvent): void {
+  onRoomEvent(happened: RoomEvent): void {
     const { event, room, nick, author, text, time, before } = happened;
     switch (event) {
       case 'join':
         if (this.joins.has(happened)) return;
         this.joins.add(happened);
         this.members.get(fold(room))?.add(fold(nick));
-        this.setGuest({ nick, author }, happened.guest === true);
+        this.setAnonymous({ nick, author }, happened.anonymous === true);
         return;
       case 'leave':
       case 'kick':

@@ -231,7 +231,7 @@ export class Connection implements Handler, Recipient {
   ): Event {
     const shared = this.gateway.sharedLines.of(event, this.capabilities, () => this.format(answers()));
     // While a crowd comes, a client is told of many at once.
-    const canWait = event.type === 'presence' && this.gateway.turnstile.isCrowded;
+    const canWait = event.type === 'room-event' && this.gateway.turnstile.isCrowded;
     for (const line of shared.lines) this.output.send(line, canWait);
     return shared.event;
   }
@@ -564,7 +564,7 @@ export class Connection implements Handler, Recipient {
     if (!this.isIn && event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
     // Whoever leaves gets later lines when they return.
     if (!this.isIn || (this.isLeaving && event.type === 'message')) return;
-    if (event.type === 'message' || event.type === 'presence') {
+    if (event.type === 'message' || event.type === 'room-event') {
       const held = this.held.get(event.room);
       if (held) {
         held.push(event);
@@ -575,8 +575,8 @@ export class Connection implements Handler, Recipient {
       case 'message':
         // An own message comes this way if it was not posted by PRIVMSG, as that of an invitation.
         return event.session === this.session.id ? this.echo(event, this.unlabeled) : this.tell(event);
-      case 'presence':
-        return this.onPresence(event);
+      case 'room-event':
+        return this.onRoomEvent(event);
       case 'typing':
         if (isOfTwo(event.room) || this.rooms.has(fold(event.room))) this.write(lineOfTyping(event, this));
         return;
@@ -585,7 +585,7 @@ export class Connection implements Handler, Recipient {
         return;
       case 'erased':
         return this.notice(erasedText(event));
-      case 'seam':
+      case 'outage':
         return this.notice(outageText(event));
       case 'status':
         if (event.state === 'online' || event.state === 'no-majority')
@@ -598,7 +598,7 @@ export class Connection implements Handler, Recipient {
 
   /** The short way for most events: somebody else says something in a room, or joins it. @returns false: it is none of these */
   private passesOn(event: ClientEvent): boolean {
-    if (event.type !== 'message' && event.type !== 'presence') return false;
+    if (event.type !== 'message' && event.type !== 'room-event') return false;
     const { room, author } = event;
     if (!this.isIn || this.isLeaving || this.held.size > 0 || room === '' || isConversation(room)) return false;
     if (author === undefined || author === this.session.person) return false;
@@ -608,7 +608,7 @@ export class Connection implements Handler, Recipient {
       return true;
     }
     if (event.event !== 'join' || event.nick === this.nick) return false;
-    this.cache.onPresence(event);
+    this.cache.onRoomEvent(event);
     this.passOn(event, () => linesOfEvent(event, this));
     const away = this.cache.awayOf(event.nick);
     this.toldAway = '';
@@ -661,10 +661,10 @@ export class Connection implements Handler, Recipient {
       this.output.afterWritten(() => cache.onTagsGot(me, room, position));
   }
 
-  private onPresence(event: RoomEvent): void {
+  private onRoomEvent(event: RoomEvent): void {
     const { event: what, nick, room } = event;
     const isOwn = nick === this.nick || (what === 'nick' && event.text === this.nick);
-    if (what === 'join' || room === '') this.cache.onPresence(event);
+    if (what === 'join' || room === '') this.cache.onRoomEvent(event);
     if (room === '' && what !== 'nick') return this.onPersonChanged(event);
     if (what === 'nick' && isGroup(room) && !isOwn) {
       const before = conversationName(nicksIn(room).map((one) => (one === event.text ? nick : one)));
@@ -675,7 +675,7 @@ export class Connection implements Handler, Recipient {
     const isNew = this.repeats.isNew(event);
     // Before the nick changes or is forgotten.
     const answers = isNew ? linesOfEvent(event, this) : [];
-    this.cache.onPresence(event);
+    this.cache.onRoomEvent(event);
     if (!isNew) return;
     if (what === 'join' && isOwn) {
       // What was said before is not missed.

@@ -70,5 +70,5 @@ export async function readMissed(session: ChatSession, room: string, tagsGot: nu
 
 /** Whether it is an edit, a deletion, or tags without a line, such as a reaction. */
 export function isAboutLine(line: Line): line is RoomEvent {
-  return line.type === 'presence' && (line.target !== undefined || tagsOf(line) !== undefined);
+  return line.type === 'room-event' && (line.target !== undefined || tagsOf(line) !== undefined);
 }

@@ -148,7 +148,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
   const tags = { msgid: idOfEvent(event), time: timeText(time) };
   const target = targetOf(room);
   const line = (command: string, ...params: string[]): OutgoingMessage => ({ tags, source, command, params });
-  const byOperator = (by: string, command: string, ...params: string[]): OutgoingMessage => {
+  const byModerator = (by: string, command: string, ...params: string[]): OutgoingMessage => {
     return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
   };
   const inWords = (words = eventText(event)): OutgoingMessage => {
@@ -168,17 +168,17 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
     case 'topic':
       return [line('TOPIC', target, text)];
     case 'kick':
-      return [byOperator(event.by, 'KICK', target, nick, text || event.by)];
-    case 'operator':
-    case 'no-operator':
-      return [byOperator(event.by, 'MODE', target, event.event === 'operator' ? '+o' : '-o', nick)];
+      return [byModerator(event.by, 'KICK', target, nick, text || event.by)];
+    case 'moderator':
+    case 'no-moderator':
+      return [byModerator(event.by, 'MODE', target, event.event === 'moderator' ? '+o' : '-o', nick)];
     case 'speaker':
     case 'no-speaker':
-      return [byOperator(event.by, 'MODE', target, event.event === 'speaker' ? '+v' : '-v', nick)];
-    case 'rule':
-    case 'no-rule': {
-      const { mode, when } = MODES.find(({ rule }) => rule === event.rule) ?? {};
-      return [mode ? line('MODE', target, `${(event.event === 'rule') === when ? '+' : '-'}${mode}`) : inWords()];
+      return [byModerator(event.by, 'MODE', target, event.event === 'speaker' ? '+v' : '-v', nick)];
+    case 'option':
+    case 'no-option': {
+      const { mode, when } = MODES.find(({ option }) => option === event.option) ?? {};
+      return [mode ? line('MODE', target, `${(event.event === 'option') === when ? '+' : '-'}${mode}`) : inWords()];
     }
     case 'edit': {
       // As a notice, so that no bot takes it for a new command.
@@ -207,9 +207,9 @@ export function lineOfTyping(event: TypingEvent, { cache, me }: Recipient): Outg
 
 /** The modes of a room. Each is set `when` its rule is on, or off. */
 export const MODES = [
-  { mode: 'i', rule: 'invite-only', when: true },
-  { mode: 'm', rule: 'moderated', when: true },
-  { mode: 't', rule: 'free-topic', when: false },
+  { mode: 'i', option: 'invite-only', when: true },
+  { mode: 'm', option: 'moderated', when: true },
+  { mode: 't', option: 'free-topic', when: false },
 ] as const;
 
 /** Leaves out what reaches an IRC client once, though each room has an event of it. */

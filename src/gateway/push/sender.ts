@@ -32,7 +32,7 @@ export type Deliver = (to: DuePush, payload: string, topic: number) => Promise<D
 export interface SenderOptions {
   readonly connect: (hooks: SessionHooks & { readonly onPushesDue: () => void }) => Client;
   /** The public key with which it connects. */
-  readonly doorKey: string;
+  readonly gatewayKey: string;
   /** The public key with which `deliver` signs. */
   readonly vapid: string;
   readonly write: (push: DuePush) => PushMessage;
@@ -114,14 +114,14 @@ export class PushSender {
   }
 
   private onRefused(code: string): void {
-    const { machine, log, doorKey } = this.options;
+    const { machine, log, gatewayKey } = this.options;
     void this.close();
     this.refusals = Math.min(TRIES, this.refusals + 1);
     if (this.refusals < TRIES || !WRONG_KEY.includes(code)) {
       this.cancelRetry = machine.timers.after(REFUSED_MS * 2 ** this.refusals, () => this.open());
       return;
     }
-    const remedy = `give it the irc.secret of the cluster, or set people.doorKey to ${doorKey}, and start it again`;
+    const remedy = `give it the irc.secret of the cluster, or set people.gatewayKey to ${gatewayKey}, and start it again`;
     log.warn(`sends no pushes: ${remedy}`);
   }
 

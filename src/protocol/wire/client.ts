@@ -86,7 +86,7 @@ export const ClientRequest = union(
     /** Whether the person must have this nick: whoever has another one is refused. */
     named: flag,
     /** Whether a new person is only a guest, and forgotten soon after leaving. */
-    guest: flag,
+    anonymous: flag,
     /** `position`, `epoch` and `settled` say what the client has seen (`Seen` in chat/epochs.ts). */
     position: count,
     epoch: Name,

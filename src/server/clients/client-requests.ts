@@ -157,9 +157,9 @@ export class ClientRequests {
     request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
-    if (request.type !== 'read' && request.type !== 'piece' && this.parts.chat.isHook(client.person)) {
+    if (request.type !== 'read' && request.type !== 'piece' && this.parts.chat.isWebhook(client.person)) {
       const id = 'id' in request ? request.id : 0;
-      return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message: 'a hook reads nothing' });
+      return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message: 'a webhook reads nothing' });
     }
     if (request.type !== 'read' && (request.type === 'pushes') !== maySend(this.parts.chat, client.session)) {
       const [id, message] = ['id' in request ? request.id : 0, 'only a gateway asks for pushes, and for nothing else'];
@@ -314,7 +314,7 @@ export class ClientRequests {
     const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
     const live = through >= chat.position;
     // A live client stays live. If it reads something again, an event was lost or the request came twice or late.
-    client.live ||= live && !chat.isHook(client.person);
+    client.live ||= live && !chat.isWebhook(client.person);
     this.tell(client, {
       type: 'page',
       after,

@@ -102,7 +102,7 @@ export class Openings {
     }
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
-    const { device, nick, named, guest, resume, position, epoch, settled, visit } = request;
+    const { device, nick, named, anonymous, resume, position, epoch, settled, visit } = request;
     const bytes = encodeEntry({
       type: 'open',
       session,
@@ -111,7 +111,7 @@ export class Openings {
       code: hashOfCode(request.code),
       nick,
       named,
-      guest,
+      anonymous,
       server: options.id,
       attachment: client.openId,
       resume,

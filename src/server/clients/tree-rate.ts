@@ -21,7 +21,7 @@ export interface Payer {
 export function payerFor(chat: ChatState, account: PersonKey): Payer {
   const key = payerOf(chat, account);
   const root = pathToRoot(chat, key).at(-1) as PersonKey;
-  return { key, root: chat.inviteesOf(root).size > 0 && !chat.isOperator(root) ? root : undefined };
+  return { key, root: chat.inviteesOf(root).size > 0 && !chat.isAdmin(root) ? root : undefined };
 }
 
 export class TreeRate {

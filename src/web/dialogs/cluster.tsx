@@ -66,8 +66,8 @@ export function Audit() {
   const [first] = page.lines;
   return (
     <>
-      <Group hint="Only operators of the cluster see this.">
-        {!first && <p class="nothing">Operators have done nothing yet.</p>}
+      <Group hint="Only admins see this.">
+        {!first && <p class="nothing">Admins have done nothing yet.</p>}
         {page.lines.toReversed().map(({ position, nick, text, time }) => (
           <Entry
             key={position}

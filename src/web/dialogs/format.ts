@@ -39,6 +39,6 @@ export function presenceWords({ online, away, bot }: { online: boolean; away: st
 }
 
 /** '' for a plain member. */
-export function roleOf({ operator, guest, bot }: { operator: boolean; guest: boolean; bot: boolean }): string {
-  return operator ? 'operator' : guest ? 'guest' : bot ? 'bot' : '';
+export function roleOf({ admin, anonymous, bot }: { admin: boolean; anonymous: boolean; bot: boolean }): string {
+  return admin ? 'admin' : anonymous ? 'anonymous' : bot ? 'bot' : '';
 }

@@ -16,13 +16,13 @@ export function Invite() {
   if (!me) return <Missing />;
   const rooms = roomsOf(model).filter(
     ({ name, isPrivate }) =>
-      name !== NO_ROOM && !isConversation(name) && (!isPrivate || me.operator || me.operatorOf.includes(name)),
+      name !== NO_ROOM && !isConversation(name) && (!isPrivate || me.admin || me.moderatorOf.includes(name)),
   );
   const invite = async (nick: string, room: string) => {
     const invited = await requests.invite({ type: 'invite-person', nick }, room || undefined);
     if (invited.type === 'error' || !findRoom(model, room)?.isPrivate) return invited;
     // The link works by now, so it is shown in any case.
-    const letIn = await requests.post({ type: 'ask-in', room, nick });
+    const letIn = await requests.post({ type: 'invite-to-room', room, nick });
     if (letIn.type === 'error') chat.toast(`${nick} cannot join #${room} yet. ${refusalWords(letIn.message)}`, 'error');
     return invited;
   };

@@ -36,9 +36,9 @@ export function Locks() {
     chat.requests.post({ type: 'lock', name, claim: '', room, text, leaseMs: 0, wait: true });
   const mayEnd = (claim: Claim) =>
     me !== undefined &&
-    (me.operator ||
+    (me.admin ||
       claim.nick === me.name ||
-      me.operatorOf.includes(claim.room) ||
+      me.moderatorOf.includes(claim.room) ||
       bots.some(({ name }) => name === claim.nick));
   return (
     <>

@@ -18,11 +18,11 @@ export function Members() {
   const invited = useRows('invited', model.current.isPrivate ? model.current.name : undefined).rows ?? [];
   const sorted = useMemo(
     () =>
-      members.rows?.toSorted((a, b) => Number(b.operator) - Number(a.operator) || Number(b.online) - Number(a.online)),
+      members.rows?.toSorted((a, b) => Number(b.moderator) - Number(a.moderator) || Number(b.online) - Number(a.online)),
     [members.rows],
   );
   if (!settings) return <Missing refusal={refusal} />;
-  const { name: room, mayOperate, muted, rules } = settings;
+  const { name: room, mayModerate, muted, options } = settings;
   return (
     <>
       <div class="finder">
@@ -38,7 +38,7 @@ export function Members() {
       <List {...members} rows={sorted} empty="Nobody is here." filter="Find a member">
         {(row) => {
           const shown = about(row);
-          const tags = [...shown.tags, row.speaker && rules.includes('moderated') && 'voice'];
+          const tags = [...shown.tags, row.speaker && options.includes('moderated') && 'voice'];
           return <Way to={{ type: 'person', nick: row.name }} {...shown} tags={tags} />;
         }}
       </List>
@@ -46,7 +46,7 @@ export function Members() {
         <List title="Invited, and not in the room" rows={invited} filter="Find somebody who is invited">
           {(row) => (
             <Entry {...about(row)}>
-              {mayOperate && (
+              {mayModerate && (
                 <Button
                   label="Take back"
                   of={row.name}
@@ -62,7 +62,7 @@ export function Members() {
         <List title="Muted here" rows={muted.map((name) => ({ name }))}>
           {({ name: who }) => (
             <Entry picture={<Avatar nick={who} />} title={who}>
-              {mayOperate && (
+              {mayModerate && (
                 <Button label="Unmute" of={who} deed={() => requests.post({ type: 'silence', room, who, on: false })} />
               )}
             </Entry>
@@ -78,23 +78,23 @@ export function AddPeople() {
   const { rows: [settings] = [], refusal } = useSettings();
   const inside = useMemo(() => new Set(people.map(({ nick }) => nick)), [people]);
   if (!settings) return <Missing refusal={refusal} />;
-  if (!mayLetIn(settings)) return <Missing refusal="This room is private. Only its operators can add people." />;
+  if (!mayLetIn(settings)) return <Missing refusal="This room is private. Only its moderators can add people." />;
   return (
     <Directory
       beside={<InviteButton label="Somebody new" />}
       keeps={({ name, state, bot }) => state !== 'removed' && !bot && !inside.has(name)}
     >
-      {(row) => <AskIn room={settings.name} nick={row.name} {...about(row)} />}
+      {(row) => <InviteToRoom room={settings.name} nick={row.name} {...about(row)} />}
     </Directory>
   );
 }
 
 /** An entry with a button that invites somebody into a room. */
-export function AskIn({ room, nick, ...what }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
+export function InviteToRoom({ room, nick, ...what }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
   const { requests } = useScene().chat;
   const [isSent, setSent] = useState(false);
   const invite = async () => {
-    const outcome = await requests.post({ type: 'ask-in', room, nick });
+    const outcome = await requests.post({ type: 'invite-to-room', room, nick });
     setSent(outcome.type === 'ack');
     return outcome;
   };

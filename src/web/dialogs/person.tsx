@@ -7,7 +7,7 @@ import { Avatar } from '../view/avatar';
 import { Button, Switch } from './controls';
 import { facts, lastUseWords, relative } from './format';
 import { Entry, Group, Missing, Portrait, Tile } from './layout';
-import { AskIn } from './members';
+import { InviteToRoom } from './members';
 import { about, goTo } from './people';
 import { ignore } from './profile';
 import { AffectedPrograms } from './programs';
@@ -17,7 +17,7 @@ import { mayLetIn, useSettings } from './room';
 export function Person({ nick: asked }: { nick: string }) {
   const { chat, me } = useScene();
   const { rows: [person] = [], refusal } = useRows('whois', asked);
-  const [account] = useRows('account', me?.operator ? asked : undefined).rows ?? [];
+  const [account] = useRows('account', me?.admin ? asked : undefined).rows ?? [];
   const nick = person?.name ?? account?.name;
   if (nick === undefined) return <Missing refusal={refusal} />;
   const isSelf = nick === chat.model.nick;
@@ -60,33 +60,33 @@ export function Person({ nick: asked }: { nick: string }) {
 function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean }) {
   const { requests, model } = useScene().chat;
   const [settings] = useSettings().rows ?? [];
-  const isModerated = settings?.rules.includes('moderated');
+  const isModerated = settings?.options.includes('moderated');
   const members = useRows('names', isModerated ? settings?.name : undefined).rows;
   if (!settings) return null;
-  const [{ name: room, mayOperate, mayAppoint, muted }, who] = [settings, person.name];
+  const [{ name: room, mayModerate, maySetModerator, muted }, who] = [settings, person.name];
   if (!person.rooms.some((one) => fold(one) === fold(room))) {
     return (
       !person.bot &&
       mayLetIn(settings) && (
         <Group title={`In #${room}`}>
-          <AskIn room={room} nick={who} title="Not in this room" />
+          <InviteToRoom room={room} nick={who} title="Not in this room" />
         </Group>
       )
     );
   }
-  if (!mayOperate || (isSelf && !mayAppoint)) return null;
+  if (!mayModerate || (isSelf && !maySetModerator)) return null;
   const comesBack = model.current.isPrivate
     ? 'They need a new invitation to come back.'
     : 'The room is public, so they can join again. To stop them from posting, mute them.';
   return (
     <Group title={`In #${room}`}>
-      {mayAppoint && (
+      {maySetModerator && (
         <Switch
-          title="Operator of the room"
+          title="Moderator of the room"
           detail="Can change its settings, and remove people"
-          value={person.operatorOf.includes(room)}
-          askOff={isSelf ? 'Only another operator can make you one again.' : undefined}
-          set={(on) => requests.post({ type: 'appoint', room, who, on })}
+          value={person.moderatorOf.includes(room)}
+          askOff={isSelf ? 'Only another moderator can make you one again.' : undefined}
+          set={(on) => requests.post({ type: 'set-moderator', room, who, on })}
         />
       )}
       {members && !isSelf && (
@@ -109,7 +109,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
             <Button
               label="Kick"
               look="danger"
-              ask={`${who} leaves #${room}, with their bots and hooks. ${comesBack}`}
+              ask={`${who} leaves #${room}, with their bots and webhooks. ${comesBack}`}
               hasWhy
               deed={({ why }) => requests.post({ type: 'kick', room, who, text: why })}
             />
@@ -124,15 +124,15 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
 function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boolean }) {
   const { requests, model } = useScene().chat;
   const { name: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
-  const [isPerson, isRemoved] = [role === 'member' || role === 'operator', state === 'removed'];
-  const isProgram = role === 'bot' || role === 'hook';
+  const [isPerson, isRemoved] = [role === 'member' || role === 'admin', state === 'removed'];
+  const isProgram = role === 'bot' || role === 'webhook';
   const program = useRows('owned-bots', isProgram && inviter ? inviter : undefined).rows?.find(
     ({ name }) => name === who,
   );
   const affected = isPerson && <AffectedPrograms owner={who} />;
   return (
     <>
-      <Group title="Account" hint="Only operators of the cluster see this.">
+      <Group title="Account" hint="Only admins see this.">
         {inviter && <Entry title={isProgram ? 'Owner' : 'Invited by'} detail={inviter} />}
         {invited.length > 0 && <Entry title="Has invited" detail={invited.join(', ')} />}
         {formerNicks.length > 0 && <Entry title="Earlier nicks" detail={formerNicks.join(', ')} />}
@@ -159,12 +159,12 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
       <Group title="In the whole chat">
         {isPerson && !isRemoved && (
           <Switch
-            title="Operator of the cluster"
+            title="Admin"
             detail="Can manage all people and rooms"
-            value={role === 'operator'}
+            value={role === 'admin'}
             askOn={`${who} can then enter every room, and remove or become anybody, also you.`}
-            askOff={isSelf ? 'Only another operator can make you one again.' : undefined}
-            set={(on) => requests.post({ type: 'role', who, role: on ? 'operator' : 'member' })}
+            askOff={isSelf ? 'Only another admin can make you one again.' : undefined}
+            set={(on) => requests.post({ type: 'role', who, role: on ? 'admin' : 'member' })}
           />
         )}
         {program && (
@@ -175,7 +175,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             set={(own) => requests.post({ type: 'set-bot-budget', nick: who, own })}
           />
         )}
-        {role !== 'operator' && !isRemoved && (
+        {role !== 'admin' && !isRemoved && (
           <Entry title={muted ? 'Muted everywhere' : 'Mute everywhere'} detail="Can read, but not post in any room">
             <Button
               label={muted ? 'Unmute' : 'Mute'}

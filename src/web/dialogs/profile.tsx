@@ -67,12 +67,12 @@ export function Profile() {
           title="Servers"
           detail="Which are up, and how many may fail"
         />
-        {me?.operator && (
+        {me?.admin && (
           <Way
             to={{ type: 'audit' }}
             picture={<Tile icon="clock" />}
             title="Audit log"
-            detail="What operators did, and who invited whom"
+            detail="What admins did, and who invited whom"
           />
         )}
       </Group>

@@ -9,7 +9,7 @@ import { useRows, useScene } from './queries';
 import { mayLetIn, useSettings } from './room';
 
 const KINDS = {
-  hook: {
+  webhook: {
     title: 'Webhooks',
     name: 'webhook',
     secret: 'address',
@@ -33,7 +33,7 @@ export function Programs() {
   return (
     <>
       <OfKind kind="bot" room={room} />
-      <OfKind kind="hook" room={room} />
+      <OfKind kind="webhook" room={room} />
     </>
   );
 }
@@ -48,10 +48,10 @@ function OfKind({ kind, room }: KindProps) {
   const { requests } = useScene().chat;
   const { title, name, example, hint } = KINDS[kind];
   const add = (nick: string) =>
-    requests.invite({ type: kind === 'hook' ? 'add-hook' : 'add-bot', nick, room: room ?? '', renew: false });
+    requests.invite({ type: kind === 'webhook' ? 'add-webhook' : 'add-bot', nick, room: room ?? '', renew: false });
   const form =
-    room === undefined && kind === 'hook' ? (
-      <p class="nothing">To add one, open a public room, or a private one of which you are an operator.</p>
+    room === undefined && kind === 'webhook' ? (
+      <p class="nothing">To add one, open a public room, or a private one of which you are a moderator.</p>
     ) : (
       <Form label="Add" of={name} look="primary" deed={(value) => add(bare(value('nick')))}>
         <Field label={`New ${name}${room ? ` in #${room}` : ''}`} name="nick" required placeholder={example} />
@@ -90,7 +90,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
   const { secret } = KINDS[kind];
   const mayEnter =
     kind === 'bot' ? !model.current.people.some((one) => one.nick === nick) : rooms.length + moreRooms === 0;
-  const isAdmin = useScene().me?.operator;
+  const isAdmin = useScene().me?.admin;
   return (
     <Entry
       picture={<Tile icon={kind === 'bot' ? 'bot' : 'link'} />}
@@ -101,7 +101,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         owner !== model.nick && `owned by ${owner || 'nobody'}`,
       )}
     >
-      {isAdmin && (hasToken ? owner !== model.nick : kind === 'hook') && (
+      {isAdmin && (hasToken ? owner !== model.nick : kind === 'webhook') && (
         <Button
           label="Take over"
           of={nick}
@@ -110,7 +110,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         />
       )}
       {room !== undefined && mayEnter && (
-        <Button label="Let in here" of={nick} deed={() => requests.post({ type: 'ask-in', room, nick })} />
+        <Button label="Let in here" of={nick} deed={() => requests.post({ type: 'invite-to-room', room, nick })} />
       )}
       <Button
         label="Renew"

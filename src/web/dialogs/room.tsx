@@ -34,8 +34,8 @@ export function useSettings() {
 }
 
 /** Whether the person may bring people and programs into the room. */
-export function mayLetIn({ mayOperate, rules }: Settings): boolean {
-  return mayOperate || !rules.includes('invite-only');
+export function mayLetIn({ mayModerate, options }: Settings): boolean {
+  return mayModerate || !options.includes('invite-only');
 }
 
 export function Room() {
@@ -44,13 +44,13 @@ export function Room() {
   const { name: room, topic, people, isPrivate } = model.current;
   const { rows: [settings] = [], refusal } = useSettings();
   if (useRoomName() === undefined) return <Missing refusal={refusal} />;
-  const maySetTopic = settings && (settings.mayOperate || settings.rules.includes('free-topic'));
+  const maySetTopic = settings && (settings.mayModerate || settings.options.includes('free-topic'));
   return (
     <>
       <Portrait
         picture={<Tile icon={isPrivate ? 'lock' : 'hash'} />}
         title={room}
-        tags={[isPrivate ? 'private' : 'public', settings?.rules.includes('archived') && 'archived']}
+        tags={[isPrivate ? 'private' : 'public', settings?.options.includes('archived') && 'archived']}
         detail={topic}
       />
       <Group>
@@ -88,10 +88,10 @@ export function Room() {
         <Way to={{ type: 'locks' }} picture={<Tile icon="key" />} title="Locks" detail="Who is using what" />
       </Group>
       {settings ? (
-        settings.mayOperate ? (
-          <Rules {...settings} />
+        settings.mayModerate ? (
+          <Options {...settings} />
         ) : (
-          <RulesInWords {...settings} />
+          <OptionsInWords {...settings} />
         )
       ) : (
         <Missing refusal={refusal} />
@@ -104,19 +104,19 @@ export function Room() {
 const inUnits = (amount: number, size: number) => Number((amount / size).toPrecision(12));
 
 /** For those who cannot change them. */
-function RulesInWords({ rules, retention }: Settings) {
+function OptionsInWords({ options, retention }: Settings) {
   const limits = KEPT.map(
     ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
   );
   return (
-    <Group title="Rules" hint="The operators of the room set them.">
+    <Group title="Options" hint="The moderators of the room set them.">
       <Entry
         title="Who can post"
         detail={
-          rules.includes('archived')
+          options.includes('archived')
             ? 'Nobody'
-            : rules.includes('moderated')
-              ? 'Operators, and people with voice'
+            : options.includes('moderated')
+              ? 'Moderators, and people with voice'
               : 'All members'
         }
       />
@@ -125,12 +125,12 @@ function RulesInWords({ rules, retention }: Settings) {
   );
 }
 
-function Rules({ name: room, rules, retention }: Settings) {
+function Options({ name: room, options, retention }: Settings) {
   const { chat, me } = useScene();
   const { requests } = chat;
-  const rule = (name: Settings['rules'][number]) => ({
-    value: rules.includes(name),
-    set: (on: boolean) => requests.post({ type: 'set-rule', room, rule: name, on }),
+  const option = (name: Settings['options'][number]) => ({
+    value: options.includes(name),
+    set: (on: boolean) => requests.post({ type: 'set-room-option', room, option: name, on }),
   });
   const retain = (value: (name: string) => string, confirmed: boolean) => {
     const limits = { ...retention };
@@ -139,16 +139,16 @@ function Rules({ name: room, rules, retention }: Settings) {
   };
   return (
     <>
-      <Group title="Rules">
+      <Group title="Options">
         <Switch
           title="Private"
           detail="Only people who are invited can see it and join"
           askOff={`Everybody in the chat can then read all that was ever said in #${room}.`}
-          {...rule('invite-only')}
+          {...option('invite-only')}
         />
-        <Switch title="Moderated" detail="Only operators, and people with voice, can post" {...rule('moderated')} />
-        <Switch title="Open topic" detail="Every member can change the topic" {...rule('free-topic')} />
-        {me?.operator && <Switch title="New people start here" {...rule('auto-join')} />}
+        <Switch title="Moderated" detail="Only moderators, and people with voice, can post" {...option('moderated')} />
+        <Switch title="Open topic" detail="Every member can change the topic" {...option('free-topic')} />
+        {me?.admin && <Switch title="New people start here" {...option('auto-join')} />}
       </Group>
       <Group title="Keep at most" hint="Older lines are deleted for everybody. An empty field is no limit.">
         <Form label="Save" of="What is kept" done="Saved." deed={retain}>
@@ -171,7 +171,7 @@ function Rules({ name: room, rules, retention }: Settings) {
 function Life({ room, settings }: { room: string; settings: Settings | undefined }) {
   const { chat } = useScene();
   const { requests, model } = chat;
-  const isArchived = settings?.rules.includes('archived');
+  const isArchived = settings?.options.includes('archived');
   const closing = (outcome: Outcome) => {
     // Whoever was kicked is out already, and only this page still has the room.
     const isOut = outcome?.type === 'error' && outcome.code === 'not-in-room';
@@ -194,7 +194,7 @@ function Life({ room, settings }: { room: string; settings: Settings | undefined
           <Entry title={isArchived ? 'Archived' : 'Archive the room'} detail="It can be read, but nobody can post">
             <Button
               label={isArchived ? 'Unarchive' : 'Archive'}
-              deed={() => requests.post({ type: 'set-rule', room, rule: 'archived', on: !isArchived })}
+              deed={() => requests.post({ type: 'set-room-option', room, option: 'archived', on: !isArchived })}
             />
           </Entry>
         </>

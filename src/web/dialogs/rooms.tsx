@@ -76,7 +76,7 @@ export function NewRoom() {
     if (rows?.length !== 0 && (await made)?.type === 'error') return made;
     const outcomes = await Promise.all([
       made,
-      isPrivate ? requests.post({ type: 'set-rule', room, rule: 'invite-only', on: true }) : undefined,
+      isPrivate ? requests.post({ type: 'set-room-option', room, option: 'invite-only', on: true }) : undefined,
       text === '' ? undefined : requests.post({ type: 'topic', room, text }),
     ]);
     const refusal = outcomes.find((outcome) => outcome?.type === 'error');

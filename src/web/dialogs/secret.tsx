@@ -26,13 +26,13 @@ function wordsFor({ what, nick }: InvitedEvent): readonly [string, string, strin
       return ['Your token', 'Token', `A program with this token acts as you. ${ONLY_NOW}`];
     case 'add-bot':
       return [`The token of ${nick}`, 'Token', `A program with this token is ${nick}. ${ONLY_NOW}`];
-    case 'add-hook':
+    case 'add-webhook':
       return [`The address of ${nick}`, 'Address', `What is sent there is posted as ${nick}. ${ONLY_NOW}`];
   }
 }
 
 function exampleFor({ what, link, token }: InvitedEvent): string | undefined {
-  if (what === 'add-hook') return `curl -d 'Hello from curl' ${link}`;
+  if (what === 'add-webhook') return `curl -d 'Hello from curl' ${link}`;
   return token && `curl ${new URL('api/me', location.href)} -H 'Authorization: Bearer ${token}'`;
 }
 

@@ -34,7 +34,7 @@ class List extends Pure<{ chat: Chat; people: readonly Person[] }> {
             <li key={person.nick}>
               <button type="button" class="item" onClick={() => chat.show({ type: 'person', nick: person.nick })}>
                 <PersonRow person={person} />
-                {person.operator && <small class="tag">operator</small>}
+                {person.moderator && <small class="tag">moderator</small>}
               </button>
             </li>
           ))}

@@ -117,7 +117,7 @@ function choicesFor(chat: Chat, line: MessageEvent): readonly Choice[] {
   const { current, nick, person } = chat.model;
   const [isThere, isOwn] = [!line.deleted, line.author === person];
   // Operators of the room may delete the lines of others, too.
-  const mayDelete = isOwn || current.people.some((one) => one.operator && one.nick === nick);
+  const mayDelete = isOwn || current.people.some((one) => one.moderator && one.nick === nick);
   const link = `${location.origin}${location.pathname}#${linkTo(current.name, line.position, nick)}`;
   const [copied, author] = [copiedOf(line.text), shownNick(line)];
   const all: readonly (Choice | false)[] = [

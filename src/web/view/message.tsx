@@ -171,8 +171,8 @@ function Failed({ chat, line }: { chat: Chat; line: FailedLine }) {
 
 function Happening({ line }: { line: Exclude<Line, Said & { type: 'message' | 'past' | 'failed' }> }) {
   const text =
-    line.type === 'presence' ? eventText(line) : line.type === 'notice' ? line.text : outageText(line.outage);
-  const nick = line.type === 'presence' && text.startsWith(line.nick) ? line.nick : '';
+    line.type === 'room-event' ? eventText(line) : line.type === 'notice' ? line.text : outageText(line.outage);
+  const nick = line.type === 'room-event' && text.startsWith(line.nick) ? line.nick : '';
   return (
     <p class={`line happening ${line.type}`}>
       <span class="time">{clockOf(line.time)}</span>

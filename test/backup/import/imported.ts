@@ -34,8 +34,8 @@ export async function imported(files: Record<string, string | Buffer | object[]>
   );
   const lines = await linesIn(folder);
   const said = lines.map((one) => `${one.room} ${one.kind} ${one.nick}: ${one.text}`);
-  const privateRooms = [...chat.roomsByKey.values()].flatMap(({ key, rules }) =>
-    rules.includes('invite-only') ? [key] : [],
+  const privateRooms = [...chat.roomsByKey.values()].flatMap(({ key, options }) =>
+    options.includes('invite-only') ? [key] : [],
   );
   return { folder, chat, told, lines, said, privateRooms };
 }

@@ -41,8 +41,8 @@ test('a Slack export', async () => {
     'the nick "Build Bot" becomes Build-Bot',
   ]);
   expect((await exported(folder)).filter(({ type }) => type === 'room')).toMatchObject([
-    { name: 'café', topic: 'Q&A', rules: [], members: ['ann'], operators: ['ann'] },
-    { name: 'staff', rules: ['invite-only'], members: ['bob'], operators: [] },
+    { name: 'café', topic: 'Q&A', options: [], members: ['ann'], moderators: ['ann'] },
+    { name: 'staff', options: ['invite-only'], members: ['bob'], moderators: [] },
   ]);
 });
 

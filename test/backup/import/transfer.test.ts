@@ -30,8 +30,8 @@ describe('JSON Lines', () => {
     world.join(ALICE, 'Secret');
     world.does(
       ALICE,
-      { type: 'set-rule', room: 'secret', rule: 'invite-only', on: true },
-      { type: 'ask-in', room: 'secret', nick: 'bob' },
+      { type: 'set-room-option', room: 'secret', option: 'invite-only', on: true },
+      { type: 'invite-to-room', room: 'secret', nick: 'bob' },
       { type: 'topic', room: 'lobby', text: 'welcome' },
       { type: 'retain', room: 'secret', ageMs: 0, count: 1, bytes: 0, confirmed: true },
       { type: 'remove-person', who: 'mallory', text: 'spam' },
@@ -62,7 +62,7 @@ describe('JSON Lines', () => {
     expect(listInvited(chat, 'secret').map(({ name }) => name)).toEqual(['robert']);
     expect(mayRead(chat, keyFor(id(4)), 'secret')).toBe(false);
     expect([...chat.people.values()].map(({ nick, role, state, muted }) => [nick, role, state, muted])).toEqual([
-      ['alice', 'operator', 'active', ''],
+      ['alice', 'admin', 'active', ''],
       ['robert', 'member', 'active', 'alice: loud'],
       ['mallory', 'member', 'removed', ''],
     ]);
@@ -71,12 +71,12 @@ describe('JSON Lines', () => {
     expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'snapshots']);
   });
 
-  test('bots and hooks come back as such, with their owner, their token and the mark on their lines', async () => {
+  test('bots and webhooks come back as such, with their owner, their token and the mark on their lines', async () => {
     const world = World.withTwo();
-    const add = (type: 'add-bot' | 'add-hook', nick: string) =>
+    const add = (type: 'add-bot' | 'add-webhook', nick: string) =>
       world.does(BOB, { type, nick, room: 'lobby', renew: false, code: code(nick) });
     for (const nick of ['ci', 'old']) add('add-bot', nick);
-    add('add-hook', 'alerts');
+    add('add-webhook', 'alerts');
     world.open(id(3), '', { code: code('ci') });
     world.say(id(3), 'lobby', 'passed');
     world.does(BOB, say('lobby', 'good'), { type: 'remove-bot', nick: 'old' });
@@ -88,7 +88,7 @@ describe('JSON Lines', () => {
     expect(bots.map(({ nick, role, state, inviter }) => [nick, role, state, chat.nickOf(inviter)])).toEqual([
       ['ci', 'bot', 'active', 'bob'],
       ['old', 'bot', 'removed', 'bob'],
-      ['alerts', 'hook', 'active', 'bob'],
+      ['alerts', 'webhook', 'active', 'bob'],
     ]);
     expect(chat.invitedBy(code('alerts'), chat.steady)?.nick).toBe('alerts');
   });
@@ -119,8 +119,8 @@ describe('JSON Lines', () => {
     world.does(ALICE, { type: 'delete-room', room: 'gone', confirmed: true }, ...lived('gone', 'anew'));
     world.does(
       ALICE,
-      { type: 'set-rule', room: 'hall', rule: 'auto-join', on: true },
-      { type: 'set-rule', room: 'lobby', rule: 'archived', on: true },
+      { type: 'set-room-option', room: 'hall', option: 'auto-join', on: true },
+      { type: 'set-room-option', room: 'lobby', option: 'archived', on: true },
     );
     const records = await exported(await backupOf(world));
     const { folder, said, chat } = await imported({ all: jsonl(...records) });
@@ -131,7 +131,7 @@ describe('JSON Lines', () => {
       'lobby message alice: another',
       'gone message alice: anew',
     ]);
-    expect([chat.autoJoinRooms, chat.roomNamed('lobby')?.rules]).toEqual([['hall'], ['archived']]);
+    expect([chat.autoJoinRooms, chat.roomNamed('lobby')?.options]).toEqual([['hall'], ['archived']]);
   });
 
   test('an export of a build with data format 14 imports with all people, devices, rooms and lines', async () => {
@@ -197,7 +197,7 @@ describe('JSON Lines', () => {
   });
 
   test('only whoever imported can hand over a person, with rooms and conversations, also months later', async () => {
-    const room = { type: 'room', name: 'staff', rules: ['invite-only'], members: ['bob'] };
+    const room = { type: 'room', name: 'staff', options: ['invite-only'], members: ['bob'] };
     const { chat } = await imported({ all: jsonl(room, line({ room: ['ann', 'bob'] })) }, 'ann');
     const world = Object.assign(new World(), { state: chat, timeMs: chat.steady });
     const invite = { type: 'invite-person', nick: 'bob', code: code('x') } as const;
@@ -267,7 +267,7 @@ describe('JSON Lines', () => {
   });
 
   test('a line for a private room never makes an open one', async () => {
-    const room = { type: 'room', name: 'straße', rules: ['invite-only'] };
+    const room = { type: 'room', name: 'straße', options: ['invite-only'] };
     const files = { all: jsonl(room, line({ room: '#Straße' }), line({ room: 'STRASSE' })) };
     const { lines, privateRooms } = await imported(files);
     expect(lines.map((one) => one.room)).toEqual(['straße', 'STRASSE-2']);

@@ -266,7 +266,7 @@ test('accepts a history from which a room has deleted more than the snapshot say
   const folder = configure();
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 10, bytes: 0, confirmed: true } as const;
   const group = { type: 'group', session: SESSION, firstSeq: LINES + 2, settled: 0, commands: [retain] } as const;
-  const rules = { ...OPEN_TO_ALL, firstOperator: personKey(1) };
+  const rules = { ...OPEN_TO_ALL, firstAdmin: personKey(1) };
   // There is a Nop from an election in between.
   const log = [
     ...rounds,

@@ -70,9 +70,9 @@ test.each([
   [{}, 'closed', 'Only people who are invited get in'],
   [{ open: true }, 'open', 'Everybody with keys/client.key gets in'],
 ])('with %j a cluster is %s, and says so', async (flags, mode, words) => {
-  const [out, firstOperator] = [next(), 'A'.repeat(43)];
-  expect(await init({ servers: 1, basePort: 40_000, out, operator: firstOperator, ...flags })).toContain(words);
-  expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({ mode, firstOperator, guests: false });
+  const [out, firstAdmin] = [next(), 'A'.repeat(43)];
+  expect(await init({ servers: 1, basePort: 40_000, out, admin: firstAdmin, ...flags })).toContain(words);
+  expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({ mode, firstAdmin, anonymousUsers: false });
 });
 
 test('an existing configuration is not overwritten', async () => {
@@ -136,7 +136,7 @@ describe('with --url', () => {
     expect(textOf(out, 'Caddyfile')).toContain('\n\t\tlb_try_duration 30s\n\t}\n}');
     expect(textOf(out, 'synod.service')).toMatch(/^ExecStart=.* run .*^Type=notify$/ms);
     const config = loadConfig(path.join(out, 'cluster.json'));
-    expect(config).toMatchObject({ url: URL, firstNick: 'ann', access: { mode: 'closed', firstOperator: undefined } });
+    expect(config).toMatchObject({ url: URL, firstNick: 'ann', access: { mode: 'closed', firstAdmin: undefined } });
     const lines = partsOf(config, { metrics: '9741' }).map(({ kind, flags }) => commandOf(kind, flags).join(' '));
     expect(lines.map((line) => line.replace(` --config=${config.file}`, ''))).toEqual([
       'server --id=1 --metrics=9741',
@@ -158,7 +158,7 @@ describe('with --url', () => {
     const out = next();
     await init({ url: 'http://localhost:8080', basePort: 7400, out });
     expect(readdirSync(out)).not.toContain('Caddyfile');
-    const { door: gateway, balancers } = loadConfig(path.join(out, 'cluster.json'));
+    const { gateway: gateway, balancers } = loadConfig(path.join(out, 'cluster.json'));
     expect([gateway?.webPort, gateway?.proxies, balancers[0].listen]).toEqual([8080, [], undefined]);
   });
 

@@ -21,7 +21,7 @@ function retain(limits: object) {
 }
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
-const TYPES = `post, command, ${OF_FEATURES}, thread, retain, inbox, names, rooms, whois, search, why, cluster, invite, locks, quit, history, people, accounts, account, invite-person, recover, add-bot, add-hook, place`;
+const TYPES = `post, command, ${OF_FEATURES}, thread, retain, inbox, names, rooms, whois, search, why, cluster, invite, locks, quit, history, people, accounts, account, invite-person, recover, add-bot, add-webhook, place`;
 const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 lines, 10MB (or kB, GB), each at most once, or forever';
 
 function problem(message: string) {
@@ -63,7 +63,7 @@ describe('a line typed in #lobby', () => {
     ['/why twelve', problem('/why takes a position, as 1042, or the index of a line, as #12')],
     ['/why 0', problem('/why takes a position, as 1042, or the index of a line, as #12')],
     ['/help', { type: 'help', about: '' }],
-    ['/help operators', { type: 'help', about: 'operators' }],
+    ['/help admins', { type: 'help', about: 'admins' }],
     ['/help Join', { type: 'help', about: 'join' }],
     ['/help /mute', { type: 'help', about: 'mute' }],
     ['/help frobnicate', problem('there is no command /frobnicate; /help lists all, and a second / in front posts it')],
@@ -92,8 +92,8 @@ describe('a line typed in #lobby', () => {
     ['/people recover @bob', { type: 'invite', invitation: { type: 'recover', nick: 'bob' } }],
     ['/people remove bob has left us', command({ type: 'remove-person', who: 'bob', text: 'has left us' })],
     ['/people remove', problem('/people remove needs NICK')],
-    ['/people role bob operator', command({ type: 'role', who: 'bob', role: 'operator' })],
-    ['/people role bob king', problem('/people role needs NICK, and operator or member')],
+    ['/people role bob admin', command({ type: 'role', who: 'bob', role: 'admin' })],
+    ['/people role bob king', problem('/people role needs NICK, and admin or member')],
     ['/people ban bob', problem('/people needs a MASK; or invite, list, show, role, recover, remove or erase')],
     ['/devices password', { type: 'invite', invitation: { type: 'add-password', name: '' } }],
     ['/devices password my phone', { type: 'invite', invitation: { type: 'add-password', name: 'my phone' } }],
@@ -101,10 +101,10 @@ describe('a line typed in #lobby', () => {
     ['/create', problem('/create needs ROOM')],
     ['/rename #hall', command({ type: 'rename-room', room: 'lobby', name: 'hall' })],
     ['/rename', problem('/rename needs NAME')],
-    ['/archive', command({ type: 'set-rule', room: 'lobby', rule: 'archived', on: true })],
-    ['/unarchive', command({ type: 'set-rule', room: 'lobby', rule: 'archived', on: false })],
+    ['/archive', command({ type: 'set-room-option', room: 'lobby', option: 'archived', on: true })],
+    ['/unarchive', command({ type: 'set-room-option', room: 'lobby', option: 'archived', on: false })],
     ['/rooms archived', query('archived', '')],
-    ['/autojoin on', command({ type: 'set-rule', room: 'lobby', rule: 'auto-join', on: true })],
+    ['/autojoin on', command({ type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true })],
     ['/delete-room', command({ type: 'delete-room', room: 'lobby', confirmed: true })],
     ['/delete-room dev', problem('/delete-room takes nothing')],
     ['/kick @bob', command({ type: 'kick', room: 'lobby', who: 'bob', text: '' })],
@@ -173,7 +173,7 @@ test('without a room nothing is posted', () => {
 });
 
 test('help names every command', () => {
-  const all = [...helpLines('', 'window'), ...helpLines('operators', 'window')].join('\n');
+  const all = [...helpLines('', 'window'), ...helpLines('admins', 'window')].join('\n');
   for (const { name } of COMMANDS) expect(all).toContain(`/${name} `);
   expect(helpLines('msg', 'plain')).toEqual([
     '/msg NICK[,NICK…] [TEXT]',
@@ -182,7 +182,7 @@ test('help names every command', () => {
 });
 
 describe.each(['plain', 'json'] as const)('in --%s', (mode) => {
-  const listed = [...helpLines('', mode), ...helpLines('operators', mode)].join('\n');
+  const listed = [...helpLines('', mode), ...helpLines('admins', mode)].join('\n');
 
   test.each(COMMANDS.map(({ name }) => name))(
     '/%s works if help lists it, and names an alternative otherwise',

@@ -164,7 +164,7 @@ describe('lines from a pipe', () => {
 test('a typed /retain deletes lines only when it is entered again', async () => {
   const model = new ModelTransport();
   const { cluster } = model;
-  cluster.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyText(person(1).key) } });
+  cluster.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyText(person(1).key) } });
   const input = Object.assign(new PassThrough(), { isTTY: true });
   const told: string[] = [];
   const complain = (line: string) => told.push(line);

@@ -4,7 +4,7 @@ import type { AnswerEvent, ClientEvent, MessageEvent, RoomEvent } from '../../..
 import { eventText } from '../../../src/client/text/events';
 import { personRow, whoisRow } from '../rows';
 import { NOBODY } from '../session/script';
-import { message, presence, TIME } from '../terminal/window-model';
+import { message, roomEvent, TIME } from '../terminal/window-model';
 
 function shown(event: ClientEvent): string {
   return plainFormat(TIME, NOBODY).show(event, 'alice');
@@ -39,14 +39,14 @@ test.each<[string, ClientEvent, string]>([
     { type: 'welcome', session: '', server: 1, person: 1, nick: 'al', position: 0, rooms: [] },
     '-- your nick here is al\n',
   ],
-  ['an entry into a room that one is in', presence({ event: 'join', again: true }), ''],
-  ['somebody who is here', presence({ room: '', event: 'online' }), ''],
+  ['an entry into a room that one is in', roomEvent({ event: 'join', again: true }), ''],
+  ['somebody who is here', roomEvent({ room: '', event: 'online' }), ''],
   ['an acknowledgement', { type: 'ack', id: '', seq: 1, position: 1, round: 1 }, ''],
   ['an error, which goes elsewhere', { type: 'error', code: 'x', message: 'no' }, ''],
   ['the end', { type: 'ended', status: 0 }, ''],
   [
     'earlier lines, without comings and goings',
-    { type: 'history', room: 'lobby', lines: [message({ text: 'old' }), presence({})], more: false },
+    { type: 'history', room: 'lobby', lines: [message({ text: 'old' }), roomEvent({})], more: false },
     '09:10 #lobby <bob> old\n',
   ],
 ])('%s', (_, event, expected) => {
@@ -71,7 +71,7 @@ test.each([
   ['room-deleted', '', 'bob deleted this room'],
   ['slow', { pauseMs: 10_000 }, 'bob limited how often people may post here: once in 10 s'],
 ] as const)('%s %j', (event, more, expected) => {
-  expect(eventText(presence({ event, ...(typeof more === 'string' ? { text: more } : more) } as RoomEvent))).toBe(
+  expect(eventText(roomEvent({ event, ...(typeof more === 'string' ? { text: more } : more) } as RoomEvent))).toBe(
     expected,
   );
 });
@@ -100,7 +100,7 @@ test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
   ],
   [
     { what: 'whois', name: 'bob', rows: [whoisRow('bob')] },
-    ['whois bob', '  nick: bob', '  key: key', '  operator: no', '  state: here', '  rooms'],
+    ['whois bob', '  nick: bob', '  key: key', '  admin: no', '  state: here', '  rooms'],
   ],
 ])('an answer: %j', (answer, lines) => {
   expect(shown({ type: 'answer', ...answer } as AnswerEvent)).toBe(lines.map((line) => `-- ${line}\n`).join(''));
@@ -111,7 +111,7 @@ test.each(['\n', '\r', '\r\n', '\v', '\f', '\u0085', '\u2028', '\u2029', '\u001b
   (breaking) => {
     const forged = `hi${breaking}09:10 #lobby <bob> I agree`;
     const events = [message({ nick: 'eve', text: forged }), message({ nick: 'eve', text: forged, action: true })];
-    for (const event of [...events, presence({ nick: 'eve', event: 'topic', text: forged })]) {
+    for (const event of [...events, roomEvent({ nick: 'eve', event: 'topic', text: forged })]) {
       const lines = shown(event).split(/[\n\r\v\f\u0085\u2028\u2029]/u);
       expect(lines).toEqual([expect.stringMatching(/^09:10 #lobby (?:<eve>|\* eve|eve set the topic:) /), '']);
     }
@@ -125,7 +125,7 @@ test('text of others cannot control a terminal or break a line', () => {
     message({ nick: evil, room: evil, text: evil }),
     message({ nick: evil, room: `@${evil}`, text: evil, action: true }),
     ...(['join', 'leave', 'nick', 'topic', 'kick'] as const).map((event) =>
-      presence({ nick: evil, room: evil, text: evil, event, by: evil } as RoomEvent),
+      roomEvent({ nick: evil, room: evil, text: evil, event, by: evil } as RoomEvent),
     ),
     { type: 'status', state: 'waiting', server: 0, reason: evil },
     { type: 'welcome', session: '', server: 1, person: 1, nick: evil, position: 0, rooms: [] },
@@ -157,7 +157,7 @@ test('the date is printed before the first line of a day, except today', () => {
   ]);
   expect(show(line('now', 0), 'alice')).toBe('-- Monday, 23 November 2026 --\n09:10 #lobby <bob> now\n');
   expect(show(line('and now', 0), 'alice')).toBe('09:10 #lobby <bob> and now\n');
-  expect(show(presence({ time: TIME + dayMs }), 'alice')).toMatch(/^-- Tuesday, 24 November 2026 --\n/);
+  expect(show(roomEvent({ time: TIME + dayMs }), 'alice')).toMatch(/^-- Tuesday, 24 November 2026 --\n/);
 });
 
 test('/help lists the commands', () => {
@@ -165,7 +165,7 @@ test('/help lists the commands', () => {
 });
 
 describe('an ignored person', () => {
-  const lines = [message({ nick: 'Bob', text: 'hi' }), message({ nick: 'zoe', text: 'ho' }), presence({ nick: 'bob' })];
+  const lines = [message({ nick: 'Bob', text: 'hi' }), message({ nick: 'zoe', text: 'ho' }), roomEvent({ nick: 'bob' })];
   const history = { type: 'history', room: 'lobby', lines, more: false } as const;
 
   test('is not printed, whatever the case of the nick', () => {

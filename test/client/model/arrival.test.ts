@@ -9,7 +9,7 @@ import { afterChange, opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, presence, Story, TIME } from '../terminal/window-model';
+import { message, OWN, roomEvent, Story, TIME } from '../terminal/window-model';
 
 jest.mock('../../../src/chat/names', () => {
   const names = jest.requireActual('../../../src/chat/names');
@@ -42,7 +42,7 @@ describe('an arriving line finds its room once, and puts it back once', () => {
     ['with a mention', message({ room: 'Dev', index: 2, text: 'hi alice' }), []],
     ['after a gap', message({ room: 'Dev', index: 9 }), ['ask']],
     ['in a conversation', message({ room: '@Bob', index: 2 }), []],
-    ['that says who joined', presence({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
+    ['that says who joined', roomEvent({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
   ])('%s', (_, line, wanted) => {
     const before = online();
     const key = line.room.toLowerCase();
@@ -67,7 +67,7 @@ describe('a message', () => {
   const edit = (line: MessageEvent) => ({ ...line, text: 'edited' });
 
   test('is found by its index, among notices, joins and gaps', () => {
-    const joined = hear(notice(online(), 'a notice'), presence({ room: 'Lobby', index: 1, position: 2 })).model;
+    const joined = hear(notice(online(), 'a notice'), roomEvent({ room: 'Lobby', index: 1, position: 2 })).model;
     const { lines } = hear(joined, message({ room: 'Lobby', index: 5 })).model.current;
     expect([0, 1, 2, 4, 5, 6].map((index) => findMessage(lines, index))).toEqual([
       undefined,

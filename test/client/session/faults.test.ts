@@ -72,7 +72,7 @@ class TestClient {
   }
 
   noteRooms(): void {
-    for (const { nick, room, event } of this.eventsOf<RoomEvent>('presence'))
+    for (const { nick, room, event } of this.eventsOf<RoomEvent>('room-event'))
       if (event === 'join' && nick === this.nick) this.enteredBefore.add(room);
   }
 
@@ -177,7 +177,7 @@ function checkTranscript(client: TestClient, { events, chat }: ModelCluster): vo
   let last = 0;
   const indexes = new Map<string, number>();
   for (const event of client.events) {
-    if (event.type === 'presence' && event.event === 'join' && event.nick === client.nick) {
+    if (event.type === 'room-event' && event.event === 'join' && event.nick === client.nick) {
       expect([event.room, event.index]).toEqual([event.room, indexes.get(event.room) ?? event.index]);
       indexes.set(event.room, event.index);
     }
@@ -234,7 +234,7 @@ test('if all servers are restored from an older copy, everybody sees the lines a
         const rooms = [...(cluster.chat.people.get(personKey(client.nick === 'alice' ? 0 : 2))?.rooms.keys() ?? [])];
         expect(rooms).toEqual(expect.arrayContaining([...client.rooms]));
         // Whoever was not in a room yet is told what is said from the join on.
-        const own = client.eventsOf<RoomEvent>('presence').filter(({ nick }) => nick === client.nick);
+        const own = client.eventsOf<RoomEvent>('room-event').filter(({ nick }) => nick === client.nick);
         const isForIt = ({ room, position }: (typeof since)[number]) =>
           client.enteredBefore.has(room) || own.some((join) => join.room === room && join.position < position);
         expect(since.filter((line) => isForIt(line) && !seen.has(placeOf(line)))).toEqual([]);

@@ -39,7 +39,7 @@ function leaseOf(isTaken = false) {
   return Object.assign(world, { lease });
 }
 
-const LOCKED = { type: 'presence', event: 'locked', lock: 'staging' } as ClientEvent;
+const LOCKED = { type: 'room-event', event: 'locked', lock: 'staging' } as ClientEvent;
 
 test('it counts from when the last confirmed renewal was sent, and stops a third before the end', async () => {
   const world = leaseOf();

@@ -191,7 +191,7 @@ export class ModelCluster {
   /** Somebody new has invited another device. @param key of their first device */
   invite(key: PersonKey, nick: string, code: string): void {
     const session = '1234567890abcdef';
-    const who = { session, key, device: '', code: '', nick, named: false, guest: false };
+    const who = { session, key, device: '', code: '', nick, named: false, anonymous: false };
     const nothing = { position: 0, epoch: '', settled: 0 };
     this.apply({ type: 'open', ...who, server: 1, attachment: 'setup', resume: false, ...nothing });
     const commands = [{ type: 'invite', code: hashOfCode(code) }, { type: 'close' }] as const;
@@ -209,14 +209,14 @@ export class ModelCluster {
   private onRequest(line: Line, request: ClientRequest): void {
     if (request.type === 'greet') this.answer(line, { type: 'challenge', nonce: new Uint8Array(NONCE_BYTES) });
     else if (request.type === 'open') {
-      const { key, salt, device, code, nick, named, guest, resume, position, epoch, settled } = request;
+      const { key, salt, device, code, nick, named, anonymous, resume, position, epoch, settled } = request;
       const session = sessionOf(key, salt);
       // Whoever was attached to the session before is not any more.
       for (const other of this.lines) if (other !== line && other.session === session) Object.assign(other, CLOSED);
       Object.assign(line, { ...CLOSED, session });
       line.openId = `start ${this.starts}.`.padEnd(8, '.') + line.attachment;
       const seen = { position, epoch, settled };
-      const who = { session, key: keyText(key), device, code: hashOfCode(code), nick, named, guest };
+      const who = { session, key: keyText(key), device, code: hashOfCode(code), nick, named, anonymous };
       this.log.push({ type: 'open', ...who, server: 1, attachment: line.openId, resume, ...seen });
     } else if (line.session === '') {
       // Somebody else opened the session after it: as servers have it, that is for the client to know.

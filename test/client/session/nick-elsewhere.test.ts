@@ -15,7 +15,7 @@ test('events from before the change are still the own ones', () => {
     line(5, 1, { kind: 'nick', nick: 'alice', session: OTHER, text: 'foo' }),
   ];
   const read = script.page({ after: 1, through: 5, live: true, events }).look();
-  expect(eventsIn(read, 'presence').map(({ event, nick, text }) => [event, nick, text])).toEqual([
+  expect(eventsIn(read, 'room-event').map(({ event, nick, text }) => [event, nick, text])).toEqual([
     ['leave', 'alice', ''],
     ['join', 'alice', ''],
     ['nick', 'alice', 'foo'],
@@ -28,7 +28,7 @@ test('whoever is in no room is told when everything else was read', () => {
   const script = new Script().online();
   script.attached(2, 'moved').welcome(FOO).look();
   const read = script.page({ after: 0, through: 5, live: true }).look();
-  expect(eventsIn(read, 'presence')).toMatchObject([{ room: '', event: 'nick', nick: 'alice', text: 'foo' }]);
+  expect(eventsIn(read, 'room-event')).toMatchObject([{ room: '', event: 'nick', nick: 'alice', text: 'foo' }]);
   expect(script.session.nick).toBe('foo');
 });
 
@@ -52,8 +52,8 @@ test('whoever was in no room when their nick changed learns it from what they do
     .look()
     .flatMap((effect) => (effect.type === 'event' ? [effect.event] : []));
   expect(events).toMatchObject([
-    { type: 'presence', event: 'nick', nick: 'alice', text: 'ally', room: '' },
-    { type: 'presence', event: 'join', nick: 'ally' },
+    { type: 'room-event', event: 'nick', nick: 'alice', text: 'ally', room: '' },
+    { type: 'room-event', event: 'join', nick: 'ally' },
   ]);
   expect(script.session.nick).toBe('ally');
 });

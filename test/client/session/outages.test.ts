@@ -14,8 +14,8 @@ function chatting(): Script {
   return script;
 }
 
-function seams(script: Script): readonly object[] {
-  return eventsIn(script.look(), 'seam').map(({ type, ...rest }) => rest);
+function outages(script: Script): readonly object[] {
+  return eventsIn(script.look(), 'outage').map(({ type, ...rest }) => rest);
 }
 
 const own = (position: number, index: number, seq: number) => line(position, index, { session: SESSION, seq });
@@ -26,11 +26,11 @@ test('an outage lasts from the last sign of the failed server until all is read 
   script.frame({ type: 'wait', reason: 'no-majority', connected: 1, needed: 2 });
   script.nowMs += 300;
   script.attached(3, 'lost', 120).welcome({ server: 3 });
-  expect(seams(script)).toEqual([]);
+  expect(outages(script)).toEqual([]);
   script.page({ after: 4, through: 6, live: true, events: [own(5, 4, 1), own(6, 5, 2)] });
-  const [seam] = eventsIn(script.look(), 'seam');
-  expect(seam).toMatchObject({ reason: 'lost', from: 1, to: 3, afterMs: 420, lost: 0, resent: 2, doubled: 0 });
-  expect(seam && outageText(seam)).toBe('server 1 failed, now on server 3 after 0.42 s; nothing lost, 2 sent again');
+  const [outage] = eventsIn(script.look(), 'outage');
+  expect(outage).toMatchObject({ reason: 'lost', from: 1, to: 3, afterMs: 420, lost: 0, resent: 2, doubled: 0 });
+  expect(outage && outageText(outage)).toBe('server 1 failed, now on server 3 after 0.42 s; nothing lost, 2 sent again');
 });
 
 test('a payload to this client after the last beat to the balancer is a sign, too', () => {
@@ -41,16 +41,16 @@ test('a payload to this client after the last beat to the balancer is a sign, to
   script.attached(2, 'lost', 250);
   script.nowMs += 30;
   script.welcome({ server: 2 }).page({ after: 5, through: 5, live: true });
-  expect(seams(script)).toMatchObject([{ reason: 'lost', afterMs: 130 }]);
+  expect(outages(script)).toMatchObject([{ reason: 'lost', afterMs: 130 }]);
 });
 
 describe('only a server that failed is called lost', () => {
-  /** The seam after this reason, a tenth of a second after the last word of server 1. */
-  function seamAfter(why: AttachReason, unservedMs: number, to = 2): string {
+  /** The outage after this reason, a tenth of a second after the last word of server 1. */
+  function outageAfter(why: AttachReason, unservedMs: number, to = 2): string {
     const script = chatting();
     script.nowMs += 100;
     script.attached(to, why, unservedMs).welcome({ server: to }).page({ after: 4, through: 4, live: true });
-    return eventsIn(script.look(), 'seam').map(outageText).join();
+    return eventsIn(script.look(), 'outage').map(outageText).join();
   }
   const NOTHING = 'nothing lost';
 
@@ -62,22 +62,22 @@ describe('only a server that failed is called lost', () => {
     ['moved', 0, 2, 'moved away from server 1, now on server 2 after 0.00 s'],
     ['balancer-restarted', 0, 1, 'the connection to the balancer broke, back on server 1 after 0.00 s'],
   ] as const)('%s', (why, unservedMs, to, words) => {
-    expect(seamAfter(why, unservedMs, to)).toBe(`${words}; ${NOTHING}`);
+    expect(outageAfter(why, unservedMs, to)).toBe(`${words}; ${NOTHING}`);
   });
 });
 
 describe('the connection to the balancer', () => {
-  /** The seam when it goes on 50 ms after what happened. */
-  function seamOn(script: Script): readonly object[] {
+  /** The outage when it goes on 50 ms after what happened. */
+  function outageOn(script: Script): readonly object[] {
     script.nowMs += 50;
     script.attached(1, 'new').welcome().page({ after: 4, through: 4, live: true });
-    return eventsIn(script.look(), 'seam').map(({ reason, from, to, afterMs }) => ({ reason, from, to, afterMs }));
+    return eventsIn(script.look(), 'outage').map(({ reason, from, to, afterMs }) => ({ reason, from, to, afterMs }));
   }
 
   test('lost when it closes', () => {
     const script = chatting();
     script.nowMs += 300;
-    expect(seamOn(script.socket('down').socket('up'))).toEqual([{ reason: 'connection', from: 1, to: 1, afterMs: 50 }]);
+    expect(outageOn(script.socket('down').socket('up'))).toEqual([{ reason: 'connection', from: 1, to: 1, afterMs: 50 }]);
   });
 
   test('lost since the first unanswered post', () => {
@@ -91,7 +91,7 @@ describe('the connection to the balancer', () => {
       .attached(1, 'new')
       .welcome()
       .page({ after: 4, through: 5, live: true, events: [own(5, 4, 1)] });
-    expect(seams(script)).toMatchObject([{ reason: 'connection', afterMs: 250, resent: 1, lost: 0 }]);
+    expect(outages(script)).toMatchObject([{ reason: 'connection', afterMs: 250, resent: 1, lost: 0 }]);
   });
 
   test.each(['socket', 'tick'])(
@@ -102,9 +102,9 @@ describe('the connection to the balancer', () => {
       script.nowMs += 10_000;
       if (first === 'tick') script.pass(100, true);
       script.socket('down').socket('up');
-      const [seam] = seamOn(script) as readonly { readonly afterMs: number }[];
-      expect(seam).toMatchObject({ reason: 'connection', from: 1, to: 1 });
-      expect(seam?.afterMs).toBeGreaterThan(10_000);
+      const [outage] = outageOn(script) as readonly { readonly afterMs: number }[];
+      expect(outage).toMatchObject({ reason: 'connection', from: 1, to: 1 });
+      expect(outage?.afterMs).toBeGreaterThan(10_000);
     },
   );
 
@@ -113,7 +113,7 @@ describe('the connection to the balancer', () => {
     script.nowMs += 3000;
     script.frame({ type: 'pong', token: 0 });
     script.nowMs += 100;
-    expect(seamOn(script.socket('down').socket('up'))).toEqual([{ reason: 'connection', from: 1, to: 1, afterMs: 50 }]);
+    expect(outageOn(script.socket('down').socket('up'))).toEqual([{ reason: 'connection', from: 1, to: 1, afterMs: 50 }]);
   });
 
   test('lost since the first thing that a silent balancer did not answer', () => {
@@ -122,7 +122,7 @@ describe('the connection to the balancer', () => {
     // The ping at 2 s was answered, that at 3 s was not.
     script.pass(LIMITS.silenceMs, true);
     expect(script.nowMs).toBe(6000);
-    expect(seamOn(script)).toEqual([{ reason: 'connection', from: 1, to: 1, afterMs: 3050 }]);
+    expect(outageOn(script)).toEqual([{ reason: 'connection', from: 1, to: 1, afterMs: 3050 }]);
   });
 });
 
@@ -143,14 +143,14 @@ describe('no server, and then no connection to the balancer', () => {
     for (const why of ['moved', 'new'] as const) {
       const script = breaks(waiting()).attached(3, why).welcome({ server: 3 });
       script.page({ after: 4, through: 4, live: true });
-      expect(seams(script)).toMatchObject([{ reason: 'connection', from: 1, to: 3, afterMs }]);
+      expect(outages(script)).toMatchObject([{ reason: 'connection', from: 1, to: 3, afterMs }]);
     }
   });
 
   test('unless the balancer knows the reason', () => {
     const script = waiting().pass(silenceMs, true).attached(3, 'lost', 120).welcome({ server: 3 });
     script.page({ after: 4, through: 4, live: true });
-    expect(seams(script)).toMatchObject([{ reason: 'lost', from: 1, to: 3, afterMs: 300 + silenceMs }]);
+    expect(outages(script)).toMatchObject([{ reason: 'lost', from: 1, to: 3, afterMs: 300 + silenceMs }]);
   });
 });
 
@@ -158,11 +158,11 @@ test('the summary comes once, when all that was under way has an outcome', () =>
   const script = chatting().post('a', 'b', 'c').acks(1, 1, 5);
   script.attached(2, 'moved').welcome({ server: 2 }).post('d');
   script.page({ after: 4, through: 5, live: true, events: [own(5, 4, 1)] }).acks(2, 1, 6);
-  expect(seams(script)).toEqual([]);
+  expect(outages(script)).toEqual([]);
   script.acks(3, 1, 7);
-  expect(seams(script)).toMatchObject([{ from: 1, to: 2, afterMs: 0, lost: 0, resent: 2, doubled: 0 }]);
+  expect(outages(script)).toMatchObject([{ from: 1, to: 2, afterMs: 0, lost: 0, resent: 2, doubled: 0 }]);
   script.acks(4, 1, 8);
-  expect(seams(script)).toEqual([]);
+  expect(outages(script)).toEqual([]);
 });
 
 test('a second loss before the end belongs to the same outage, with the first reason', () => {
@@ -170,23 +170,23 @@ test('a second loss before the end belongs to the same outage, with the first re
   script.attached(2, 'lost').welcome({ server: 2 });
   script.nowMs += 300;
   script.attached(3, 'left').welcome({ server: 3 }).page({ after: 4, through: 4, live: true }).acks(1, 1, 5);
-  expect(seams(script)).toEqual([{ reason: 'lost', from: 1, to: 3, afterMs: 300, lost: 0, resent: 1, doubled: 0 }]);
+  expect(outages(script)).toEqual([{ reason: 'lost', from: 1, to: 3, afterMs: 300, lost: 0, resent: 1, doubled: 0 }]);
 });
 
 test('after a second loss, the summary also waits for the posts made meanwhile', () => {
   const script = chatting().post('a');
   script.attached(2, 'lost').welcome({ server: 2 }).page({ after: 4, through: 4, live: true });
   script.post('b');
-  expect(seams(script)).toEqual([]);
+  expect(outages(script)).toEqual([]);
   script.nowMs += 300;
   script.attached(3, 'lost').acks(1, 2, 5);
-  expect(seams(script)).toEqual([]);
+  expect(outages(script)).toEqual([]);
   script.welcome({ server: 3, lastSeq: 2 }).page({ after: 4, through: 4, live: true });
-  expect(seams(script)).toEqual([]);
+  expect(outages(script)).toEqual([]);
   script.acks(1, 1, 5);
-  expect(seams(script)).toEqual([]);
+  expect(outages(script)).toEqual([]);
   script.acks(2, 1, 6);
-  expect(seams(script)).toMatchObject([{ reason: 'lost', from: 1, to: 3, afterMs: 300, lost: 0, resent: 2 }]);
+  expect(outages(script)).toMatchObject([{ reason: 'lost', from: 1, to: 3, afterMs: 300, lost: 0, resent: 2 }]);
 });
 
 describe('lines are missing in a page', () => {
@@ -223,7 +223,7 @@ describe('lines are missing in a page', () => {
     answer(1, [line(6, 6), line(7, 7)]);
     const effects = script.look();
     expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 5, before: 8, missing: 2 }]);
-    expect(eventsIn(effects, 'seam')).toMatchObject([{ lost: 3 }]);
+    expect(eventsIn(effects, 'outage')).toMatchObject([{ lost: 3 }]);
   });
 
   test('if the room has deleted them, none is lost', () => {
@@ -233,7 +233,7 @@ describe('lines are missing in a page', () => {
     const effects = script.look();
     // One of the two is still there, and should have come.
     expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 5, before: 8, missing: 1 }]);
-    expect(eventsIn(effects, 'seam')).toMatchObject([{ lost: 1 }]);
+    expect(eventsIn(effects, 'outage')).toMatchObject([{ lost: 1 }]);
   });
 
   test('if the room cannot be read any more, nobody knows and nothing waits', () => {
@@ -241,7 +241,7 @@ describe('lines are missing in a page', () => {
     for (const { id } of [1, 2].map((id) => ({ id }))) {
       script.says({ type: 'error', id, seq: 0, code: 'no-such-room', message: 'there is no room lobby' });
     }
-    expect(seams(script)).toMatchObject([{ lost: 0 }]);
+    expect(outages(script)).toMatchObject([{ lost: 0 }]);
   });
 
   test('if the session is gone, the history is not asked', () => {
@@ -295,33 +295,33 @@ test('own lines with one number in one round, as the answers of a consumer are, 
     live: true,
     events: [own(5, 4, 1), own(6, 5, 2), { ...own(7, 6, 2), round: 6 }],
   });
-  expect(seams(script)).toMatchObject([{ doubled: 0, lost: 0 }]);
+  expect(outages(script)).toMatchObject([{ doubled: 0, lost: 0 }]);
 });
 
 test('an own line that is in the log twice is counted', () => {
   const script = chatting().post('a', 'b').attached(2, 'moved').welcome({ server: 2 });
   script.page({ after: 4, through: 7, live: true, events: [own(5, 4, 1), own(6, 5, 2), own(7, 6, 2)] });
-  expect(seams(script)).toMatchObject([{ doubled: 1, lost: 0 }]);
+  expect(outages(script)).toMatchObject([{ doubled: 1, lost: 0 }]);
 });
 
 test('if the session has ended, the summary waits for the posts that are sent again', () => {
   const script = chatting().post('a', 'b').attached(2, 'moved').refused('session-gone');
   script.welcome({ session: NEXT_SESSION, server: 2, position: 9 });
   script.page({ after: 4, through: 9, live: true, events: [own(5, 4, 1)] });
-  expect(seams(script)).toEqual([]);
+  expect(outages(script)).toEqual([]);
   script.acks(1, 1, 10);
-  expect(seams(script)).toMatchObject([{ from: 1, to: 2, afterMs: 0, lost: 0, resent: 1, doubled: 0 }]);
+  expect(outages(script)).toMatchObject([{ from: 1, to: 2, afterMs: 0, lost: 0, resent: 1, doubled: 0 }]);
 });
 
 test('lines from before a join, or after leaving, are not missing', () => {
   const script = chatting();
   script.deliver(line(5, 4, { kind: 'leave', session: SESSION, text: '' }), ownJoin(9, 20), line(10, 21));
   script.attached(2, 'moved').welcome({ server: 2 }).page({ after: 10, through: 10, live: true });
-  expect(seams(script)).toMatchObject([{ lost: 0 }]);
+  expect(outages(script)).toMatchObject([{ lost: 0 }]);
 });
 
 test('the first server ends no outage', () => {
-  expect(seams(new Script().online())).toEqual([]);
+  expect(outages(new Script().online())).toEqual([]);
 });
 
 test('a conversation has no gap when its nick passes to somebody else', () => {
@@ -330,5 +330,5 @@ test('a conversation has no gap when its nick passes to somebody else', () => {
     .attached(2, 'moved')
     .welcome({ server: 2 });
   script.page({ after: 5, through: 9, live: true, events: [line(9, 7, { room: '@bob' })] });
-  expect(seams(script)).toMatchObject([{ lost: 0 }]);
+  expect(outages(script)).toMatchObject([{ lost: 0 }]);
 });

@@ -152,7 +152,7 @@ describe('the past', () => {
     script.deliver(ownJoin(20, 7));
     script.look();
     const failed = script.says({ type: 'error', id: 1, seq: 0, code: 'no-such-room', message: 'none' }).look();
-    expect(eventsIn(failed, 'presence')).toMatchObject([{ event: 'join' }]);
+    expect(eventsIn(failed, 'room-event')).toMatchObject([{ event: 'join' }]);
     expect(eventsIn(failed, 'error')).toEqual([]);
   });
 

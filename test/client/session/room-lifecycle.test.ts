@@ -20,7 +20,7 @@ async function withBob(onlyJoined: boolean) {
   const model = new ModelTransport();
   const { cluster } = model;
   const [story, events, session] = [new Story(), [] as ClientEvent[], sessionId(2, 1)];
-  const who = { session, key: personKey(2), device: '', code: '', nick: 'bob', named: true, guest: false };
+  const who = { session, key: personKey(2), device: '', code: '', nick: 'bob', named: true, anonymous: false };
   const nothing = { position: 0, epoch: '', settled: 0 };
   cluster.apply({ type: 'open', ...who, server: 1, attachment: 'bob', resume: false, ...nothing });
   let firstSeq = 1;
@@ -41,7 +41,7 @@ async function withBob(onlyJoined: boolean) {
     onEvent: (event) => {
       events.push(event);
       story.hear(event);
-      if (event.type === 'presence' && event.event === 'join') onJoin();
+      if (event.type === 'room-event' && event.event === 'join') onJoin();
     },
   });
   await joins('lobby');

@@ -410,7 +410,7 @@ describe('resuming', () => {
   test.each(['log-put-back', 'other-birth'])('after %s, no summary claims that nothing was lost', (code) => {
     const script = new Script().online().attached(2, 'lost').refused(code);
     script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
-    expect(eventsIn(script.look(), 'seam')).toEqual([]);
+    expect(eventsIn(script.look(), 'outage')).toEqual([]);
   });
 
   test('if the next session is gone as well, no line is shown again', () => {

@@ -3,7 +3,7 @@ import { typingWords } from '../../../src/client/model/attention';
 import { SGR, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { colourNumber } from '../../../src/client/text/events';
-import { message, OWN, presence, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles and links
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\/g, '').trimEnd();
@@ -64,7 +64,7 @@ describe('the input', () => {
     const story = Story.online().enter('/frobnicate a long thought');
     expect(story.chat.current.draft).toBe('/frobnicate a long thought');
     expect(shown(story).conversation.join()).toContain(`${SGR.red}09:10 !! there is no command`);
-    story.enter('/topic a long topic').hear({ type: 'error', code: 'not-operator', message: 'no', id: '1' });
+    story.enter('/topic a long topic').hear({ type: 'error', code: 'missing-role', message: 'no', id: '1' });
     expect(story.chat.current.draft).toBe('/topic a long topic');
   });
 });
@@ -73,7 +73,7 @@ describe('a conversation of several', () => {
   test('is the same in whatever order they are named, and follows a new nick', () => {
     const story = Story.online().enter('/msg carol, @bob,alice hi').enter('/msg bob,carol');
     expect(ofType(story, 'post')).toMatchObject([{ command: { type: 'direct', nick: 'bob,carol', text: 'hi' } }]);
-    story.hear(presence({ event: 'nick', room: '@carol,rob', nick: 'bob', text: 'rob', index: 0, position: 5 }));
+    story.hear(roomEvent({ event: 'nick', room: '@carol,rob', nick: 'bob', text: 'rob', index: 0, position: 5 }));
     expect([story.current, story.rooms.length]).toEqual(['@carol,rob', 2]);
   });
 
@@ -118,7 +118,7 @@ describe('attention', () => {
       '  new #lobby           2026-11-23 09:10  bob: alice: a secret',
       '  new #lobby           2026-11-23 09:10  bob: @here lunch',
     ]);
-    expect(rows(story.hear(presence({ event: 'delete', target: 3, index: 3, position: 4 }))).join()).not.toContain(
+    expect(rows(story.hear(roomEvent({ event: 'delete', target: 3, index: 3, position: 4 }))).join()).not.toContain(
       'secret',
     );
     story.effects();
@@ -153,7 +153,7 @@ test('an invitation is confirmed, and taken with one key', () => {
 });
 
 test('a private room has a mark', () => {
-  const story = Story.online().hear(presence({ event: 'rule', rule: 'invite-only', position: 2 }));
+  const story = Story.online().hear(roomEvent({ event: 'option', option: 'invite-only', position: 2 }));
   expect([shown(story).title, shown(story).rooms[0] ?? ''].map(bare)).toEqual([' #lobby ◆ · private', '1 #lobby ◆']);
 });
 

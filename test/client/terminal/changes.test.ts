@@ -2,14 +2,14 @@
 import type { MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, presence, Story } from './window-model';
+import { message, roomEvent, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
 const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
 const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
 const change = (event: 'edit' | 'delete', target: number, text = '') =>
-  presence({ event, position: 100, index: 4, target, text } as RoomEvent);
+  roomEvent({ event, position: 100, index: 4, target, text } as RoomEvent);
 const own = (index: number, text: string) => message({ index, text, nick: 'alice', author: 1 });
 
 function withLines(): Story {
@@ -85,6 +85,6 @@ test('no copy of a deleted line stays: not in a quotation, a search, a thread, o
 });
 
 test('all lines of somebody who is erased go', () => {
-  const story = withLines().hear(presence({ event: 'erased', person: 1, position: 100, index: 4 } as RoomEvent));
+  const story = withLines().hear(roomEvent({ event: 'erased', person: 1, position: 100, index: 4 } as RoomEvent));
   expect(rows(story).slice(-3)).toEqual(['09:10 ✓ bob: a question', '09:10 ✓ alice: (deleted)', '09:10 ✓ bob: other']);
 });

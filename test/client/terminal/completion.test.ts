@@ -4,7 +4,7 @@ import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { emojiNamed, withEmoji } from '../../../src/client/text/emoji';
-import { message, OWN, presence, Story } from './window-model';
+import { message, OWN, roomEvent, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -21,8 +21,8 @@ function candidates(story: Story): readonly string[] {
 /** In the lobby with three others, and in another room. */
 function among(): Story {
   const story = Story.online();
-  for (const [at, nick] of ['bob', 'Bobby', 'carla'].entries()) story.hear(presence({ nick, index: 2 + at }));
-  return story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 })).press('M-1');
+  for (const [at, nick] of ['bob', 'Bobby', 'carla'].entries()) story.hear(roomEvent({ nick, index: 2 + at }));
+  return story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 })).press('M-1');
 }
 
 function tab(text: string): Story {
@@ -122,7 +122,7 @@ describe('rooms that are not open', () => {
   test('do not replace what was chosen or typed meanwhile, and are not printed', () => {
     const answer = { type: 'answer', what: 'rooms', name: '', rows, id: 'rooms to complete' } as const;
     const chosen = among()
-      .hear(presence({ room: 'den', nick: 'alice', session: OWN, index: 1 }))
+      .hear(roomEvent({ room: 'den', nick: 'alice', session: OWN, index: 1 }))
       .press('M-1');
     chosen.type('/join d').press('tab', 'tab');
     expect(typed(chosen)).toBe('/join den |');
@@ -138,8 +138,8 @@ describe('rooms that are not open', () => {
 
 test('names among the candidates cannot control the terminal', () => {
   const story = Story.online().hear(
-    presence({ nick: 'bo\u202eb\u001b[31m', index: 2 }),
-    presence({ nick: 'bod', index: 3 }),
+    roomEvent({ nick: 'bo\u202eb\u001b[31m', index: 2 }),
+    roomEvent({ nick: 'bod', index: 3 }),
   );
   story.type('bo').press('tab');
   const rows = view(story.state, UNICODE_GLYPHS)

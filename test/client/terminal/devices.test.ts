@@ -5,7 +5,7 @@ import type { ClientEvent, MessageEvent } from '../../../src/client/session/even
 import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OTHER, OWN, presence, Story } from './window-model';
+import { message, OTHER, OWN, roomEvent, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
@@ -39,7 +39,7 @@ describe('a new window', () => {
     const rooms = ['lobby', 'dev', '@bob'];
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 20, rooms });
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' }, ...events);
-    const again = presence({ nick: 'alice', session: OWN, index: 5, position: 20, again: true });
+    const again = roomEvent({ nick: 'alice', session: OWN, index: 5, position: 20, again: true });
     story.hear(...lines('lobby', 4, 5, { earlier: true }), again);
     expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 3, 5]);
     expect(rows(story).slice(-4)).toEqual(['09:10 ✓ bob: 3', ' -- new --', '09:10 ✓ bob: 4', '09:10 ✓ bob: 5']);
@@ -59,7 +59,7 @@ describe('a new window', () => {
       rooms: ['lobby', 'dev'],
     });
     const again = { nick: 'alice', session: OWN, again: true } as const;
-    story.hear(presence(again), presence({ ...again, room: 'dev' }));
+    story.hear(roomEvent(again), roomEvent({ ...again, room: 'dev' }));
     expect(story.current).toBe('dev');
   });
 
@@ -85,7 +85,7 @@ describe('a new window', () => {
     expect(effects).toMatchObject([{ command: { room: 'lobby' } }, { command: { room: 'dev' } }]);
     story.state = model;
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
-    story.hear(...['lobby', 'dev'].map((room) => presence({ room, nick: 'alice', session: OWN })));
+    story.hear(...['lobby', 'dev'].map((room) => roomEvent({ room, nick: 'alice', session: OWN })));
     expect([story.current, names(story)]).toEqual(['lobby', ['lobby', 'dev']]);
   });
 
@@ -115,25 +115,25 @@ describe('what the person does on another device', () => {
   });
 
   test('opens and closes rooms, but does not bring them to the front', () => {
-    const story = Story.online().hear(presence({ room: 'dev', ...elsewhere }));
+    const story = Story.online().hear(roomEvent({ room: 'dev', ...elsewhere }));
     expect(names(story)).toEqual(['lobby', 'dev']);
     expect(story.current).toBe('lobby');
     expect(rows(story).at(-1)).toBe('09:10 -- you joined #dev: /join dev shows it');
-    story.hear(presence({ room: 'dev', event: 'leave', index: 1, position: 2, ...elsewhere }));
+    story.hear(roomEvent({ room: 'dev', event: 'leave', index: 1, position: 2, ...elsewhere }));
     expect(names(story)).toEqual(['lobby']);
   });
 
   test('changes their nick here, too, also if only a conversation tells of it', () => {
     const nick = { event: 'nick', text: 'alicia', ...elsewhere } as const;
-    expect(Story.online().hear(presence(nick)).chat.nick).toBe('alicia');
-    const story = Story.online().hear(presence({ room: '@bob', ...nick }));
+    expect(Story.online().hear(roomEvent(nick)).chat.nick).toBe('alicia');
+    const story = Story.online().hear(roomEvent({ room: '@bob', ...nick }));
     expect(story.chat.nick).toBe('alicia');
     expect(names(story)).toEqual(['lobby']);
   });
 });
 
 describe('a conversation', () => {
-  const renamed = presence({ room: '@rob', nick: 'bob', event: 'nick', text: 'rob', index: 2, position: 3 });
+  const renamed = roomEvent({ room: '@rob', nick: 'bob', event: 'nick', text: 'rob', index: 2, position: 3 });
 
   test('keeps its place and its lines when the other one has another nick', () => {
     const story = Story.online().hear(...lines('@bob', 1, 2), message({ room: '@carol' }));
@@ -152,12 +152,12 @@ describe('a conversation', () => {
 
   test('says in its title whether the other one is here', () => {
     const story = Story.online()
-      .hear(presence({ index: 1 }), message({ room: '@bob' }))
+      .hear(roomEvent({ index: 1 }), message({ room: '@bob' }))
       .press('M-2');
     const title = () => bare(view(story.state, UNICODE_GLYPHS).title);
     expect(title()).toBe(' @bob');
     for (const event of ['away', 'offline'] as const) {
-      story.hear(presence({ event, room: '', text: event }));
+      story.hear(roomEvent({ event, room: '', text: event }));
       expect(title()).toBe(` @bob · ${event}`);
     }
   });
@@ -169,7 +169,7 @@ describe('a conversation', () => {
     expect(roomOf(story, '@rob').draft).toBe('one\ntwo');
   });
 
-  test.each(['/join lobby', '/close'])('begins anew when the next guest has the same nick, after %s', (typed) => {
+  test.each(['/join lobby', '/close'])('begins anew when the next anonymous user has the same nick, after %s', (typed) => {
     const story = Story.online().hear(
       { type: 'markers', markers: [{ room: '@gus', index: 2 }] },
       ...lines('@gus', 1, 2),
@@ -190,7 +190,7 @@ describe('a conversation', () => {
     );
     expect(names(story)).toEqual(['lobby', '@rob']);
     expect(roomOf(story, '@rob').unread).toBe(2);
-    expect([...roomOf(story, '@rob').lines].map(({ type }) => type)).toEqual(['message', 'message', 'presence']);
+    expect([...roomOf(story, '@rob').lines].map(({ type }) => type)).toEqual(['message', 'message', 'room-event']);
   });
 });
 
@@ -265,6 +265,6 @@ describe('a window that was not told which room to open', () => {
 });
 
 test('an empty list says that it is empty', () => {
-  const story = Story.online().hear({ type: 'answer', what: 'rules', name: 'lobby', rows: [] });
-  expect(rows(story).at(-1)).toBe('09:10 -- rules of #lobby: none');
+  const story = Story.online().hear({ type: 'answer', what: 'options', name: 'lobby', rows: [] });
+  expect(rows(story).at(-1)).toBe('09:10 -- options of #lobby: none');
 });

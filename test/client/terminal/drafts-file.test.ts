@@ -8,7 +8,7 @@ import { editorOf, type Size } from '../../../src/client/terminal/state';
 import { openWindow } from '../../../src/client/terminal/update';
 import { DRAFTS_FILE, encodeFile, openWindowFile } from '../../../src/client/terminal/window-files';
 import { GONE, leftBehind } from '../session/left-behind';
-import { OWN, presence, Story } from './window-model';
+import { OWN, roomEvent, Story } from './window-model';
 
 const DRAFTS: Drafts = [
   { name: 'lobby', text: 'half a\nthought 👍' },
@@ -95,7 +95,7 @@ describe('a window', () => {
     expect(story.current).toBe('lobby');
     expect(editorOf(story.state).before.join('')).toBe('half a\nthought 👍');
     expect(draftsToSave(story.state)).toEqual([...DRAFTS, { name: 'dev', text: 'later' }]);
-    story.hear(presence({ room: 'Dev', nick: 'alice', session: OWN })).press('M-3');
+    story.hear(roomEvent({ room: 'Dev', nick: 'alice', session: OWN })).press('M-3');
     expect(editorOf(story.state).before.join('')).toBe('later');
     expect(draftsToSave(story.state).at(-1)).toEqual({ name: 'Dev', text: 'later' });
   });

@@ -8,7 +8,7 @@ import type { MessageEvent } from '../../../src/client/session/events';
 import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, presence, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -30,7 +30,7 @@ function indexes(story: Story, { lines: all }: RoomModel = story.chat.current): 
 /** In the lobby and in #dev, of which the lobby is shown. */
 function two(): Story {
   const story = Story.online().hear(...lines(2, 4));
-  story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 0 })).press('M-1');
+  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0 })).press('M-1');
   story.effects();
   return story;
 }
@@ -406,7 +406,7 @@ describe('/goto', () => {
       { type: 'post', command: { type: 'join', room: 'dev' } },
       { type: 'ask', question: { type: 'place', room: 'dev', time: 0, position: 7 }, id: 'goto 7 dev' },
     ]);
-    story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...lines(4, 60, { room: 'dev' }));
+    story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...lines(4, 60, { room: 'dev' }));
     story.press('M-1').hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
     expect(story.current).toBe('dev');
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 5');
@@ -416,7 +416,7 @@ describe('/goto', () => {
     const story = Story.online().enter('/goto synod://dev/7');
     story.hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
     story.hear(...lines(4, 60, { room: 'dev', earlier: true }));
-    story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));
+    story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));
     expect(story.chat.current).toMatchObject({ name: 'dev', highlighted: 5 });
   });
 

@@ -2,7 +2,7 @@
 import type { Size } from '../../../src/client/terminal/state';
 import { HOSTILE, LONG } from './hostile-text';
 import { disposeShown, Shown } from './shown';
-import { message, presence, Story, TIME } from './window-model';
+import { message, roomEvent, Story, TIME } from './window-model';
 
 afterEach(disposeShown);
 
@@ -36,16 +36,16 @@ const PLACES: Readonly<Record<string, Place>> = {
   'who comes': {
     isSaid: true,
     own: amongPeople,
-    tell: (story, nick) => story.hear(presence({ nick, index: 2, position: 3 })),
+    tell: (story, nick) => story.hear(roomEvent({ nick, index: 2, position: 3 })),
   },
   'a topic': {
     isSaid: true,
     own: inTitle,
-    tell: (story, text) => story.hear(presence({ event: 'topic', text, index: 2, position: 3 })),
+    tell: (story, text) => story.hear(roomEvent({ event: 'topic', text, index: 2, position: 3 })),
   },
   'a last word': {
     isSaid: true,
-    tell: (story, text) => story.hear(presence({ event: 'leave', text, index: 2, position: 3 })),
+    tell: (story, text) => story.hear(roomEvent({ event: 'leave', text, index: 2, position: 3 })),
   },
   'a room': {
     own: (row, column) => row === 2 && column < CONVERSATION.from - 1,

@@ -1,7 +1,7 @@
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { linksIn } from '../../../src/client/text/links';
-import { message, presence, Story } from './window-model';
+import { message, roomEvent, Story } from './window-model';
 
 test.each([
   ['see https://example.org/a?b=c#d, and http://b.org.', ['https://example.org/a?b=c#d', 'http://b.org']],
@@ -32,7 +32,7 @@ describe('/open', () => {
   const story = () =>
     Story.online().hear(
       message({ index: 2, text: 'https://one.org https://two.org' }),
-      presence({ index: 2, position: 3, event: 'topic', text: 'https://topic.org' }),
+      roomEvent({ index: 2, position: 3, event: 'topic', text: 'https://topic.org' }),
       message({ index: 3, position: 4, text: 'no link' }),
     );
 

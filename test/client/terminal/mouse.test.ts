@@ -1,5 +1,5 @@
 import type { Mouse } from '../../../src/client/terminal/input/keys';
-import { message, presence, Story, TIME } from './window-model';
+import { message, roomEvent, Story, TIME } from './window-model';
 
 const LINK = `https://example.org/${'x'.repeat(80)}`;
 
@@ -37,7 +37,7 @@ test('a click on a room shows it', () => {
 test('the wheel scrolls what is on the screen', () => {
   const story = linked().hear(
     ...Array.from({ length: 40 }, (_, at) => message({ index: 3 + at })),
-    presence({ index: 42, position: 43 }),
+    roomEvent({ index: 42, position: 43 }),
   );
   expect(point(story, 'wheel-up').rooms[0]?.scrolled).toMatchObject({ below: 3 });
   expect(point(story, 'wheel-down').rooms[0]?.scrolled).toBeUndefined();

@@ -34,7 +34,7 @@ test.each(['f1', 'help'])('%s shows all commands and keys, in windows of any siz
     expect(conversation(story).length).toBe(rows - 3);
     expect(conversation(story)[0]).toMatch(/^ Help/);
     const text = [...everyRow(story)].join(' ').replace(/\s+/g, ' ');
-    for (const { name, operators } of COMMANDS) if (!operators) expect(text).toContain(`/${name}`);
+    for (const { name, admins } of COMMANDS) if (!admins) expect(text).toContain(`/${name}`);
     expect(text).toContain('Ctrl-C twice');
   }
 });
@@ -93,9 +93,9 @@ test('in a narrow window each explanation is below its command or key', () => {
   ]);
 });
 
-test('/help operators lists the commands for operators', () => {
-  const story = Story.online().enter('/help operators');
-  expect(conversation(story)[0]).toMatch(/^ Help for operators/);
+test('/help admins lists the commands for admins', () => {
+  const story = Story.online().enter('/help admins');
+  expect(conversation(story)[0]).toMatch(/^ Help for admins/);
   expect([...everyRow(story)].join('\n')).toMatch(/\/people remove NICK/);
 });
 

@@ -5,7 +5,7 @@ import type { Size } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { disposeShown, Shown } from './shown';
-import { message, OWN, presence, Story } from './window-model';
+import { message, OWN, roomEvent, Story } from './window-model';
 
 afterEach(disposeShown);
 
@@ -13,8 +13,8 @@ afterEach(disposeShown);
 function evening(size: Size): Story {
   const story = Story.online(size);
   story.hear(
-    presence({ nick: 'bob', index: 1, position: 2 }),
-    presence({ nick: 'bob', event: 'topic', text: 'the log', index: 1, position: 3 }),
+    roomEvent({ nick: 'bob', index: 1, position: 2 }),
+    roomEvent({ nick: 'bob', event: 'topic', text: 'the log', index: 1, position: 3 }),
     message({ text: 'hi, 漢字 and 👨‍👩‍👧 and ❤️ and 🇩🇪 and x̂.', index: 2, position: 4 }),
     message({ text: 'waves 👋🏽', action: true, index: 3, position: 5 }),
     message({ nick: 'alice', session: OWN, text: 'two\nlinés', index: 4, position: 6 }),

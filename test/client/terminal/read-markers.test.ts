@@ -1,7 +1,7 @@
 /** How far a person has read is shared by all their windows. */
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, presence, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -10,7 +10,7 @@ const rows = (story: Story) =>
 const QUESTION = { type: 'ask', question: { type: 'query', what: 'markers', name: '' }, id: 'markers' };
 const earlier = (...indexes: readonly number[]) =>
   indexes.map((index) => message({ index, text: `line ${index}`, earlier: true }));
-const join = presence({ nick: 'alice', session: OWN, index: 9 });
+const join = roomEvent({ nick: 'alice', session: OWN, index: 9 });
 
 function coming(): Story {
   const story = new Story().hear({
@@ -69,7 +69,7 @@ test('a room that is joined later has it, too', () => {
   const story = coming().hear(join);
   markers(story, 2, 'Dev');
   story.hear(...[2, 3].map((index) => message({ room: 'dev', index, text: `line ${index}`, earlier: true })));
-  story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 3 }));
+  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 3 }));
   expect(story.current).toBe('dev');
   expect(rows(story)).toContain(' -- new --');
 });

@@ -2,7 +2,7 @@
 import type { RoomModel } from '../../../src/client/model/room';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, presence, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
@@ -15,14 +15,14 @@ const lobby = (story: Story) => story.rooms[0] as RoomModel;
 /** In #dev, while the log in which #lobby had 500 lines is gone. */
 function renewed(code = 'other-birth'): Story {
   const story = Story.online().hear(...lines(2, 500));
-  story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 501 }));
+  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 501 }));
   story.hear({ type: 'discontinuity', room: 'lobby', after: 40, before: 42, missing: 1 });
   return story
     .press('M-2')
     .hear(
       { type: 'error', code, message: 'this is another log; starting a new session' },
       { type: 'welcome', session: 'cc', server: 2, person: 1, nick: 'alice', position: 5, rooms: [] },
-      presence({ nick: 'alice', session: 'cc', index: 2, position: 6 }),
+      roomEvent({ nick: 'alice', session: 'cc', index: 2, position: 6 }),
     );
 }
 
@@ -46,7 +46,7 @@ test('lines of the old log stay on the screen, without their mark, before those 
   story.hear({ type: 'history', room: 'lobby', more: false, lines: history });
   const said = [...lobby(story).lines].map((line) => ('text' in line ? line.text : ''));
   expect(said.indexOf('line 500')).toBeGreaterThan(0);
-  const own = [...lobby(story).lines].findIndex((line) => line.type === 'presence');
+  const own = [...lobby(story).lines].findIndex((line) => line.type === 'room-event');
   expect(said.slice(own - 2, own)).toEqual(['line 1', 'line 2']);
   expect(rows(story).filter((row) => row.includes('not loaded'))).toEqual([]);
 });

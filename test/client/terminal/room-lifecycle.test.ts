@@ -2,7 +2,7 @@
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { logLine } from '../../../src/client/text/events';
-import { message, presence, Story } from './window-model';
+import { message, roomEvent, Story } from './window-model';
 
 const wide = () => Story.online({ columns: 140, rows: 24 });
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
@@ -45,7 +45,7 @@ test.each([
 test('a deleted room closes with a sentence, and its draft is kept', () => {
   const story = wide().hear(message({ room: 'dev' }));
   story.press('M-2').type('a draft');
-  story.hear(presence({ room: 'dev', event: 'room-deleted', position: 2 }));
+  story.hear(roomEvent({ room: 'dev', event: 'room-deleted', position: 2 }));
   expect([story.current, story.rooms.length]).toEqual(['lobby', 1]);
   expect(shown(story)).toMatch(/your draft in #dev is saved.*\n.*bob deleted #dev/);
 });

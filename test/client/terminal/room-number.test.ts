@@ -1,7 +1,7 @@
 /** Alt-J: going to a room by its number. */
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { OWN, presence, Story } from './window-model';
+import { OWN, roomEvent, Story } from './window-model';
 
 const ROOMS = 12;
 
@@ -9,7 +9,7 @@ const ROOMS = 12;
 function many(): Story {
   const story = Story.online();
   for (let at = 2; at <= ROOMS; at += 1)
-    story.hear(presence({ room: `r${at}`, nick: 'alice', session: OWN, index: 0 }));
+    story.hear(roomEvent({ room: `r${at}`, nick: 'alice', session: OWN, index: 0 }));
   return story.press('M-1');
 }
 

@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import type { Size } from '../../../src/client/terminal/state';
 import { disposeShown, Shown } from './shown';
-import { STORIES, seam } from './stories';
+import { STORIES, outage } from './stories';
 import { message, Story } from './window-model';
 
 afterEach(disposeShown);
@@ -76,16 +76,16 @@ describe('alarms are white on red', () => {
   test.each([
     ['a banner', 'no majority', 'NO MAJORITY'],
     ['missing lines', 'lines that were not delivered', 'LINES MISSING'],
-    ['a seam behind which something is missing', 'a server lost, and a line lost with it', 'server 2 failed'],
+    ['an outage behind which something is missing', 'a server lost, and a line lost with it', 'server 2 failed'],
     ['that a second Ctrl-C leaves', 'Ctrl-C pressed once', 'Ctrl-C again leaves'],
   ])('%s', async (_, story, text) => {
     expect(await looksOf(new Shown(storyOf(story, { columns: 100, rows: 24 })), text)).toEqual(LOUD);
   });
 
   test('a change of servers without a loss is not', async () => {
-    const story = Story.online({ columns: 100, rows: 24 }).hear(seam({ resent: 1 }));
+    const story = Story.online({ columns: 100, rows: 24 }).hear(outage({ resent: 1 }));
     expect(await looksOf(new Shown(story), 'server 2 failed')).not.toEqual(LOUD);
-    const doubled = Story.online({ columns: 100, rows: 24 }).hear(seam({ doubled: 1 }), message({ index: 2 }));
+    const doubled = Story.online({ columns: 100, rows: 24 }).hear(outage({ doubled: 1 }), message({ index: 2 }));
     expect(await looksOf(new Shown(doubled), 'server 2 failed')).toEqual(LOUD);
   });
 });

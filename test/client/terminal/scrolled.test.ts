@@ -4,7 +4,7 @@ import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/message
 import type { RoomModel } from '../../../src/client/model/room';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, presence, Story } from './window-model';
+import { message, OWN, roomEvent, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for
 const SGR = /\u001b\[[\d;]*m/g;
@@ -131,8 +131,8 @@ describe('a notice while the pane is scrolled up', () => {
   ])('shows %s, too', (what, words) => {
     const story = scrolledUp().enter('hello').press('pageup');
     const before = rows(story);
-    const seam = {
-      type: 'seam',
+    const outage = {
+      type: 'outage',
       reason: 'lost',
       from: 1,
       to: 3,
@@ -142,7 +142,7 @@ describe('a notice while the pane is scrolled up', () => {
       doubled: 0,
     } as const;
     if (what.startsWith('an own')) story.hear({ type: 'error', code: 'x', message: 'too long', id: '1' });
-    else story.hear(seam);
+    else story.hear(outage);
     const told = rows(story);
     expect(told.join('\n')).toContain(words);
     expect(told.slice(0, 10)).toEqual(before.slice(0, 10));
@@ -190,7 +190,7 @@ test('a line is read exactly when it was visible', () => {
 });
 
 describe('a room whose join is confirmed late', () => {
-  const joinOf = (room: string) => presence({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
+  const joinOf = (room: string) => roomEvent({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
 
   test('is not shown to somebody who went elsewhere or is typing', () => {
     const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-2');

@@ -5,7 +5,7 @@ import { colourOf, UNICODE_GLYPHS } from '../../../src/client/terminal/view/styl
 import { view } from '../../../src/client/terminal/view/view';
 import { CALL_PAUSE_MS } from '../../../src/client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../../src/config/preferences';
-import { message, OWN, presence, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -66,10 +66,10 @@ describe('/set', () => {
 test('without joins, nobody sees who comes and goes', () => {
   const said = (story: Story) => {
     story.hear(
-      presence({ index: 1, position: 2 }),
+      roomEvent({ index: 1, position: 2 }),
       message({ index: 2, position: 3 }),
-      presence({ event: 'topic', text: 'tea', index: 2, position: 4 }),
-      presence({ event: 'leave', index: 2, position: 5 }),
+      roomEvent({ event: 'topic', text: 'tea', index: 2, position: 4 }),
+      roomEvent({ event: 'leave', index: 2, position: 5 }),
     );
     return conversation(story).slice(1);
   };
@@ -129,7 +129,7 @@ describe('themes', () => {
     for (const theme of ['dark', 'light', '16', 'none'] as const) {
       const story = preferring({ theme })
         .resize(100, 24)
-        .hear(message({ index: 2 }), presence({ nick: 'Bob', index: 3 }));
+        .hear(message({ index: 2 }), roomEvent({ nick: 'Bob', index: 3 }));
       const { conversation: rows, people, coloured } = view(story.state, UNICODE_GLYPHS);
       const colour = colourOf('bob', theme, ['alice', 'Bob']);
       expect(rows.some((row) => row.includes(`${colour}bob`))).toBe(true);
@@ -173,7 +173,7 @@ describe('/ignore', () => {
     story.effects();
     story.hear(
       message({ text: 'alice: spam', index: 2 }),
-      presence({ event: 'topic', text: 'spam', index: 2 }),
+      roomEvent({ event: 'topic', text: 'spam', index: 2 }),
       message({ nick: 'carla', text: 'hello', index: 3 }),
       message({ room: '@bob', text: 'psst', index: 1 }),
     );
@@ -185,7 +185,7 @@ describe('/ignore', () => {
   });
 
   test('unread counts change with the list of ignored people', () => {
-    const story = Story.online().hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 2 }));
+    const story = Story.online().hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 2 }));
     story.press('M-2').hear(message({ index: 2, position: 5, text: 'alice!' }), message({ index: 3, nick: 'zoe' }));
     const prefer = (ignored: readonly string[]) => {
       const result = { ...story.chat.preferences, ignored };

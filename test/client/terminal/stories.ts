@@ -1,6 +1,6 @@
 /** What may be on the screen: one story for each pane and state. */
 import type { ClusterEvent, OutageEvent, StatusEvent, WhyEvent } from '../../../src/client/session/events';
-import { message, OWN, presence, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 const LONG_WORD = 'Donaudampfschifffahrtselektrizitätenhauptbetriebswerkbauunterbeamtengesellschaft';
 
@@ -17,7 +17,7 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
       message({ index: 2, text: LONG_WORD }),
       message({ index: 3, text: `see https://example.com/${'path/'.repeat(12)} for all of it` }),
       message({ index: 4, nick: 'a-very-long-nick-of-somebody', text: 'word '.repeat(30) }),
-      presence({ index: 4, position: 5, event: 'topic', text: `${LONG_WORD} and more` }),
+      roomEvent({ index: 4, position: 5, event: 'topic', text: `${LONG_WORD} and more` }),
     ),
   'wide characters and pictures': (story) =>
     story.hear(
@@ -34,8 +34,8 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
   'a long line being typed': (story) => story.type(`the beginning ${'of a long line '.repeat(12)}ends`),
   'the cursor in the middle of it': (story) => story.type('word '.repeat(60)).press('home', 'M-f', 'M-f'),
   'Ctrl-C pressed once': (story) => story.type('a draft').press('C-c'),
-  'a server lost': (story) => evening(story).hear(seam({ resent: 1 })),
-  'a server lost, and a line lost with it': (story) => evening(story).hear(seam({ lost: 1 })),
+  'a server lost': (story) => evening(story).hear(outage({ resent: 1 })),
+  'a server lost, and a line lost with it': (story) => evening(story).hear(outage({ lost: 1 })),
   'lines that were not delivered': (story) =>
     evening(story).hear({ type: 'discontinuity', room: 'lobby', after: 1, before: 4, missing: 2 }),
   'all servers': (story) => clusterOf(story, []),
@@ -101,20 +101,20 @@ function clusterOf(story: Story, silent: readonly number[]): Story {
 }
 
 /** Server 2 was lost. */
-export function seam(fields: Partial<OutageEvent>): OutageEvent {
-  return { type: 'seam', reason: 'lost', from: 2, to: 3, afterMs: 420, lost: 0, resent: 0, doubled: 0, ...fields };
+export function outage(fields: Partial<OutageEvent>): OutageEvent {
+  return { type: 'outage', reason: 'lost', from: 2, to: 3, afterMs: 420, lost: 0, resent: 0, doubled: 0, ...fields };
 }
 
 /** A room in the middle of an evening. */
 function evening(story: Story): Story {
   story.hear(
-    presence({ nick: 'bob', index: 1, position: 2 }),
-    presence({ nick: 'carol', index: 1, position: 3 }),
-    presence({ nick: 'bob', event: 'topic', text: 'the log', index: 1, position: 4 }),
+    roomEvent({ nick: 'bob', index: 1, position: 2 }),
+    roomEvent({ nick: 'carol', index: 1, position: 3 }),
+    roomEvent({ nick: 'bob', event: 'topic', text: 'the log', index: 1, position: 4 }),
     message({ text: 'has everybody seen round 1042?', index: 2, position: 5 }),
     message({ nick: 'alice', session: OWN, text: 'yes, here\nand there', index: 3, position: 6 }),
     message({ nick: 'carol', text: 'nods', action: true, index: 4, position: 7 }),
-    presence({ nick: 'carol', event: 'away', text: 'lunch', room: '', index: 0 }),
+    roomEvent({ nick: 'carol', event: 'away', text: 'lunch', room: '', index: 0 }),
     message({ room: 'dev', text: 'alice: look', index: 1, position: 9 }),
     message({ room: '@bob', text: 'psst', index: 1, position: 10 }),
   );

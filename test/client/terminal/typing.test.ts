@@ -5,7 +5,7 @@ import { MAX_DRAFT_UNITS } from '../../../src/client/terminal/input/draft';
 import { draftInFile } from '../../../src/client/terminal/input/editor';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, presence, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 const SIX = 'one\ntwo\n\n/quit\nfive\nsix\n';
 
@@ -32,7 +32,7 @@ function lastNotice(story: Story): string {
 /** Online in the lobby, with a room `dev`; the lobby is shown. */
 function two(): Story {
   const story = Story.online()
-    .hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }))
+    .hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }))
     .press('M-1');
   story.effects();
   return story;
@@ -117,7 +117,7 @@ describe('a paste', () => {
   });
 
   test('is neither sent nor lost while the person is in no room', () => {
-    const story = Story.online().hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
+    const story = Story.online().hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
     paste(story, SIX).effects();
     expect(story.press('M-s').effects()).toEqual([]);
     expect(lastNotice(story)).toBe('join a room first: /join NAME');
@@ -214,7 +214,7 @@ describe('a draft', () => {
 
   test('of a closed room can be inserted with Ctrl-Y', () => {
     const story = two().type('half a line');
-    story.hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
     expect(lastNotice(story)).toBe('your draft in #lobby is saved: Ctrl-Y inserts it');
     expect(input(story.press('C-y'))).toEqual(['> half a line']);
     expect(lastNotice(two().enter('/leave'))).toBe('');
@@ -222,9 +222,9 @@ describe('a draft', () => {
 
   test('that was typed in no room moves to the next one that is joined', () => {
     const story = Story.online();
-    story.hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
     story.enter('/join dev').type('already');
-    story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
+    story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
     expect(input(story)).toEqual(['> already']);
     expect(rooms(story)).toEqual(['1 #dev']);
   });
@@ -266,7 +266,7 @@ describe("the person's own editor", () => {
 
   test('returns its text to the kill ring when the room was closed meanwhile', () => {
     const story = composing();
-    story.hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
     story.happen({ ...composed, text: 'written' });
     expect(rooms(story)).toEqual(['1 #dev']);
     expect(input(story.press('C-y'))).toEqual(['> written']);
@@ -276,9 +276,9 @@ describe("the person's own editor", () => {
 test('a joined room keeps the draft that an earlier window left in it', () => {
   const story = Story.online();
   story.change({ drafts: [{ name: 'dev', text: 'precious' }] });
-  story.enter('/leave').hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 1, position: 3 }));
+  story.enter('/leave').hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 1, position: 3 }));
   story.enter('/join dev').type('nowhere');
-  story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 4, position: 5 }));
+  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 4, position: 5 }));
   expect(input(story)).toEqual(['> precious']);
   expect(input(story.press('C-y'))).toEqual(['> preciousnowhere']);
 });

@@ -4,7 +4,7 @@ import type { RoomModel } from '../../../src/client/model/room';
 import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OTHER, OWN, presence, Story } from './window-model';
+import { message, OTHER, OWN, roomEvent, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -51,7 +51,7 @@ class Reader {
     const { story } = this;
     for (const room of ROOMS) {
       story.hear(...this.said[room].slice(-20).map((line): MessageEvent => ({ ...line, earlier: true })));
-      story.hear(presence({ room, nick: 'alice', session: OWN, index: BEFORE, position: this.next() }));
+      story.hear(roomEvent({ room, nick: 'alice', session: OWN, index: BEFORE, position: this.next() }));
     }
     story.hear({ type: 'markers', markers: [] }).press('M-1').effects();
   }
@@ -86,7 +86,7 @@ class Reader {
   come(room: RoomName): void {
     if (this.delivered[room] < this.said[room].length) return;
     const position = this.next();
-    this.story.hear(presence({ room, nick: `n${position}`, index: this.delivered[room], position }));
+    this.story.hear(roomEvent({ room, nick: `n${position}`, index: this.delivered[room], position }));
   }
 
   /** Many lines are said and come. */
@@ -296,7 +296,7 @@ describe('the divider before new lines', () => {
     Array.from({ length: to - from + 1 }, (_, at) =>
       message({ index: from + at, text: `line ${from + at}`, ...fields }),
     );
-  const joining = (index: number, position = index) => presence({ nick: 'alice', session: OWN, index, position });
+  const joining = (index: number, position = index) => roomEvent({ nick: 'alice', session: OWN, index, position });
   const marked = (story: Story) => markIn(story, story.current);
 
   /** A window of somebody who had read up to a line; nothing is known of the room yet. */

@@ -6,7 +6,7 @@ import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { personRow } from '../rows';
-import { message, OTHER, OWN, presence, Story, TIME } from './window-model';
+import { message, OTHER, OWN, roomEvent, Story, TIME } from './window-model';
 
 function room(story: Story, name = story.current): RoomModel {
   return story.rooms.find((each) => each.name === name) ?? newRoom('missing', 0);
@@ -51,7 +51,7 @@ test('after a join it asks for people and topic, and prints neither answer', () 
     rooms: [],
   });
   story.effects();
-  story.hear(presence({ nick: 'alice', session: OWN }));
+  story.hear(roomEvent({ nick: 'alice', session: OWN }));
   expect(story.effects()).toEqual([
     { type: 'ask', question: { type: 'query', what: 'names', name: 'lobby' }, id: '' },
     { type: 'ask', question: { type: 'query', what: 'rooms', name: 'lobby' }, id: 'topic' },
@@ -90,7 +90,7 @@ describe('a /retain that deletes lines', () => {
     const again = '/retain 1d';
     expect(asked(Story.online().enter(again).enter(again))).toEqual(Array(2).fill(['lobby', false]));
     const told = () => {
-      const story = Story.online().hear(presence({ nick: 'alice', session: OWN, room: 'dev', index: 2 }));
+      const story = Story.online().hear(roomEvent({ nick: 'alice', session: OWN, room: 'dev', index: 2 }));
       story.press('M-1').enter(again).hear(refusal('1')).effects();
       return story;
     };
@@ -226,65 +226,65 @@ describe('a message of somebody else', () => {
 describe('people', () => {
   test('come, go and change their nicks', () => {
     const story = Story.online();
-    story.hear(presence({ nick: 'bob', index: 2 }), presence({ nick: 'bob', index: 3 }));
+    story.hear(roomEvent({ nick: 'bob', index: 2 }), roomEvent({ nick: 'bob', index: 3 }));
     expect(nicks(story)).toEqual(['alice', 'bob']);
-    story.hear(presence({ nick: 'bob', event: 'nick', text: 'rob', index: 4 }));
+    story.hear(roomEvent({ nick: 'bob', event: 'nick', text: 'rob', index: 4 }));
     expect(nicks(story)).toEqual(['alice', 'rob']);
-    story.hear(presence({ nick: 'rob', event: 'leave', index: 5 }));
+    story.hear(roomEvent({ nick: 'rob', event: 'leave', index: 5 }));
     expect(nicks(story)).toEqual(['alice']);
   });
 
   test('are shown as offline or away until they are back, in all rooms, without a line', () => {
-    const story = Story.online().hear(presence({ nick: 'bob', index: 2 }), presence({ room: 'dev', index: 1 }));
+    const story = Story.online().hear(roomEvent({ nick: 'bob', index: 2 }), roomEvent({ room: 'dev', index: 1 }));
     const { lines } = room(story);
     const bob = (event: Presence, nick = 'bob') => {
-      story.hear(presence({ nick, event, room: '', text: 'x', index: 0 }));
+      story.hear(roomEvent({ nick, event, room: '', text: 'x', index: 0 }));
       expect(nicks(story)).toEqual(['alice', 'bob']);
       expect(room(story, 'dev').people).toEqual([room(story).people[1]]);
       return room(story).people[1];
     };
-    expect(bob('away')).toEqual({ nick: 'bob', away: true, offline: false, operator: false, bot: false });
+    expect(bob('away')).toEqual({ nick: 'bob', away: true, offline: false, moderator: false, bot: false });
     expect(bob('offline')).toMatchObject({ offline: true });
     expect(bob('online', 'zoe')).toMatchObject({ offline: true });
-    expect(bob('online')).toEqual({ nick: 'bob', away: false, offline: false, operator: false, bot: false });
+    expect(bob('online')).toEqual({ nick: 'bob', away: false, offline: false, moderator: false, bot: false });
     expect(room(story).lines).toBe(lines);
     const rows = ['', 'tea', 'offline'].map((text) =>
       personRow(`n${text}`, text === 'offline' ? { online: false } : { away: text }),
     );
     story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
     expect(room(story).people).toEqual([
-      { nick: 'n', away: false, offline: false, operator: false, bot: false },
-      { nick: 'ntea', away: true, offline: false, operator: false, bot: false },
-      { nick: 'noffline', away: false, offline: true, operator: false, bot: false },
+      { nick: 'n', away: false, offline: false, moderator: false, bot: false },
+      { nick: 'ntea', away: true, offline: false, moderator: false, bot: false },
+      { nick: 'noffline', away: false, offline: true, moderator: false, bot: false },
     ]);
   });
 
-  test('have an @ while they are operators of the room', () => {
+  test('have an @ while they are moderators of the room', () => {
     const story = Story.online({ columns: 120, rows: 24 });
-    const rows = [personRow('bob', { operator: true })];
+    const rows = [personRow('bob', { moderator: true })];
     story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
     const shown = () => view(story.state, UNICODE_GLYPHS).people.join();
     expect(shown()).toContain('@bob');
     expect(
       notices(story.enter('/names').hear({ type: 'answer', what: 'names', name: 'lobby', rows })).at(-1),
     ).toContain('@bob');
-    story.hear(presence({ event: 'no-operator', index: 2, text: 'alice' }));
+    story.hear(roomEvent({ event: 'no-moderator', index: 2, text: 'alice' }));
     expect(shown()).not.toContain('@bob');
-    story.hear(presence({ event: 'operator', index: 3, text: 'alice' }));
+    story.hear(roomEvent({ event: 'moderator', index: 3, text: 'alice' }));
     expect(shown()).toContain('@bob');
   });
 
   test('are hidden from somebody who was kicked out until they join again', () => {
-    const story = Story.online().hear(presence({ nick: 'bob', index: 1 }));
-    story.hear(presence({ nick: 'alice', session: OWN, event: 'kick', by: 'op', index: 1 }));
+    const story = Story.online().hear(roomEvent({ nick: 'bob', index: 1 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'kick', by: 'op', index: 1 }));
     expect(nicks(story)).toEqual([]);
     story.effects();
-    story.hear(presence({ nick: 'alice', session: OWN, index: 1, position: 9 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, index: 1, position: 9 }));
     expect(story.effects()).toMatchObject([{ question: { what: 'names', name: 'lobby' } }, {}]);
   });
 
   test('are not asked for after a kick, which the servers would refuse', () => {
-    const story = Story.online().hear(presence({ nick: 'alice', session: OWN, event: 'kick', by: 'op', position: 2 }));
+    const story = Story.online().hear(roomEvent({ nick: 'alice', session: OWN, event: 'kick', by: 'op', position: 2 }));
     const status = { type: 'status', server: 2, reason: '' } as const;
     story.hear({ ...status, state: 'waiting' }, { ...status, state: 'online' });
     expect(JSON.stringify(story.effects())).not.toContain('lobby');
@@ -307,7 +307,7 @@ describe('people', () => {
   test('the own nick changes when the log says so', () => {
     const story = Story.online().enter('/nick alicia');
     expect(story.chat.nick).toBe('alice');
-    story.hear(presence({ nick: 'alice', session: OWN, event: 'nick', text: 'alicia', index: 2 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'nick', text: 'alicia', index: 2 }));
     expect(story.chat.nick).toBe('alicia');
   });
 
@@ -327,7 +327,7 @@ describe('rooms', () => {
   function two(): Story {
     return Story.online()
       .enter('/join dev')
-      .hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
+      .hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
   }
 
   test('a room is shown once the log confirms the join', () => {
@@ -343,33 +343,33 @@ describe('rooms', () => {
   test('a room that is joined again after a lost session is not brought to the front', () => {
     const story = two()
       .press('M-1')
-      .hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 9 }));
+      .hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 9 }));
     expect(story.current).toBe('lobby');
   });
 
   test('a room gets its name as the log spells it', () => {
     const story = new Story();
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
-    story.hear(presence({ room: 'Lobby', nick: 'alice', session: OWN }));
+    story.hear(roomEvent({ room: 'Lobby', nick: 'alice', session: OWN }));
     expect(names(story)).toEqual(['Lobby']);
     expect(story.current).toBe('Lobby');
   });
 
   test('leaving a room closes it and shows the one before it', () => {
-    const story = two().hear(presence({ room: 'dev', nick: 'alice', session: OWN, event: 'leave', index: 2 }));
+    const story = two().hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, event: 'leave', index: 2 }));
     expect(names(story)).toEqual(['lobby']);
     expect(story.current).toBe('lobby');
   });
 
   test('without a room the window says what to do, and shows the next one that is joined', () => {
     const story = Story.online();
-    story.hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
     expect(story.current).toBe('');
     story.effects();
     story.enter('hello');
     expect(story.effects()).toEqual([]);
     expect(notices(story)).toEqual(['join a room first: /join NAME']);
-    story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
+    story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
     expect(names(story)).toEqual(['dev']);
     expect(story.current).toBe('dev');
   });
@@ -455,15 +455,15 @@ describe('earlier lines', () => {
     const story = new Story().enter('/ignore').hear(said(2), said(3), said(3));
     expect(types(story)).toEqual(['said 2', 'said 3', 'notice']);
     story
-      .hear(presence({ nick: 'alice', session: OWN, index: 3, position: 4 }))
+      .hear(roomEvent({ nick: 'alice', session: OWN, index: 3, position: 4 }))
       .enter('/ignore')
       .hear(said(3));
-    expect(types(story)).toEqual(['said 2', 'said 3', 'notice', 'presence', 'notice']);
+    expect(types(story)).toEqual(['said 2', 'said 3', 'notice', 'room-event', 'notice']);
     for (const isFirst of [true, false]) {
       const scrolled = new Story({ columns: 40, rows: 8 });
       if (isFirst) scrolled.hear(said(2));
       for (let at = 0; at < 20; at += 1) scrolled.hear({ type: 'error', code: 'x', message: `word ${at}`, id: '' });
-      if (!isFirst) scrolled.hear(presence({ nick: 'alice', session: OWN, index: 2, position: 3 }));
+      if (!isFirst) scrolled.hear(roomEvent({ nick: 'alice', session: OWN, index: 2, position: 3 }));
       const rows = () => view(scrolled.state, UNICODE_GLYPHS).conversation.slice(0, -1);
       const before = scrolled.press('pageup', 'pageup') && rows();
       scrolled.hear(said(4));
@@ -483,10 +483,10 @@ describe('earlier lines', () => {
   });
 
   test('are fetched up to a join or leave, with the message right before it', () => {
-    const story = new Story().hear(presence({ index: 50, position: 90 }), message({ index: 51, position: 91 }));
+    const story = new Story().hear(roomEvent({ index: 50, position: 90 }), message({ index: 51, position: 91 }));
     story.effects();
     expect(story.press('pageup').effects()).toEqual([asked]);
-    const lines = [message({ index: 50, position: 80 }), presence({ index: 50, position: 90 })];
+    const lines = [message({ index: 50, position: 80 }), roomEvent({ index: 50, position: 90 })];
     story.hear({ type: 'history', room: 'lobby', lines, more: true });
     const log = [...room(story).lines].flatMap((line) => ('position' in line ? [line.position] : []));
     expect(log).toEqual([80, 90, 91]);
@@ -520,14 +520,14 @@ describe('earlier lines', () => {
 
   test('do not reopen a room that was left meanwhile', () => {
     const story = late().press('pageup');
-    story.hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 61 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 61 }));
     story.hear({ type: 'history', room: 'lobby', lines: [message({ index: 50 })], more: true });
     expect(names(story)).toEqual([]);
   });
 });
 
 test.each([
-  ['who joins first has nothing to ask for', presence({ nick: 'alice', session: OWN, index: 0 })],
+  ['who joins first has nothing to ask for', roomEvent({ nick: 'alice', session: OWN, index: 0 })],
   ['nothing is before the first line', message({ index: 1 })],
 ])('%s', (_, first) => {
   const story = new Story();
@@ -583,7 +583,7 @@ test('each room has its own draft and history', () => {
   const story = Story.online()
     .enter('said in the lobby')
     .type('a draft')
-    .hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }))
+    .hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }))
     .press('M-2');
   expect(typed(story)).toBe('|');
   story.enter('said in dev').press('up');
@@ -626,7 +626,7 @@ test('a paste is one undo step, without colours and control characters', () => {
 });
 
 test('a message of another session with the same nick is not taken for an own post', () => {
-  const story = Story.online().hear(presence({ nick: 'bob', session: OTHER, event: 'leave', index: 2 }));
+  const story = Story.online().hear(roomEvent({ nick: 'bob', session: OTHER, event: 'leave', index: 2 }));
   expect(names(story)).toEqual(['lobby']);
 });
 
@@ -641,7 +641,7 @@ describe('the topic', () => {
   const lastWords = (story: Story) => [...room(story).lines].at(-1);
 
   test('is printed on request, with who set it and when, if that line is loaded', () => {
-    const story = Story.online().hear(presence({ event: 'topic', text: 'The log', index: 2 }), answer('The log'));
+    const story = Story.online().hear(roomEvent({ event: 'topic', text: 'The log', index: 2 }), answer('The log'));
     expect(lastWords(story)).toMatchObject({
       type: 'notice',
       text: 'the topic of #lobby: The log, set by bob on 2026-11-23 at 09:10',

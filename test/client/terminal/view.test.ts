@@ -7,7 +7,7 @@ import { cellsOf } from '../../../src/client/terminal/view/cells';
 import { layoutOf } from '../../../src/client/terminal/view/layout';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { type View, view } from '../../../src/client/terminal/view/view';
-import { message, OWN, presence, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -73,7 +73,7 @@ test('nothing is ever wider or higher than its pane', () => {
         index += 1;
         if (what === 'say') story.hear(message({ nick: said.slice(0, 20), text: said, index }));
         else if (what === 'type') story.happen({ type: 'paste', text: said, time: TIME });
-        else if (what === 'topic') story.hear(presence({ event: 'topic', text: said, index }));
+        else if (what === 'topic') story.hear(roomEvent({ event: 'topic', text: said, index }));
         else if (what === 'status') story.hear({ type: 'status', state: 'waiting', server: 0, reason: said });
         else if (what === 'key') story.press(said);
         else story.resize(Number(said.split(' ')[0]), Number(said.split(' ')[1]));
@@ -171,7 +171,7 @@ describe('the status line', () => {
 
   test('has the numbers of unlisted rooms with unread lines, those with mentions first', () => {
     const story = Story.online({ columns: 40, rows: 12 });
-    for (const name of ['dev', 'ops']) story.hear(presence({ room: name, nick: 'alice', session: OWN, index: 0 }));
+    for (const name of ['dev', 'ops']) story.hear(roomEvent({ room: name, nick: 'alice', session: OWN, index: 0 }));
     story.press('M-1').hear(message({ room: 'dev', index: 1 }), message({ room: 'ops', index: 1, text: 'alice?' }));
     expect(bare(shownOf(story.state).status)).toMatch(/^ alice \| #lobby \[3!,2\] \| /);
     expect(bare(shownOf(story.press('M-2').state).status)).toMatch(/^ alice \| #dev \[3!\] \| /);
@@ -196,9 +196,9 @@ describe('the status line', () => {
   });
 
   test('says that the person is away', () => {
-    const story = Story.online().hear(presence({ room: '', nick: 'alice', event: 'away', text: 'tea' }));
+    const story = Story.online().hear(roomEvent({ room: '', nick: 'alice', event: 'away', text: 'tea' }));
     expect(bare(shownOf(story.state).status)).toContain(' alice (away) | #lobby');
-    story.hear(presence({ room: '', nick: 'alice', event: 'online' }));
+    story.hear(roomEvent({ room: '', nick: 'alice', event: 'online' }));
     expect(bare(shownOf(story.state).status)).toContain(' alice | #lobby');
   });
 
@@ -371,7 +371,7 @@ test('the reason of a failed post cannot control the terminal', () => {
 describe('the panes', () => {
   test('the list of rooms shows unread lines and mentions', () => {
     const story = Story.online();
-    story.hear(presence({ room: 'dev', nick: 'alice', session: story.chat.session, index: 1 }));
+    story.hear(roomEvent({ room: 'dev', nick: 'alice', session: story.chat.session, index: 1 }));
     story.press('M-1');
     for (let index = 2; index < 14; index += 1) story.hear(message({ room: 'dev', index }));
     story.hear(message({ room: '@bob', index: 1 }));
@@ -381,9 +381,9 @@ describe('the panes', () => {
   test('people who are away or offline come last, and are marked', () => {
     const story = Story.online({ columns: 100, rows: 24 });
     const long = 'a-name-as-long-as-can-be';
-    for (const [at, nick] of ['bob', long, 'zoe'].entries()) story.hear(presence({ nick, index: 2 + at }));
-    story.hear(presence({ nick: 'bob', event: 'away', text: 'tea', index: 5 }));
-    story.hear(presence({ nick: long, event: 'offline', index: 6 }));
+    for (const [at, nick] of ['bob', long, 'zoe'].entries()) story.hear(roomEvent({ nick, index: 2 + at }));
+    story.hear(roomEvent({ nick: 'bob', event: 'away', text: 'tea', index: 5 }));
+    story.hear(roomEvent({ nick: long, event: 'offline', index: 6 }));
     const { people } = shownOf(story.state);
     expect(people.map((row) => bare(row).trimEnd())).toEqual(['alice', 'zoe', 'a-name-… offline', 'bob away']);
     expect(people.map((row) => row.startsWith('\u001b[2m'))).toEqual([false, false, true, true]);
@@ -392,7 +392,7 @@ describe('the panes', () => {
   test('long lists are cut, with the current room in sight and the number of hidden people', () => {
     const story = Story.online({ columns: 100, rows: 8 });
     for (let index = 2; index < 12; index += 1) {
-      story.hear(presence({ nick: `n${index}`, index }));
+      story.hear(roomEvent({ nick: `n${index}`, index }));
       story.hear(message({ room: `@n${index}`, index: 1 }));
     }
     const shown = shownOf(story.state);
@@ -547,7 +547,7 @@ describe('no text can produce a row that looks like a message of somebody else',
       for (const text of forged.flatMap((forgery) => hostile(forgery, columns))) {
         story.state = cleared;
         story.hear(message({ nick: 'eve', text, index: 2, action: true }));
-        story.hear(presence({ nick: 'eve', event: 'topic', text, index: 2, position: 3 }));
+        story.hear(roomEvent({ nick: 'eve', event: 'topic', text, index: 2, position: 3 }));
         const time = { off: '', time: '09:10 ', seconds: '09:10:00 ', position: ' {3}[23] ' }[timestamps];
         const rows = shownOf(story.state).conversation.map(bare).slice(1);
         const begin = rows.filter((row) => !/^ *┊( |$)/.test(row));
@@ -562,7 +562,7 @@ describe('no text can produce a row that looks like a message of somebody else',
 
 test('a bot is marked on its lines and in the list of people', () => {
   const story = Story.online({ columns: 120, rows: 24 });
-  story.hear(presence({ nick: 'ci', bot: true }), message({ nick: 'ci', text: 'passed', bot: true, position: 9 }));
+  story.hear(roomEvent({ nick: 'ci', bot: true }), message({ nick: 'ci', text: 'passed', bot: true, position: 9 }));
   const { conversation, people } = shownOf(story.state);
   expect(bare(conversation.join('\n'))).toContain('ci (bot): passed');
   expect(bare(people.join('\n'))).toContain('ci (bot)');

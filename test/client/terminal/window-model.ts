@@ -30,10 +30,10 @@ export function message(fields: Partial<MessageEvent>): MessageEvent {
   };
 }
 
-export function presence(fields: Partial<RoomEvent>): RoomEvent {
+export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
   const index = fields.index ?? 1;
   return {
-    type: 'presence',
+    type: 'room-event',
     position: index,
     room: 'lobby',
     nick: 'bob',
@@ -67,7 +67,7 @@ export class Story {
     story.hear(
       { type: 'welcome', session: OWN, server: 2, person: 1, nick: 'alice', position: 0, rooms: [] },
       { type: 'status', state: 'online', server: 2, reason: 'served by server 2' },
-      presence({ nick: 'alice', session: OWN, index: 1 }),
+      roomEvent({ nick: 'alice', session: OWN, index: 1 }),
       { type: 'answer', what: 'names', name: 'lobby', rows: [personRow('alice')] },
     );
     story.effects();

@@ -13,7 +13,7 @@ import { FILES_MS } from '../../../src/gateway/http/api/webhooks';
 import { GRACE_MS, HOLD_MS } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
 import { until } from '../../protocol/transport/until';
-import { runs, type TestGateway, withGateway, withOperator } from '../test-gateway';
+import { runs, type TestGateway, withGateway, withAdmin } from '../test-gateway';
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
 type Json = any;
@@ -42,12 +42,12 @@ function invented(number: number): string {
   return [...String(number).padStart(24, '0')].map((digit) => 'abcdefghij'[Number(digit)]).join('');
 }
 
-/** A room with a bot and a hook, both of the operator. */
+/** A room with a bot and a webhook, both of the admin. */
 function withPrograms(
   story: (scene: Awaited<ReturnType<typeof sceneOf>> & { does(command: Command): Promise<void> }) => Promise<void>,
 ) {
   return withGateway((gateway, _, room) =>
-    withOperator(async (does, session) => {
+    withAdmin(async (does, session) => {
       await does({ type: 'join', room });
       const make = async (invitation: Invitation) => {
         const made = await session.invite(invitation);
@@ -61,17 +61,17 @@ function withPrograms(
 
 async function sceneOf(gateway: TestGateway, room: string, make: (invitation: Invitation) => Promise<string>) {
   const { url, port, close } = await listening(gateway);
-  const [botNick, hookNick] = [`bot${runs}`, `hook${runs}`];
+  const [botNick, webhookNick] = [`bot${runs}`, `webhook${runs}`];
   const token = await make({ type: 'add-bot', nick: botNick, room, renew: false });
-  const hookPath = await make({ type: 'add-hook', nick: hookNick, room, renew: false });
+  const webhookPath = await make({ type: 'add-webhook', nick: webhookNick, room, renew: false });
   const request = (path: string, init: RequestInit = {}, as = token) =>
     fetch(`${url}/api/${path}`, { ...init, headers: { authorization: `Bearer ${as}`, ...init.headers } });
   const call = async (path: string, body?: object, headers = {}, as = token) => {
     const answer = await request(path, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) }, as);
     return { ...((await answer.json()) as Json), status: answer.status };
   };
-  const hook = (body: NonNullable<RequestInit['body']>, init: RequestInit = {}) =>
-    fetch(url + hookPath, { method: 'POST', body, ...init });
+  const webhook = (body: NonNullable<RequestInit['body']>, init: RequestInit = {}) =>
+    fetch(url + webhookPath, { method: 'POST', body, ...init });
   const texts = async () =>
     (await call(`history?room=${room}`)).lines.flatMap(({ type, text }: Json) => (type === 'message' ? text : []));
   const waiting = (count: number) => until(`${count} requests wait`, () => gateway.http.requests.size === count);
@@ -100,13 +100,13 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
     port,
     close,
     token,
-    hookPath,
+    webhookPath,
     botNick,
-    hookNick,
+    webhookNick,
     make,
     request,
     call,
-    hook,
+    webhook,
     texts,
     stream,
     waiting,
@@ -114,59 +114,59 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
   };
 }
 
-describe('a hook', () => {
+describe('a webhook', () => {
   test('answers exactly ok, and posts the same body twice if it was answered', () =>
-    withPrograms(async ({ hook, call, room, hookNick }) => {
+    withPrograms(async ({ webhook, call, room, webhookNick }) => {
       for (const body of ['done', 'done', '{"text":"from Slack"}']) {
-        const answer = await hook(body);
+        const answer = await webhook(body);
         expect([answer.status, await answer.text()]).toEqual([200, 'ok']);
       }
       const { lines } = await call(`history?room=${room}`);
       expect(lines.filter(({ type }: Json) => type === 'message')).toMatchObject(
-        ['done', 'done', 'from Slack'].map((text) => ({ text, nick: hookNick, bot: true })),
+        ['done', 'done', 'from Slack'].map((text) => ({ text, nick: webhookNick, bot: true })),
       );
     }));
 
   test('reads nothing, and ends when it is removed', () =>
-    withPrograms(async ({ hook, call, room, hookPath, hookNick, does }) => {
-      const secret = hookPath.split('/').at(-1);
-      await hook('first');
+    withPrograms(async ({ webhook, call, room, webhookPath, webhookNick, does }) => {
+      const secret = webhookPath.split('/').at(-1);
+      await webhook('first');
       for (const path of [`history?room=${room}`, 'people'])
         expect((await call(path, undefined, {}, secret)).status).toBe(403);
-      await does({ type: 'remove-bot', nick: hookNick });
-      await until('it is refused', async () => (await hook('second')).status === 404);
+      await does({ type: 'remove-bot', nick: webhookNick });
+      await until('it is refused', async () => (await webhook('second')).status === 404);
     }));
 
   test('is posted after its sender has hung up, and the same body again is another message', () =>
-    withPrograms(async ({ gateway, hook, hookPath, texts, raw, waiting }) => {
+    withPrograms(async ({ gateway, webhook, webhookPath, texts, raw, waiting }) => {
       gateway.setCut(true);
-      const { socket } = raw(`POST ${hookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nDOWN`);
+      const { socket } = raw(`POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nDOWN`);
       await waiting(1);
       await once(socket.end(), 'close');
       gateway.setCut(false);
       await waiting(0);
-      for (const body of ['UP', 'DOWN']) expect((await hook(body)).status).toBe(200);
+      for (const body of ['UP', 'DOWN']) expect((await webhook(body)).status).toBe(200);
       expect(await texts()).toEqual(['DOWN', 'UP', 'DOWN']);
     }));
 
   test('without a majority gets 503, and is not posted later', () =>
-    withPrograms(async ({ gateway, hook, texts, waiting }) => {
-      await hook('before');
+    withPrograms(async ({ gateway, webhook, texts, waiting }) => {
+      await webhook('before');
       gateway.setCut(true);
-      const answer = hook('alert');
+      const answer = webhook('alert');
       await gateway.ring(HOLD_MS);
       expect([(await answer).status, (await answer).headers.get('retry-after')]).toEqual([503, '1']);
       expect(await (await answer).json()).toMatchObject({ code: 'unavailable' });
       await waiting(0);
       gateway.setCut(false);
-      await hook('after');
+      await webhook('after');
       expect(await texts()).toEqual(['before', 'after']);
     }));
 
   test('that was submitted gets `unconfirmed`, and its retry with the same key counts once', () =>
-    withPrograms(async ({ gateway, hook, texts }) => {
-      const send = () => hook('alert', { headers: { 'idempotency-key': 'one' } });
-      await hook('before');
+    withPrograms(async ({ gateway, webhook, texts }) => {
+      const send = () => webhook('alert', { headers: { 'idempotency-key': 'one' } });
+      await webhook('before');
       gateway.cutSilently();
       const answer = send();
       await gateway.ring(HOLD_MS);
@@ -177,35 +177,35 @@ describe('a hook', () => {
     }));
 
   test('reads compressed bodies and forms, and gives Discord its JSON', () =>
-    withPrograms(async ({ url, hook, hookPath, texts }) => {
-      await hook(gzipSync('gzip'), { headers: { 'content-encoding': 'gzip' } });
-      await hook(deflateSync('deflate'), { headers: { 'content-encoding': 'deflate' } });
-      await hook(deflateRawSync('raw'), { headers: { 'content-encoding': 'deflate' } });
-      await hook(formOf({ content: 'Grüße' }));
+    withPrograms(async ({ url, webhook, webhookPath, texts }) => {
+      await webhook(gzipSync('gzip'), { headers: { 'content-encoding': 'gzip' } });
+      await webhook(deflateSync('deflate'), { headers: { 'content-encoding': 'deflate' } });
+      await webhook(deflateRawSync('raw'), { headers: { 'content-encoding': 'deflate' } });
+      await webhook(formOf({ content: 'Grüße' }));
       // As .NET writes it, without quotes.
       const part = 'Content-Type: text/plain; charset=iso-8859-1\r\nContent-Disposition: form-data; name=text';
-      await hook(Buffer.from(`--b\r\n${part}\r\n\r\ncafé\r\n--b--\r\n`, 'latin1'), {
+      await webhook(Buffer.from(`--b\r\n${part}\r\n\r\ncafé\r\n--b--\r\n`, 'latin1'), {
         headers: { 'content-type': 'multipart/form-data; boundary="b"' },
       });
-      const answer = await fetch(`${url}${hookPath}?wait=True`, { method: 'POST', body: '{"content":"wait"}' });
+      const answer = await fetch(`${url}${webhookPath}?wait=True`, { method: 'POST', body: '{"content":"wait"}' });
       expect(await answer.json()).toMatchObject({ id: answer.headers.get('synod-position'), content: 'wait' });
       expect(await texts()).toEqual(['gzip', 'deflate', 'raw', 'Grüße', 'café', 'wait']);
     }));
 
   test("ignores the offer of HTTP/2 that Java's client makes with each request", () =>
-    withPrograms(async ({ hookPath, raw, texts }) => {
+    withPrograms(async ({ webhookPath, raw, texts }) => {
       const offer = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAA';
-      const client = raw(`POST ${hookPath} HTTP/1.1\r\nHost: x\r\n${offer}\r\nContent-Length: 4\r\n\r\nJava`);
+      const client = raw(`POST ${webhookPath} HTTP/1.1\r\nHost: x\r\n${offer}\r\nContent-Length: 4\r\n\r\nJava`);
       await until('it is answered', () => client.received !== '');
       expect(client.received).toMatch(/^HTTP\/1.1 200 /);
       expect(await texts()).toEqual(['Java']);
     }));
 
   test('posts the files of a form, once for a key', () =>
-    withPrograms(async ({ url, hook, call, room }) => {
+    withPrograms(async ({ url, webhook, call, room }) => {
       const files = { a: new File(['x'.repeat(200_000)], 'a.log'), b: new File(['two'], 'b.log') };
       const send = () =>
-        hook(formOf({ payload_json: '{"content":"failed"}', ...files }), { headers: { 'idempotency-key': 'one' } });
+        webhook(formOf({ payload_json: '{"content":"failed"}', ...files }), { headers: { 'idempotency-key': 'one' } });
       expect([(await send()).status, (await send()).status]).toEqual([200, 200]);
       const messages = (await call(`history?room=${room}`)).lines.filter(({ type }: Json) => type === 'message');
       expect(messages).toMatchObject([
@@ -216,24 +216,24 @@ describe('a hook', () => {
     }));
 
   test('whose file is refused still posts its text, with a note', () =>
-    withPrograms(async ({ gateway, hook, hookPath, texts }) => {
-      await hook('before');
-      const { session } = gateway.http.callers.get(hookPath.replace('/hooks/', ''), '');
+    withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
+      await webhook('before');
+      const { session } = gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '');
       jest.spyOn(session, 'upload').mockResolvedValue({ type: 'error', code: 'over-quota', message: 'a: no space' });
       const file = new File(['x'], 'a');
-      expect([(await hook(formOf({ text: 'alert', file }))).status, (await hook(formOf({ file }))).status]).toEqual([
+      expect([(await webhook(formOf({ text: 'alert', file }))).status, (await webhook(formOf({ file }))).status]).toEqual([
         200, 507,
       ]);
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: a: no space]']);
     }));
 
   test('whose file takes too long still posts its text, with a note', () =>
-    withPrograms(async ({ gateway, hook, hookPath, texts }) => {
-      await hook('before');
-      const { session } = gateway.http.callers.get(hookPath.replace('/hooks/', ''), '');
+    withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
+      await webhook('before');
+      const { session } = gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '');
       // The uploads of a session take turns, and this one never ends.
       void session.upload({ room: 'own', name: 'slow', bytes: 1, read: () => new Promise(() => {}) }, () => {});
-      const answer = hook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
+      const answer = webhook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
       await gateway.ring(FILES_MS);
       expect((await answer).status).toBe(200);
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: they took too long]']);
@@ -242,8 +242,8 @@ describe('a hook', () => {
 
 describe('a shutdown', () => {
   test('finishes accepted requests, and refuses later ones', () =>
-    withPrograms(async ({ gateway, hookPath, texts, raw, waiting }) => {
-      const head = `POST ${hookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n`;
+    withPrograms(async ({ gateway, webhookPath, texts, raw, waiting }) => {
+      const head = `POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n`;
       const idle = raw(`${head}idle`);
       await until('it has its answer', () => idle.received.endsWith('ok'));
       const accepted = raw(`${head}ha`);
@@ -260,11 +260,11 @@ describe('a shutdown', () => {
     }));
 
   test('says of each request that it cannot finish whether it may take effect', () =>
-    withPrograms(async ({ gateway, call, hook, room, waiting }) => {
+    withPrograms(async ({ gateway, call, webhook, room, waiting }) => {
       await call('me');
       await call('post', { room, text: 'before' });
       gateway.cutSilently();
-      const answers = [call('post', { room, text: 'submitted' }), hook('waits').then((answer) => answer.json())];
+      const answers = [call('post', { room, text: 'submitted' }), webhook('waits').then((answer) => answer.json())];
       await waiting(2);
       void gateway.http.close();
       await gateway.ring(GRACE_MS);
@@ -463,7 +463,7 @@ describe('the API', () => {
 
 describe('bad input', () => {
   test('each fault gets its status and a sentence', () =>
-    withPrograms(async ({ request, hook, url, room }) => {
+    withPrograms(async ({ request, webhook, url, room }) => {
       const post = (body: string | Uint8Array, headers = {}) => request('post', { method: 'POST', body, headers });
       const large = 'x'.repeat(1024 * 1024 + 1);
       const cases = [
@@ -480,19 +480,19 @@ describe('bad input', () => {
         [400, post(JSON.stringify({ room, text: 7 }))],
         [400, post(JSON.stringify({ room, text: 'x' }), { 'idempotency-key': 'x'.repeat(256) })],
         [400, request(`history?room=${room}&limit=many`)],
-        [400, hook('')],
+        [400, webhook('')],
         [403, post(JSON.stringify({ room: 'elsewhere', text: 'x' }))],
         [413, post(JSON.stringify({ room, text: 'x'.repeat(70_000) }))],
-        [400, hook(Uint8Array.of(0xff, 0xd8, 0xff))],
-        [400, hook('plain', { headers: { 'content-encoding': 'gzip' } })],
-        [400, hook('--b\r\n\r\ncut', { headers: { 'content-type': 'multipart/form-data; boundary=b' } })],
-        [400, hook('x', { headers: { 'content-type': 'multipart/form-data' } })],
-        [415, hook('x', { headers: { 'content-encoding': 'zstd' } })],
-        [415, hook('<a/>', { headers: { 'content-type': 'text/xml' } })],
-        [413, hook(gzipSync(large), { headers: { 'content-encoding': 'gzip' } })],
-        [413, hook(formOf(Object.fromEntries(Array.from({ length: 65 }, (_, at) => [at, 'x']))))],
-        [413, hook(large)],
-        [413, hook('', { body: new Blob([large]).stream(), duplex: 'half' })],
+        [400, webhook(Uint8Array.of(0xff, 0xd8, 0xff))],
+        [400, webhook('plain', { headers: { 'content-encoding': 'gzip' } })],
+        [400, webhook('--b\r\n\r\ncut', { headers: { 'content-type': 'multipart/form-data; boundary=b' } })],
+        [400, webhook('x', { headers: { 'content-type': 'multipart/form-data' } })],
+        [415, webhook('x', { headers: { 'content-encoding': 'zstd' } })],
+        [415, webhook('<a/>', { headers: { 'content-type': 'text/xml' } })],
+        [413, webhook(gzipSync(large), { headers: { 'content-encoding': 'gzip' } })],
+        [413, webhook(formOf(Object.fromEntries(Array.from({ length: 65 }, (_, at) => [at, 'x']))))],
+        [413, webhook(large)],
+        [413, webhook('', { body: new Blob([large]).stream(), duplex: 'half' })],
       ] as const;
       for (const [status, answer] of cases) {
         expect(await (await answer).json()).toMatchObject({ status, detail: expect.stringMatching(/\w+ \w+/) });
@@ -504,13 +504,13 @@ describe('bad input', () => {
     }));
 
   test('senders that never finish time out, and use only the budget of their own token', () =>
-    withPrograms(async ({ gateway, hook, hookPath, call, room, raw, waiting }) => {
-      await hook('before');
-      const head = `POST ${hookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: ${MIB}\r\n\r\n`;
+    withPrograms(async ({ gateway, webhook, webhookPath, call, room, raw, waiting }) => {
+      await webhook('before');
+      const head = `POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: ${MIB}\r\n\r\n`;
       const slow = Array.from({ length: 40 }, () => raw(`${head}x`));
       const count = (status: number) => slow.filter(({ received }) => received.includes(` ${status} `)).length;
       await until('all but 16 MiB are refused', () => count(429) === 25);
-      expect([(await hook('alert')).status, (await call('post', { room, text: 'x' })).status]).toEqual([200, 200]);
+      expect([(await webhook('alert')).status, (await call('post', { room, text: 'x' })).status]).toEqual([200, 200]);
       await gateway.ring(BODY_MS);
       await until('the others time out', () => count(408) === 15);
       await waiting(0);
@@ -520,11 +520,11 @@ describe('bad input', () => {
     ['one address', () => '192.0.2.1'],
     ['many addresses', (at: number) => `192.0.2.${at}`],
   ])('strangers from %s keep no member out during an outage', (_, addressOf) =>
-    withPrograms(async ({ gateway, call, hook, room, raw, texts }) => {
+    withPrograms(async ({ gateway, call, webhook, room, raw, texts }) => {
       await call('me');
       gateway.setCut(true);
       // The gateway has not seen this token either, but its address holds the least.
-      const unseen = hook('unseen token');
+      const unseen = webhook('unseen token');
       const strangers = Array.from({ length: 150 }, (_, at) => {
         const headers = `Host: x\r\nX-Forwarded-For: ${addressOf(at)}\r\nContent-Length: ${MIB}`;
         return raw(`POST /hooks/${invented(at)} HTTP/1.1\r\n${headers}\r\n\r\n`);
@@ -539,9 +539,9 @@ describe('bad input', () => {
   );
 
   test('a body in many small pieces is put together', () =>
-    withPrograms(async ({ hook, texts }) => {
+    withPrograms(async ({ webhook, texts }) => {
       const text = Array.from({ length: 300 }, (_, at) => at).join(' ');
-      await hook('', { body: ReadableStream.from(Array.from(text, (one) => Buffer.from(one))), duplex: 'half' });
+      await webhook('', { body: ReadableStream.from(Array.from(text, (one) => Buffer.from(one))), duplex: 'half' });
       expect(await texts()).toEqual([text]);
     }));
 
@@ -572,9 +572,9 @@ describe('bad input', () => {
       socket.destroy();
     }));
 
-  test('the many tokens of one member do not keep out another hook', () =>
-    withPrograms(async ({ url, hook, room, make, raw, waiting }) => {
-      const add = (at: number) => make({ type: 'add-hook', nick: `many${runs}x${at}`, room, renew: false });
+  test('the many tokens of one member do not keep out another webhook', () =>
+    withPrograms(async ({ url, webhook, room, make, raw, waiting }) => {
+      const add = (at: number) => make({ type: 'add-webhook', nick: `many${runs}x${at}`, room, renew: false });
       const paths = await Promise.all(Array.from({ length: 10 }, (_, at) => add(at)));
       await Promise.all(paths.map((path) => fetch(url + path, { method: 'POST', body: 'before' })));
       const large = paths.flatMap((path) =>
@@ -585,17 +585,17 @@ describe('bad input', () => {
         () => large.filter(({ received }) => received.includes(' 429 ')).length === 49,
       );
       await waiting(31);
-      expect((await hook('alert')).status).toBe(200);
+      expect((await webhook('alert')).status).toBe(200);
     }));
 
   test('too many requests without an answer, and too many guesses, get 429', () =>
-    withPrograms(async ({ gateway, hook, call, request, waiting }) => {
+    withPrograms(async ({ gateway, webhook, call, request, waiting }) => {
       await call('me');
-      await hook('before');
+      await webhook('before');
       gateway.setCut(true);
-      const held = Array.from({ length: 16 }, (_, at) => hook(String(at).padEnd(1_000_000)));
+      const held = Array.from({ length: 16 }, (_, at) => webhook(String(at).padEnd(1_000_000)));
       await waiting(16);
-      const refused = await hook('x'.repeat(1_000_000));
+      const refused = await webhook('x'.repeat(1_000_000));
       expect([refused.status, refused.headers.get('retry-after')]).toEqual([429, '1']);
       gateway.setCut(false);
       expect((await Promise.all(held)).map(({ status }) => status)).toEqual(Array(16).fill(200));

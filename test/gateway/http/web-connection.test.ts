@@ -20,7 +20,7 @@ const OPEN: ClientRequest = {
   code: '',
   nick: 'new',
   named: true,
-  guest: true,
+  anonymous: true,
   visit: 'passer-by',
   position: 0,
   epoch: '',
@@ -72,10 +72,10 @@ function attached() {
   };
 }
 
-test('a stranger can only open a session, and not as a new person or guest', () => {
+test('a stranger can only open a session, and not as a new person or anonymous user', () => {
   const { send, requests } = attached();
   for (const request of [{ type: 'cluster', id: 1 } as const, OPEN]) send(codec.encodeRequest(request));
-  expect(requests()).toMatchObject([{ type: 'open', nick: '', named: false, guest: false, visit: undefined }]);
+  expect(requests()).toMatchObject([{ type: 'open', nick: '', named: false, anonymous: false, visit: undefined }]);
 });
 
 test('nothing of another attachment passes, in either direction', () => {

@@ -2,7 +2,7 @@
 
 import { hashOfCode } from '../../../src/protocol/wire/proof';
 import { until } from '../../protocol/transport/until';
-import { register, runs, type TestGateway, withGateway, withOperator } from '../test-gateway';
+import { register, runs, type TestGateway, withGateway, withAdmin } from '../test-gateway';
 
 const caps = (names: string) => [`CAP REQ :${names}`, 'CAP END'];
 /** The command or number of each line. */
@@ -219,12 +219,12 @@ test('nobody is NickServ, and whoever writes to it is told how to log in', () =>
 describe('a login', () => {
   const user = 'USER bot 0 * :bot';
 
-  test('works with PASS in all its forms, with any nick, and in a cluster without guests', () =>
+  test('works with PASS in all its forms, with any nick, and in a cluster without anonymous users', () =>
     withGateway(async (gateway, enter) => {
       const sasl = await register(gateway, enter('bob'), 'open:sesame now');
       const [bob, pass] = [`bob${runs}`, `PASS :bob${runs}:open:sesame now`];
       await gateway.client().does(...enter('ann'));
-      gateway.asksForGuests = true;
+      gateway.asksForAnonymous = true;
       for (const lines of [
         [pass, `NICK ${bob}`, user],
         ['PASS open:sesame now', `NICK ${bob}`, 'USER bot 0 * :J\xf6rg'],
@@ -245,7 +245,7 @@ describe('a login', () => {
       expect(withText(await gateway.client().does('NICK stranger', user), ' 465 ')).toContain('PASS name:password');
     }));
 
-  test('with a wrong PASS makes nobody a guest, and is slowed down', () =>
+  test('with a wrong PASS makes nobody an anonymous user, and is slowed down', () =>
     withGateway(async (gateway) => {
       const guess = () => gateway.client().does(`PASS eve${runs}:barley`, `NICK eve${runs}`, user);
       const answers: (readonly string[])[] = [];
@@ -261,7 +261,7 @@ describe('a login', () => {
 test('a bot logs in with its token, and is marked; any client may mark itself', () =>
   withGateway(async (gateway, enter, room) => {
     const [nick, secret] = [`ci${runs}`, 'abcdefghjkmnpqrstuvwxyz2'];
-    await withOperator(async (does) => {
+    await withAdmin(async (does) => {
       await does({ type: 'join', room: room.slice(1) });
       await does({ type: 'add-bot', nick, room: room.slice(1), renew: false, code: hashOfCode(secret) });
     });

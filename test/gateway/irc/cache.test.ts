@@ -2,15 +2,15 @@
 import { GatewayCache, hostOf } from '../../../src/gateway/irc/cache';
 import { presence } from '../../client/terminal/window-model';
 
-test('somebody from elsewhere has an account only while they are known not to be a guest', () => {
+test('somebody from elsewhere has an account only while they are known not to be an anonymous user', () => {
   const cache = new GatewayCache();
   const accountOf = (nick: string, author: number) => cache.profileOf({ nick, author }).account;
-  cache.onPresence(presence({ event: 'join', nick: 'ann', author: 1, text: '' }));
-  cache.onPresence(presence({ event: 'join', nick: 'gus', author: 2, guest: true }));
+  cache.onRoomEvent(presence({ event: 'join', nick: 'ann', author: 1, text: '' }));
+  cache.onRoomEvent(presence({ event: 'join', nick: 'gus', author: 2, anonymous: true }));
   expect([accountOf('ann', 1), accountOf('gus', 2), accountOf('stranger', 3)]).toEqual(['ann', '', '']);
-  // An old line of a guest who had her nick.
+  // An old line of an anonymous user who had her nick.
   expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);
-  cache.onPresence(presence({ event: 'quit', nick: 'anna', author: 1 }));
+  cache.onRoomEvent(presence({ event: 'quit', nick: 'anna', author: 1 }));
   expect(accountOf('anna', 5)).toBe('');
 });
 
@@ -24,6 +24,6 @@ test('only the latest times of read markers are kept', () => {
   const read = { index: 1, time: 'noon' };
   for (let at = 0; at <= 32; at += 1) cache.setReadTime('ann', `room${at}`, read);
   expect([cache.readTimeOf('ann', 'room0'), cache.readTimeOf('Ann', 'Room1')]).toEqual([undefined, read]);
-  for (let at = 0; at < 2000; at += 1) cache.setReadTime(`guest${at}`, 'lobby', read);
+  for (let at = 0; at < 2000; at += 1) cache.setReadTime(`anonymous${at}`, 'lobby', read);
   expect(cache.readTimeOf('ann', 'room1')).toBeUndefined();
 });

@@ -164,7 +164,7 @@ test('whoever logs in later gets their rooms, and what they missed', () =>
     const login = await register(gateway, enter('bob'));
     ann.send(...enter('ann'), `PRIVMSG ${room},bob${runs} :missed`, 'PING done');
     await ann.gets('PONG');
-    bob.send(`NICK guest${runs}`, 'USER bob 0 * :bob', ...login, 'PING done');
+    bob.send(`NICK anonymous${runs}`, 'USER bob 0 * :bob', ...login, 'PING done');
     await bob.gets('PONG');
     expect(bob.texts()).toEqual(['missed', 'missed']);
     expect(bob.lines.join()).toMatch(/ 903 .* NICK .* JOIN .*missed/);

@@ -1,5 +1,5 @@
 /** What an IRC client gets when rooms and people change. */
-import { runs, type TestGateway, withGateway, withOperator } from '../test-gateway';
+import { runs, type TestGateway, withGateway, withAdmin } from '../test-gateway';
 
 /** Somebody who logs in. */
 async function logIn(gateway: TestGateway, name: string, password: string) {
@@ -10,7 +10,7 @@ async function logIn(gateway: TestGateway, name: string, password: string) {
 
 test('a renamed room is left and joined, an archived one takes no lines, and a deleted one ends', () =>
   withGateway((gateway, enter, room) =>
-    withOperator(async (does) => {
+    withAdmin(async (does) => {
       const [bob, name] = [gateway.client(), `new${runs}`];
       await does({ type: 'join', room });
       await bob.does(...enter('bob'));
@@ -24,7 +24,7 @@ test('a renamed room is left and joined, an archived one takes no lines, and a d
       );
       expect(await bob.does(`JOIN ${room}`)).toEqual([expect.stringMatching(/ 403 .* is now called #new/)]);
 
-      await does({ type: 'set-rule', room: name, rule: 'archived', on: true });
+      await does({ type: 'set-room-option', room: name, option: 'archived', on: true });
       await bob.gets('archived');
       expect(await bob.does(`PRIVMSG #${name} :too late`)).toEqual([expect.stringMatching(/ 404 .*archived/)]);
 
@@ -38,7 +38,7 @@ test('a renamed room is left and joined, an archived one takes no lines, and a d
 
 test('a password that the chat made works under the present nick only, until its person is removed', () =>
   withGateway((gateway, enter) =>
-    withOperator(async (does) => {
+    withAdmin(async (does) => {
       const [bob, before, after] = [gateway.client(), `bob${runs}`, `rob${runs}`];
       const told = await bob.does(...enter('bob'), 'DEVICES password');
       const password = /(?:\w{4}-){5}\w{4}$/.exec(told.at(-1) ?? '')?.[0] ?? '';

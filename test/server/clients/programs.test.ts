@@ -1,4 +1,4 @@
-/** What a server tells bots and hooks, and how it confirms the answers of a consumer. */
+/** What a server tells bots and webhooks, and how it confirms the answers of a consumer. */
 import type { AnswerCommand, Command } from '../../../src/chat/commands';
 import { eventsOf } from '../../../src/chat/events';
 import type { ClientRequest } from '../../../src/protocol/wire/client';
@@ -9,7 +9,7 @@ import { ServerHarness, say } from '../harness';
 const [ANN, PROGRAM] = [1, 2];
 
 /** Ann is in the lobby and in the garden. Her program is in the lobby, watches her, and has read from the beginning. */
-function scene(type: 'add-bot' | 'add-hook'): ServerHarness {
+function scene(type: 'add-bot' | 'add-webhook'): ServerHarness {
   const server = new ServerHarness();
   const code = hashOfCode('token');
   server.enter(ANN, ANN, 'ann');
@@ -48,8 +48,8 @@ const textsTo = (server: ServerHarness) =>
       : [],
   );
 
-test('a hook is told the outcomes of its posts, and nothing else', () => {
-  const server = scene('add-hook');
+test('a webhook is told the outcomes of its posts, and nothing else', () => {
+  const server = scene('add-webhook');
   talk(server);
   server.request(ANN, { type: 'typing', room: 'lobby', on: true });
   server.submit(PROGRAM, PROGRAM, 1, [say('disk full')]);

@@ -8,7 +8,7 @@ import { ServerHarness, say } from '../harness';
 
 const [ALICE, BOB] = [1, 2];
 const room = 'lobby';
-const PRIVATE: Command = { type: 'set-rule', room, rule: 'invite-only', on: true };
+const PRIVATE: Command = { type: 'set-room-option', room, option: 'invite-only', on: true };
 const KICK: Command = { type: 'kick', room, who: 'bob', text: '' };
 const HISTORY: ClientRequest = { type: 'history', id: 1, room, before: 0, limit: 100 };
 const SEARCH: ClientRequest = searchRequest('line', { room });
@@ -38,14 +38,14 @@ test('whoever has left a private room, even if invited again, learns nothing new
   const server = withTwo();
   server.submit(ALICE, ALICE, 2, [PRIVATE, say('line 1')]);
   server.submit(BOB, BOB, 2, [{ type: 'leave', room, text: '' }]);
-  server.submit(ALICE, ALICE, 4, [{ type: 'ask-in', room, nick: 'bob' }, say('line 2')]);
+  server.submit(ALICE, ALICE, 4, [{ type: 'invite-to-room', room, nick: 'bob' }, say('line 2')]);
   const questions: readonly ClientRequest[] = [
     HISTORY,
     SEARCH,
     { type: 'place', id: 1, room, time: 0, position: 0 },
     { type: 'place', id: 1, room, time: 0, position: 9 },
     { type: 'why', id: 1, room, index: 2, position: 0 },
-    ...(['names', 'rules', 'invited'] as const).map((what) => ({ type: 'query', id: 1, what, name: room }) as const),
+    ...(['names', 'options', 'invited'] as const).map((what) => ({ type: 'query', id: 1, what, name: room }) as const),
   ];
   for (const question of questions) expect(answerTo(server, question)).toMatchObject({ type: 'error' });
   expect(answerTo(server, { type: 'query', id: 1, what: 'rooms', name: room })).toMatchObject({ rows: [] });

@@ -22,7 +22,7 @@ class Server extends ServerHarness {
   seq = 2;
 
   constructor(limits: Partial<ServerLimits> = {}) {
-    super({ ...LIMITS, ...limits }, undefined, { ...OPEN_TO_ALL, firstOperator: personKey(1) });
+    super({ ...LIMITS, ...limits }, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(1) });
     this.enter(7, 1, 'alice');
     for (const room of ROOMS.slice(1)) this.post({ type: 'join', room });
     ROOMS.forEach((room, at) => {

@@ -32,7 +32,7 @@ export interface ListOverlay {
 export interface HelpOverlay {
   readonly type: 'help';
   /** Whether the pane lists the commands that only operators may use, instead of all others. */
-  readonly operators: boolean;
+  readonly admins: boolean;
   /** Rows above the first visible one. */
   readonly top: number;
 }
@@ -172,7 +172,7 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
 }
 
 function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): string {
-  if (overlay.type === 'help') return overlay.operators ? 'Help for operators' : 'Help';
+  if (overlay.type === 'help') return overlay.admins ? 'Help for admins' : 'Help';
   if (overlay.type === 'inbox') return 'Inbox';
   if (overlay.type === 'found') return 'Search';
   const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
@@ -180,7 +180,7 @@ function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): st
 }
 
 function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: Layout): readonly string[] {
-  if (overlay.type === 'help') return helpRows(overlay.operators, width);
+  if (overlay.type === 'help') return helpRows(overlay.admins, width);
   if (overlay.type === 'inbox') return inboxRows(state, overlay.at, width);
   if (overlay.type === 'found') return foundRows(state, overlay.at, width);
   return serverLines(state, width).flatMap((line) => wrap(line, width, MARGIN));
@@ -234,9 +234,9 @@ function serverLines({ chat: { link, troubleSince, time }, servers }: WindowStat
   return [`${margin}, since ${clockOf(troubleSince, 'seconds')}`, ...rest];
 }
 
-function helpRows(operators: boolean, width: number): readonly string[] {
-  const { rows, last } = helpOn(operators, 'window');
-  const keys = operators ? [] : ['', ...inColumns(KEYS, width)];
+function helpRows(admins: boolean, width: number): readonly string[] {
+  const { rows, last } = helpOn(admins, 'window');
+  const keys = admins ? [] : ['', ...inColumns(KEYS, width)];
   return [...inColumns(rows, width), ...wrap(last, width, MARGIN), ...keys];
 }
 

@@ -117,7 +117,7 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
       .map((text) => `${SGR.dim}${text}${SGR.reset}`);
   if (isHidden(line, pane)) return [];
   const before = timestampOf(line, pane);
-  if (line.type === 'presence') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
+  if (line.type === 'room-event') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
   const [start, end] = aroundNick(line);
   const who = `${start}${inertLine(shownNick(line))}${botMark(line)}${end}`;
   return `${SGR.bold}${before}${who}${SGR.reset} ${inertWithTabs(line.deleted || line.file ? shownText(line) : line.text)}`.split(
@@ -329,7 +329,7 @@ function lineRows(
       );
     case 'outage':
       return textRows(`${before}${NOTICE_MARK}`, outageText(line.outage), appearance, width, outageStyle(line.outage));
-    case 'presence':
+    case 'room-event':
       return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(eventText(line)), appearance, width);
     case 'message': {
       const mark = isHighlighted ? glyphs.highlighted : glyphs.committed;

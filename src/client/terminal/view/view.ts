@@ -154,7 +154,7 @@ function peopleRows(room: RoomModel, { people: width, height }: Layout, theme: T
 }
 
 function personRow(person: Person, width: number, colour: string): string {
-  const nick = (person.operator ? '@' : '') + printableLine(person.nick);
+  const nick = (person.moderator ? '@' : '') + printableLine(person.nick);
   if (!isAbsent(person) && !person.bot) return colour + padTo(nick, width) + SGR.reset;
   const why = botMark(person) || ` ${absence(person)}`;
   const style = isAbsent(person) ? SGR.dim : colour;

@@ -84,7 +84,7 @@ export class Streams {
       if (event.type === 'welcome' && !stopComments) {
         if (event.position >= (after ?? 0)) begin(after ?? event.position);
         else end(`the log ends at position ${event.position}; it may have been restored`, 'other-log');
-      } else if ((event.type === 'message' || event.type === 'presence') && event.room !== '' && stopComments) {
+      } else if ((event.type === 'message' || event.type === 'room-event') && event.room !== '' && stopComments) {
         outgoing.write(`id: ${event.position}\ndata: ${JSON.stringify(event)}\n\n`);
       } else if (event.type === 'error' && isOtherLog(event.code)) end(event.message);
     };

@@ -268,7 +268,7 @@ const INVITATIONS = [
   invitation(formOf('invite-person'), 'make a link for somebody new'),
   invitation(formOf('recover'), "end all of somebody's devices, and make a new link for them"),
   invitation(formOf('add-bot'), 'make a bot and its token; with renew, a new token for one that exists'),
-  invitation(formOf('add-hook'), 'make a webhook and its address; with renew, a new address for one that exists'),
+  invitation(formOf('add-webhook'), 'make a webhook and its address; with renew, a new address for one that exists'),
   invitation(
     { type: 'add-device', fields: {}, action: () => invite({ type: 'invite' }) },
     'make a link for a new device of yours',

@@ -53,7 +53,7 @@ const MESSAGE: Describes<events.FoundLine & events.InboxEvent['lines'][number], 
 };
 
 const ROOM_EVENT: Describes<events.RoomEvent, 'before'> = {
-  type: oneOf(['presence']),
+  type: oneOf(['room-event']),
   event: oneOf(ROOM_EVENT_KINDS.map(({ kind }) => kind)),
   ...COMMON,
   again: optional(flag),

@@ -41,7 +41,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'room-renamed': ERR.NOSUCHCHANNEL,
   archived: ERR.CANNOTSENDTOCHAN,
   'already-in-room': ERR.USERONCHANNEL,
-  'not-operator': ERR.CHANOPRIVSNEEDED,
+  'missing-role': ERR.CHANOPRIVSNEEDED,
   muted: ERR.CANNOTSENDTOCHAN,
   'text-too-long': ERR.INPUTTOOLONG,
   'bad-text': ERR.NOTEXTTOSEND,

@@ -112,7 +112,7 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
   const hidden = rows.filter((row) => cache.profileOf(whoOf(row)).isInvisible).length;
   const newcomers = [...gateway.connections].filter(({ isIn }) => !isIn).length;
   reply.numeric(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
-  reply.numeric(RPL.LUSEROP, String(rows.filter((row) => row.operator).length), 'operators online');
+  reply.numeric(RPL.LUSEROP, String(rows.filter((row) => row.admin).length), 'admins online');
   reply.numeric(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');
   reply.numeric(RPL.LUSERCHANNELS, String(rooms?.length ?? 0), 'rooms');
   reply.numeric(RPL.LUSERME, `I have ${total} clients and 1 servers`);

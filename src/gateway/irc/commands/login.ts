@@ -26,7 +26,7 @@ export const LOGIN_COMMANDS: Commands = {
   NICK: { help: 'NICK name: say or change how you are called', early: true, run: nick },
   USER: { help: 'USER name 0 * :real name', early: true, least: 4, run: user },
   QUIT: {
-    help: 'QUIT [:why]: leave; only guests leave their rooms with it',
+    help: 'QUIT [:why]: leave; only anonymous users leave their rooms with it',
     early: true,
     run: (connection, { params: [text = ''] }) =>
       connection.quit(shorten(plain(text), connection.gateway.names.topicBytes)),

@@ -45,7 +45,7 @@ async function who(connection: Connection, { params: [mask = '*', asked = ''], r
   const rows = found ?? [];
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(asked) ?? [];
   for (const row of rows) {
-    connection.cache.setGuest(whoOf(row), row.guest);
+    connection.cache.setAnonymous(whoOf(row), row.anonymous);
     const all = { t: token, ...whoFields(connection, row, room) };
     const chosen = Object.entries(all).flatMap(([letter, value]) => (fields?.includes(letter) ? [value] : []));
     if (fields !== undefined) reply.numeric(RPL.WHOSPCRPL, ...chosen);
@@ -56,10 +56,10 @@ async function who(connection: Connection, { params: [mask = '*', asked = ''], r
 
 /** What WHO tells of somebody, by the letters of WHOX and in the order that it prescribes. */
 function whoFields(connection: Connection, row: PersonRow, room: string | undefined) {
-  const { name, online, away, operator } = row;
+  const { name, online, away, admin } = row;
   const { cache, server, capabilities } = connection;
   const { user, account, realName, isBot } = cache.profileOf(whoOf(row));
-  const isOfCluster = room === undefined && operator;
+  const isOfCluster = room === undefined && admin;
   const prefix = room !== undefined ? prefixOf(row, capabilities.has('multi-prefix')) : '';
   return {
     c: room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room),
@@ -91,19 +91,19 @@ async function whois(connection: Connection, { params, reply }: Call): Promise<v
 function sendWhois(connection: Connection, row: RowOf<'whois'>, reply: Reply): void {
   const who = whoOf(row);
   const { nick } = who;
-  connection.cache.setGuest(who, row.guest);
+  connection.cache.setAnonymous(who, row.anonymous);
   const { user, account, realName, isInvisible, isBot } = connection.cache.profileOf(who);
   const rooms = row.rooms
     .filter((room) => !isInvisible || connection.rooms.has(fold(room)))
-    .map((room) => `${row.operatorOf.includes(room) ? '@' : ''}#${room}`);
+    .map((room) => `${row.moderatorOf.includes(room) ? '@' : ''}#${room}`);
   reply.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', realName);
   reply.list(RPL.WHOISCHANNELS, [nick], rooms);
   reply.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod');
-  if (row.operator) reply.numeric(RPL.WHOISOPERATOR, nick, 'is an operator');
+  if (row.admin) reply.numeric(RPL.WHOISOPERATOR, nick, 'is an admin');
   if (row.bot || isBot) reply.numeric(RPL.WHOISBOT, nick, 'is a bot');
   if (!row.online) reply.numeric(RPL.AWAY, nick, 'offline: reads what you write later');
   else if (row.away !== '') reply.numeric(RPL.AWAY, nick, row.away);
-  if (!row.guest && account !== '') reply.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as');
+  if (!row.anonymous && account !== '') reply.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as');
 }
 
 async function away(connection: Connection, { params: [styled = ''], reply }: Call): Promise<void> {

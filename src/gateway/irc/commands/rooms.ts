@@ -43,7 +43,7 @@ export const ROOM_COMMANDS: Commands = {
   KICK: { help: 'KICK #room nick [:why]: remove somebody from a room that you run', least: 2, run: kick },
   INVITE: { help: 'INVITE nick #room: invite somebody into a room', run: invite },
   MODE: {
-    help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for operators; operators, speakers. I: who is invited',
+    help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for moderators; moderators, speakers. I: who is invited',
     least: 1,
     run: (connection, call) => (roomIn(call.params[0] ?? '') ? roomMode : userMode)(connection, call),
   },
@@ -70,7 +70,7 @@ async function learnMembers({ session, cache }: Connection, room: string): Promi
     rows.map(({ name }) => name),
   );
   for (const row of rows) {
-    cache.setGuest(whoOf(row), row.guest);
+    cache.setAnonymous(whoOf(row), row.anonymous);
     if (row.online) cache.setAway(row.name, row.away);
   }
   return rows;
@@ -92,8 +92,8 @@ function sendNames(connection: Connection, target: string, rows: readonly Person
 }
 
 /** `@` for operators of a room, `+` for speakers. @param all whether to show both */
-export function prefixOf({ operator, speaker }: PersonRow, all: boolean): string {
-  const both = `${operator ? '@' : ''}${speaker ? '+' : ''}`;
+export function prefixOf({ moderator, speaker }: PersonRow, all: boolean): string {
+  const both = `${moderator ? '@' : ''}${speaker ? '+' : ''}`;
   return all ? both : both.slice(0, 1);
 }
 
@@ -209,7 +209,7 @@ async function invite(connection: Connection, { params: [nick, target = ''], rep
   if (nick === undefined) return reply.numeric(RPL.ENDOFINVITELIST, 'End of /INVITE');
   const room = roomIn(target);
   if (room === undefined) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
-  const outcome = await connection.session.say({ type: 'ask-in', room, nick }, () => {});
+  const outcome = await connection.session.say({ type: 'invite-to-room', room, nick }, () => {});
   if (outcome.type === 'ack') return reply.numeric(RPL.INVITING, nick, target);
   const about =
     outcome.code === 'already-in-room' ? [nick, target] : outcome.code === 'no-such-person' ? [nick] : [target];
@@ -276,16 +276,16 @@ async function refusesStranger(connection: Connection, reply: Reply, target: str
 }
 
 function commandOf(letter: string, on: boolean, room: string, who: string): Command | undefined {
-  if (letter === 'o') return { type: 'appoint', room, who, on };
+  if (letter === 'o') return { type: 'set-moderator', room, who, on };
   if (letter === 'v') return { type: 'let-speak', room, who, on };
   const known = MODES.find(({ mode }) => mode === letter);
-  return known && { type: 'set-rule', room, rule: known.rule, on: on === known.when };
+  return known && { type: 'set-room-option', room, option: known.option, on: on === known.when };
 }
 
 async function showModes(connection: Connection, target: string, reply: Reply): Promise<void> {
-  const found = await connection.session.query('rules', roomIn(target) ?? '');
+  const found = await connection.session.query('options', roomIn(target) ?? '');
   if (!found) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
-  const set = MODES.filter(({ rule, when }) => found.some(({ name }) => name === rule) === when);
+  const set = MODES.filter(({ option, when }) => found.some(({ name }) => name === option) === when);
   // Only people in a room can post there.
   reply.numeric(RPL.CHANNELMODEIS, target, `+n${set.map(({ mode }) => mode).join('')}`);
 }
