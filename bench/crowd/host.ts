@@ -8,6 +8,8 @@ import { freePorts } from '../lib/ports';
 import { familyOf } from '../lib/usage';
 import { type Chat, untilOpen } from './chats';
 import { ircSeat } from './irc-seat';
+import { translateConfig } from '../../src/lib/legacy-names';
+import { initNamesOf } from '../lib/real-cluster';
 
 export async function startHost(bin: string): Promise<Chat> {
   const [out, base] = [path.join(temporaryFolder('bench'), 'host'), await freePorts(8)];
@@ -15,12 +17,13 @@ export async function startHost(bin: string): Promise<Chat> {
   execFileSync(process.execPath, [bin, ...init]);
   const file = path.join(out, 'cluster.json');
   const config = JSON.parse(readFileSync(file, 'utf8'));
-  writeFileSync(file, JSON.stringify({ ...config, people: { ...config.people, anonymousUsers: true } }));
+  writeFileSync(file, JSON.stringify({ ...config, people: { ...config.people, [initNamesOf(bin).anonymousSetting]: true } }));
   const child = spawn(process.execPath, [bin, 'run', '--config', file], { stdio: 'ignore' });
   process.once('exit', () => child.kill());
-  await untilOpen(config.gateway.port);
+  const { port } = (translateConfig(config) as typeof config).gateway;
+  await untilOpen(port);
   return {
-    enter: (visitor) => ircSeat(config.gateway.port, visitor),
+    enter: (visitor) => ircSeat(port, visitor),
     pids: () => familyOf(child.pid as number),
     stop: async () => void (child.kill() && (await once(child, 'exit'))),
   };

@@ -11,7 +11,7 @@ import type { Transport } from '../../src/protocol/transport/transport';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { clientsOf, type NewClient } from './client';
 import { temporaryFolder } from './folders';
-import { type End, type Launch, RealCluster } from './real-cluster';
+import { type End, type Launch, RealCluster, initNamesOf } from './real-cluster';
 import { newSigner } from './signer';
 import { cpuMsOf, residentMbOf, writtenBytesOn } from './usage';
 
@@ -70,9 +70,10 @@ export class BenchCluster extends RealCluster {
     const cluster = new BenchCluster();
     const people = Array.from({ length: PEOPLE }, newSigner);
     const unlimited = people.map(({ key }) => keyText(key));
-    await cluster.init(servers, balancers, `--storage=${storage}`, `--admin=${unlimited[0]}`);
+    const { adminFlag, anonymousSetting } = initNamesOf(cluster.bin);
+    await cluster.init(servers, balancers, `--storage=${storage}`, `${adminFlag}=${unlimited[0]}`);
     cluster.configure((written) => {
-      written.people = { unlimited, anonymousUsers: true };
+      written.people = { unlimited, [anonymousSetting]: true };
       written.limits.textBytes = Math.max(DEFAULT_LIMITS.textBytes, textBytes);
       if (isUnlimited) Object.assign(written.limits, { postsPerSecond: 1_000_000, postBurst: 1_000_000 });
     });

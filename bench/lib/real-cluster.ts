@@ -191,3 +191,11 @@ export function gatewayCommandOf(bin: string): string {
   const help = execFileSync(process.execPath, [bin, '--help'], { encoding: 'utf8' });
   return ['gateway', 'door'].find((name) => new RegExp(`^ +${name} `, 'm').test(help)) ?? 'irc';
 }
+
+/** What a build calls the flag `--admin` of `synod init`, and the setting `people.anonymousUsers`. */
+export function initNamesOf(bin: string): { readonly adminFlag: string; readonly anonymousSetting: string } {
+  const help = execFileSync(process.execPath, [bin, 'init', '--help'], { encoding: 'utf8' });
+  return help.includes('--admin')
+    ? { adminFlag: '--admin', anonymousSetting: 'anonymousUsers' }
+    : { adminFlag: '--operator', anonymousSetting: 'guests' };
+}

@@ -23,6 +23,7 @@ import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } 
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
+import { ANONYMOUS_KEY_KIND, auditTerm } from '../lib/legacy-names';
 
 /** The first characters of an attachment's name identify the server process. */
 const PROCESS_CHARS = 8;
@@ -180,7 +181,7 @@ function makeFirstAdmin(application: Application): void {
   const person = state.isFirstAdmin(device) ? state.people.get(state.personOf(device)) : undefined;
   if (person?.role !== 'member' || !hasDevice(person, device)) return;
   state.setRights(state.editPerson(person.key), 'admin');
-  application.audit(withoutCommand(person.nick, person.number), 'is the first admin');
+  application.audit(withoutCommand(person.nick, person.number), `is the first ${auditTerm(state, 'admin')}`);
   // Until now this device could read without a person. Such a session would outlive its removal.
   for (const { id, person: key, device: used } of [...state.sessions.values()]) {
     if (used === device && isReader(key)) application.end(state.edit(id));
@@ -188,7 +189,7 @@ function makeFirstAdmin(application: Application): void {
 }
 
 function addPerson({ state, round }: Application, open: Open, role: Role): EditablePerson {
-  const key = role === 'anonymous' ? madeUpKey('anonymous', open.session, round, state.position) : open.key;
+  const key = role === 'anonymous' ? madeUpKey(ANONYMOUS_KEY_KIND, open.session, round, state.position) : open.key;
   const person = newPerson(key, nickName(open.nick, state.limits) as string);
   return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }
@@ -224,7 +225,7 @@ export function applyAccess(application: Application, rules: AccessRules): void 
   const { state } = application;
   const { mode, anonymousUsers, unlimited } = rules;
   state.setAccess(rules);
-  const text = `access is ${mode}, ${anonymousUsers ? 'with' : 'without'} anonymous users; ${unlimited.length} unlimited`;
+  const text = `access is ${mode}, ${anonymousUsers ? 'with' : 'without'} ${auditTerm(state, 'anonymous users')}; ${unlimited.length} unlimited`;
   application.audit(withoutCommand('configuration'), text);
   makeFirstAdmin(application);
   for (const { id, person: key } of [...state.sessions.values()]) {

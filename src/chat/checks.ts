@@ -80,7 +80,7 @@ export function refuseRoom(application: Application, key: string, founder: Perso
   const share = shareOf(founder, key);
   const usedBy = (account: PersonKey) => state.foundedBy(account);
   if (totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson && !isExempt(state, founder.key)) {
-    const who = share === founder.key ? budgetName(state, share) : 'anonymousUsers';
+    const who = share === founder.key ? budgetName(state, share) : 'anonymous users';
     const message = `${who} have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }

@@ -2,6 +2,7 @@
 import { textLike, textTo } from '../lib/schema';
 import { PERSON_KEY } from '../lib/signer';
 import { MAX_NAME_UNITS } from './limits';
+import type { ANONYMOUS_KEY_KIND } from '../lib/legacy-names';
 
 export const ID = /^[0-9a-f]{16}$/;
 
@@ -27,7 +28,7 @@ export type PersonKey = string;
 
 /** Has the form of a key, but no device has it. @param step differs between two keys of one session and round */
 export function madeUpKey(
-  kind: 'anonymous' | 'link' | 'read' | 'bot' | 'host',
+  kind: typeof ANONYMOUS_KEY_KIND | 'link' | 'read' | 'bot' | 'host',
   session: SessionId,
   round: number,
   step: number,

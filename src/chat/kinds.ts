@@ -2,6 +2,7 @@
 import { count, type Fields, fromJson, type Schema, SchemaError, type ValuesOf } from '../lib/schema';
 import { type Badge, type BadgeReader, type EventDescription, type Happened, numbered } from './feature';
 import { FEATURES } from './features';
+import { STORED_DETAIL_KEYS } from '../lib/legacy-names';
 
 type Described = (typeof FEATURES)[number]['events'][number];
 type WithDetails<One> = One extends Described ? { readonly kind: One['kind'] } & ValuesOf<One['details']> : never;
@@ -78,7 +79,7 @@ export const EventKind: Schema<EventKind> = {
 /** The details of an event as a JSON object; undefined: it has none. */
 export function encodeDetails(happening: Detailed): string | undefined {
   const names = Object.keys(KINDS.get(happening.kind)?.details ?? {});
-  const json = JSON.stringify(Object.fromEntries(names.map((name) => [name, happening[name as keyof Detailed]])));
+  const json = JSON.stringify(Object.fromEntries(names.map((name) => [STORED_DETAIL_KEYS.get(name) ?? name, happening[name as keyof Detailed]])));
   return json === '{}' ? undefined : json;
 }
 
@@ -86,7 +87,9 @@ export function encodeDetails(happening: Detailed): string | undefined {
 export function decodeDetails(kind: EventKind, json = '{}'): object | undefined {
   try {
     const described = KINDS.get(kind);
-    return described && fromJson(described.details, Object(JSON.parse(json)));
+    const details = Object(JSON.parse(json));
+    for (const [name, key] of STORED_DETAIL_KEYS) if (key in details) details[name] = details[key];
+    return described && fromJson(described.details, details);
   } catch (error) {
     if (error instanceof SchemaError || error instanceof SyntaxError) return undefined;
     throw error;

@@ -7,6 +7,7 @@ import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import { AUDIT_ROOM, fold, isConversation } from './names';
 import type { Person } from './people';
 import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
+import { ANONYMOUS_SHARE } from '../lib/legacy-names';
 
 /**
  * What can be turned on in a room. `invite-only`: only people who were invited can join, and others see neither the room nor what
@@ -137,7 +138,7 @@ export function newRoom(key: string, name: string, log: { readonly position: num
 
 /** Whose share a new room counts against. Rooms outlive guests, so all guests have one share of them together. */
 export function shareOf({ key, role }: Person, room: string): string {
-  return role === 'anonymous' && !isConversation(room) ? 'anonymousUsers' : key;
+  return role === 'anonymous' && !isConversation(room) ? ANONYMOUS_SHARE : key;
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */

@@ -9,6 +9,7 @@ import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, suggest } from './problems';
 import { brokenRelations } from './relations';
 import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, keysAt } from './schema';
+import { translateConfig } from '../lib/legacy-names';
 
 /** Far more than any configuration needs. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -19,7 +20,8 @@ export function loadConfig(file: string): ClusterConfig {
 }
 
 /** Like `loadConfig`, for content that is not in the file yet. */
-export function checkConfig(file: string, written: unknown): ClusterConfig {
+export function checkConfig(file: string, content: unknown): ClusterConfig {
+  const written = translateConfig(content);
   const checked = clusterSchema.safeParse(written);
   if (!checked.success) throw new ConfigError(checked.error.issues.flatMap((one) => showIssue(file, written, one)));
   return resolve(file, checked.data);

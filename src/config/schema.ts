@@ -104,8 +104,6 @@ const port = wholeNumber(1, MAX_PORT).optional();
 /** The options of `synod gateway`, for `synod run`. */
 const gateway = z.strictObject(
   {
-    /** Has no effect. It is accepted so that files of 0.2.0 load. */
-    shared: flag,
     host: z
       .string(AN_INTERFACE)
       .refine((text) => isIPv4(text) || isIPv6(text), AN_INTERFACE)

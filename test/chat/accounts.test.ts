@@ -249,7 +249,7 @@ test('after a recovery one can add devices, however many the finder has added an
     const device = id(0x100 + number);
     world.does(BOB, { type: 'invite', code: code(`${number}`) });
     world.open(device, '', { code: code(`${number}`), device: 'one more' });
-    world.does(BOB, { type: 'remove', device: 'one more' });
+    world.does(BOB, { type: 'remove-device', device: 'one more' });
   }
   expect(verdicts(world.does(BOB, { type: 'invite', code: code('more') }))).toEqual(['too-many-devices']);
   world.does(ALICE, recover('bob'));

@@ -15,7 +15,7 @@ const MINUTE = 60_000;
 
 const invite = (hash = CODE): Command => ({ type: 'invite', code: hash });
 const FOR_ADMINS: Command = { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: false };
-const remove = (device: string): Command => ({ type: 'remove', device });
+const remove = (device: string): Command => ({ type: 'remove-device', device });
 
 /** Alice and Bob in the lobby, and Alice's phone, which joined with a code. */
 function withPhone(limits = {}): World {

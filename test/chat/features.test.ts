@@ -65,7 +65,7 @@ test.each([...KINDS.values()])(
 test('a client skips what it does not know, and ignores details that it does not know', () => {
   const event = { ...COMMON, text: '' };
   expect(eventOf({ ...event, kind: 'unknown' })).toBeUndefined();
-  expect(eventOf({ ...event, kind: 'option', details: '{"option":"new"}' })).toBeUndefined();
+  expect(eventOf({ ...event, kind: 'option', details: '{"rule":"new"}' })).toBeUndefined();
   expect(eventOf({ ...event, kind: 'kick', details: '{"by":"bob","new":1}' })).toEqual(
     eventOf({ ...event, kind: 'kick', details: '{"by":"bob"}' }),
   );

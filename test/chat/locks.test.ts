@@ -206,7 +206,7 @@ describe('a lease', () => {
 });
 
 describe('the claims of others', () => {
-  test('are ended by moderators of their room or the cluster, and by the owner of a bot', () => {
+  test('are ended by moderators of their room, by admins, and by the owner of a bot', () => {
     const world = scene();
     world.does(
       CAROL,

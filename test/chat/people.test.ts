@@ -8,6 +8,7 @@ import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { ask, askInWords, listMembers, listRooms } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 
 const CAROL = id(0xc);
 const AUDIT = '!audit';
@@ -114,6 +115,7 @@ describe('a closed cluster', () => {
     const knocks = visits.map((visit) => world.opening(BOB, 'bob', { visit }));
     const { opened } = world.apply(
       { type: 'birth', id: id(1), access: CLOSED },
+      { type: 'version', version: PROTOCOL_VERSION },
       ...knocks,
       world.opening(ALICE, 'alice'),
     );

@@ -54,7 +54,7 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
   const device = fc.oneof(fc.constantFrom(...NAMES, ...SPARE_KEYS), key);
   return fc.oneof(
     { weight: 3, arbitrary: fc.record({ type: fc.constant('invite' as const), code: fc.constantFrom('', ...CODES) }) },
-    { weight: 1, arbitrary: fc.record({ type: fc.constant('remove' as const), device }) },
+    { weight: 1, arbitrary: fc.record({ type: fc.constant('remove-device' as const), device }) },
     {
       weight: 1,
       arbitrary: fc.record({
@@ -91,7 +91,7 @@ export function personCommands(
       on: fc.boolean(),
     }),
     fc.record({ type: fc.constant('invite-to-room' as const), room, nick: who }),
-    fc.record({ type: fc.constant('set-room-option' as const), room, rule: fc.constantFrom(...ROOM_OPTIONS), on: fc.boolean() }),
+    fc.record({ type: fc.constant('set-room-option' as const), room, option: fc.constantFrom(...ROOM_OPTIONS), on: fc.boolean() }),
     fc.record({ type: fc.constant('tags' as const), room, text, next: fc.boolean() }),
     fc.record({
       type: fc.constant('tags' as const),

@@ -82,7 +82,7 @@ describe('a subscription', () => {
   });
 
   test.each<[string, Command, readonly string[]]>([
-    [BOB, { type: 'remove', device: 'phone' }, ['laptop']],
+    [BOB, { type: 'remove-device', device: 'phone' }, ['laptop']],
     [ALICE, { type: 'remove-person', who: 'bob', text: '' }, []],
     [ALICE, { type: 'recover', nick: 'bob', code: code('new') }, []],
   ])('ends with its device: %s %j', (by, command, left) => {

@@ -48,7 +48,7 @@ describe('a round', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'invite', code: code('x') });
     const phone = opening(id(1), { key: keyFor(id(1)), code: code('x'), device: 'phone' });
-    const { opened } = world.apply(phone, groupOf(ALICE, 3, 0, [{ type: 'remove', device: 'phone' }]));
+    const { opened } = world.apply(phone, groupOf(ALICE, 3, 0, [{ type: 'remove-device', device: 'phone' }]));
     expect(opened).toMatchObject([{ session: id(1), refusal: { code: 'device-removed' } }]);
   });
 

@@ -9,12 +9,13 @@ export function personRow(name: string, more: Partial<RowOf<'names'>> = {}): Row
     away: '',
     anonymous: false,
     bot: false,
-    admin: false,
+    moderator: false,
     speaker: false,
     ...more,
   };
 }
 
 export function whoisRow(name: string, more: Partial<RowOf<'whois'>> = {}): RowOf<'whois'> {
-  return { ...personRow(name), key: 'key', sessions: 1, rooms: [], moderatorOf: [], ...more };
+  const { moderator: admin, ...row } = personRow(name);
+  return { ...row, admin, key: 'key', sessions: 1, rooms: [], moderatorOf: [], ...more };
 }

@@ -232,7 +232,7 @@ describe('a configuration is refused with', () => {
       (config) => {
         config.people = { admins: [] };
       },
-      'people.admins: unknown key, allowed: firstAdmin, firstNick, gatewayKey, unlimited, anonymous users; did you mean firstAdmin?',
+      'people.admins: unknown key, allowed: firstAdmin, firstNick, gatewayKey, unlimited, anonymousUsers',
     ],
     [
       'a page on another host without TLS',

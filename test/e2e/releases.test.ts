@@ -9,6 +9,7 @@ import { LOCK } from '../../src/store/journal/folder';
 import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
 import type { JsonClient } from './json-client';
+import { translatePersonOrRoom } from '../../src/lib/legacy-names';
 
 const RELEASES = path.join(__dirname, '../releases');
 const PICTURE = path.join(ROOT, 'src/web/static/icon.png');
@@ -38,6 +39,7 @@ const recordsOf = (text: string) =>
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line))
+    .map((record): typeof record => translatePersonOrRoom(record))
     .filter(({ room }) => room !== '!audit');
 
 async function exported(): Promise<string> {
@@ -58,9 +60,9 @@ async function keepRelease(folder: string): Promise<void> {
   for (const room of ['plans', 'later']) {
     await does(ann, 'lobby', `/create ${room}`, `/msg bob about ${room}`);
     await does(ann, room, '/topic What comes next', '/private on', '/invite bob', `/lock ${room} deploying`);
-    await does(ann, room, `/bot add ${room}-bot`, `/hook add ${room}-hook`, '/me thinks', '/me types a secret');
+    await does(ann, room, `/bot add ${room}-bot`, `/webhook add ${room}-webhook`, '/me thinks', '/me types a secret');
     await does(bob, room, `/join ${room}`, '/reply #1 Grüße, **世界** 🎉', '/react tada #1', '/level all');
-    await does(ann, room, '/edit #1 thinks again', '/delete #2', `/people invite ${room}-guest`);
+    await does(ann, room, '/edit #1 thinks again', '/delete #2', `/people invite ${room}-invitee`);
     await run('post', '--nick', 'ann', '--room', room, '--file', PICTURE, 'a picture');
     if (room === 'later') break;
     for (const part of 'abcdefghijklmnopqrst') ann.post(part, `filler ${part} `.repeat(400));

@@ -710,7 +710,7 @@ testPage(
     await two.goto(`http://127.0.0.1:${ports.web}`);
     await sees(two, 'has joined');
     await say(one, '/set joins off');
-    await two.locator('.presence').waitFor({ state: 'detached' });
+    await two.locator('.room-event').waitFor({ state: 'detached' });
     await two.close();
     await say(one, '/set joins -');
     await sees(one, 'joins: on', '.toast');

@@ -19,7 +19,7 @@ async function converse(running: LocalCluster): Promise<readonly MessageEvent[]>
   let acks = 0;
   const listener = running.client('listener', (event) => {
     if (event.type === 'message') heard.push(event);
-    if (event.type === 'presence' && event.event === 'join') joined.add(event.nick);
+    if (event.type === 'room-event' && event.event === 'join') joined.add(event.nick);
   });
   listener.post({ type: 'join', room: 'lobby' });
   // The other client has to join later, because nobody is told who was there before.

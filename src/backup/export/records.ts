@@ -10,6 +10,7 @@ import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';
 import { PERSON_KEY } from '../../lib/signer';
+import { translatePersonOrRoom } from '../../lib/legacy-names';
 
 export const VERSION = 1;
 export const LINE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
@@ -131,6 +132,8 @@ export type ChatRecord = z.output<typeof ChatRecord>;
 export type WrittenRecord = z.input<typeof ChatRecord>;
 export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
 
+const RecordOfAnyRelease = z.preprocess(translatePersonOrRoom, ChatRecord);
+
 /** Without what no text of the chat may have. */
 export function clean(text: string): string {
   return plain(text.replace(/\r\n?|[\v\f\x85]/g, '\n')).toWellFormed();
@@ -166,7 +169,7 @@ export function* readRecords(file: string, lines: Iterable<string>): Iterable<Ch
   for (const line of lines) {
     number += 1;
     if (line.trim() === '') continue;
-    const record = parse(ChatRecord, line, `${file}:${number}`);
+    const record = parse(RecordOfAnyRelease, line, `${file}:${number}`);
     if (record.type === 'synod' && lacksEnd) break;
     if (record.type === 'synod' || record.type === 'end') lacksEnd = record.type === 'synod';
     yield record;

@@ -30,7 +30,7 @@ const people = query('people', PERSON_ROW, {
         ({ key, nick }) => key !== HOST_ADMIN && state.isOnline(key) && (name === '' || matches(mask, fold(nick))),
       )
       .slice(0, limit)
-      .map(({ key }) => personRow(state, key, state.isAdmin(key)));
+      .map(({ key }) => personRow(state, key));
   },
   scans: ({ state }) => state.people.size,
   words: (rows) => listed('who is here', rows.map(personWords)),
@@ -50,7 +50,7 @@ const whois = query(
       const runs = rooms.filter((room) => state.roomsByKey.get(room)?.moderators.includes(key));
       return [
         {
-          ...personRow(state, key, state.isAdmin(key)),
+          ...personRow(state, key),
           key,
           sessions: state.sessionsOf(key).filter(({ online }) => online).length,
           rooms: rooms.map((room) => state.nameOf(room)),
@@ -93,7 +93,7 @@ const directory = query(
         limit,
         (a, b) => Number(b.folded === part) - Number(a.folded === part) || (a.folded < b.folded ? -1 : 1),
       ).map(({ key }) => ({
-        ...personRow(state, key, state.isAdmin(key)),
+        ...personRow(state, key),
         state: (state.people.get(key) as Person).state,
       }));
     },

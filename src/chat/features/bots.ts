@@ -30,6 +30,7 @@ import { mayRead } from '../visibility';
 import { refuseBotName, refuseOneMore } from './invitations';
 import { anyRoom, type Done, adminCommand } from './moderation';
 import { lockOut, remove } from './people';
+import { auditTerm } from '../../lib/legacy-names';
 
 /** How many earlier tokens of a bot the state remembers. */
 const KEPT_TOKENS = 16;
@@ -61,7 +62,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });
     giveToken(request, bot, code);
-    application.audit(author, `${renew ? 'gave a new token to' : 'added'} the ${role} ${bot.nick}`);
+    application.audit(author, `${renew ? 'gave a new token to' : 'added'} the ${auditTerm(state, role)} ${bot.nick}`);
     if (room && isRoomWanted) application.enter(bot, room);
   });
 }

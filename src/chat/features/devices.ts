@@ -31,7 +31,7 @@ function addSecret<const Type extends string>(type: Type, usualName: string) {
 }
 
 /** Removes a device, by its name or the beginning of its key. */
-const remove = command('remove', { device: text }, ({ application, state, person }, { device: asked }): Result => {
+const remove = command('remove-device', { device: text }, ({ application, state, person }, { device: asked }): Result => {
   const hasKey = ({ key }: Device) => asked.length >= LEAST_KEY && key.startsWith(asked);
   const named = person.devices.filter(({ name }) => name === asked);
   const [meant, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);

@@ -99,7 +99,7 @@ export const invitations = feature({ commands: [internal(invitePerson), uninvite
 
 function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undefined {
   if (role !== 'anonymous' && !isBot({ role })) return refuseMuted(state, key);
-  return { code: 'missing-role', message: `a ${role} cannot invite people` };
+  return { code: 'missing-role', message: `${role === 'anonymous' ? 'an anonymous user' : `a ${role}`} cannot invite people` };
 }
 
 /** Whoever makes a link can use it. So a member gets a new one only for a plain member whom their own link has made. */

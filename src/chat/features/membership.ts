@@ -96,7 +96,7 @@ const depart = command('depart', { text }, (request, { text }): Result => {
 });
 
 /** Somebody in a list of people. `operator` is about the room, or about the cluster if the list is not that of a room. */
-export const PERSON_ROW = {
+const COMMON_FIELDS = {
   name: text,
   /** Their number. */
   person: count,
@@ -106,13 +106,27 @@ export const PERSON_ROW = {
   anonymous: flag,
   /** A bot or a hook. */
   bot: flag,
-  admin: flag,
+};
+export const MEMBER_ROW = {
+  ...COMMON_FIELDS,
+  moderator: flag,
   /** Whether they may post while the room is moderated. */
   speaker: flag,
 };
+export type MemberRow = ValuesOf<typeof MEMBER_ROW>;
+/** A person apart from any room. `speaker` is always false; clients of 0.2.0 require the field. */
+export const PERSON_ROW = { ...COMMON_FIELDS, admin: flag, speaker: flag };
 export type PersonRow = ValuesOf<typeof PERSON_ROW>;
 
-export function personRow(state: ChatState, key: PersonKey, admin: boolean, speaker = false): PersonRow {
+export function personRow(state: ChatState, key: PersonKey): PersonRow {
+  return { ...commonFields(state, key), admin: state.isAdmin(key), speaker: false };
+}
+
+export function memberRow(state: ChatState, key: PersonKey, moderator: boolean, speaker = false): MemberRow {
+  return { ...commonFields(state, key), moderator, speaker };
+}
+
+function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_FIELDS> {
   const { nick, number, away, role } = state.people.get(key) as Person;
   const anonymous = role === 'anonymous';
   return {
@@ -122,25 +136,24 @@ export function personRow(state: ChatState, key: PersonKey, admin: boolean, spea
     away,
     anonymous,
     bot: isBot({ role }),
-    admin,
-    speaker,
   };
 }
 
-export function personWords({ name, online, away, anonymous, bot, admin }: PersonRow): string {
-  const who = `${admin ? '@' : ''}${name}${anonymous ? ' (anonymous)' : bot ? ' (bot)' : ''}`;
+export function personWords(row: PersonRow | MemberRow): string {
+  const { name, online, away, anonymous, bot } = row;
+  const who = `${('admin' in row ? row.admin : row.moderator) ? '@' : ''}${name}${anonymous ? ' (anonymous)' : bot ? ' (bot)' : ''}`;
   return online ? withReason(who, away) : `${who} (offline)`;
 }
 
 /** The members of a room, in the order of joining; or the people of a conversation. */
-const names = query('names', PERSON_ROW, {
+const names = query('names', MEMBER_ROW, {
   answer: (asking) => {
     const room = readableRoom(asking);
     if (!room) return noSuchRoom(asking.name);
     return listenersOf(room)
       .filter((key) => asking.state.people.has(key))
       .slice(0, MAX_MEMBER_ROWS)
-      .map((key) => personRow(asking.state, key, room.moderators.includes(key), room.speakers.includes(key)));
+      .map((key) => memberRow(asking.state, key, room.moderators.includes(key), room.speakers.includes(key)));
   },
   words: (rows, name) => listed(`in ${roomLabel(name)}`, rows.map(personWords)),
 });

@@ -45,6 +45,7 @@ import { DEVICE_ROW, deviceRows, useWords } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
 import { type Done, adminCommand, reason } from './moderation';
+import { auditTerm } from '../../lib/legacy-names';
 
 /** How many rooms and conversations get an event when somebody is erased. */
 const MAX_TOLD_ROOMS = 768;
@@ -83,7 +84,7 @@ const setRole = adminCommand(
     announceMuted(request.author, `its owner, ${found.nick}, is no longer an admin`);
     if (role === 'admin') state.editPerson(found.key).muted = '';
     else removeStrayBots(application, roomsOfAll(bots));
-    return `made ${found.nick} ${role === 'admin' ? 'an admin' : 'a member'}`;
+    return `made ${found.nick} ${role === 'admin' ? `an ${auditTerm(state, 'admin')}` : 'a member'}`;
   },
 );
 
@@ -310,7 +311,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   const done = recoverPerson(application, person, rescue.code, author);
   state.setRights(person, 'admin');
   person.muted = '';
-  application.audit(author, `${done} as an admin`);
+  application.audit(author, `${done} as an ${auditTerm(state, 'admin')}`);
 }
 
 /** @param by undefined: whoever has the key of a server @returns what was done, in words */

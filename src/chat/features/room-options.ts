@@ -33,7 +33,7 @@ import type { Refusal } from '../refusals';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
 import type { ChatState } from '../state';
-import { PERSON_ROW, personRow, personWords } from './membership';
+import { MEMBER_ROW, memberRow, personWords } from './membership';
 
 /** How many operators a room has at most, and how many people it mutes. */
 const MAX_LISTED = 64;
@@ -190,11 +190,11 @@ const options = query(
 );
 
 /** Who may join an invite-only room, and is not in it. */
-const invited = query('invited', PERSON_ROW, {
+const invited = query('invited', MEMBER_ROW, {
   answer: (asking) => {
     const [{ state }, room] = [asking, readableRoom(asking)];
     if (!room) return noSuchRoom(asking.name);
-    return invitedTo(state, room).map((key) => personRow(state, key, room.moderators.includes(key)));
+    return invitedTo(state, room).map((key) => memberRow(state, key, room.moderators.includes(key)));
   },
   words: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows.map(personWords)),
 });

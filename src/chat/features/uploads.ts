@@ -35,6 +35,7 @@ import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { refuseText } from '../text';
 import { conversationFor, refuseTarget } from './messages';
+import { ANONYMOUS_SHARE } from '../../lib/legacy-names';
 
 /** A file without a line is dropped this long after its last piece. */
 export const UPLOAD_MS = 3_600_000;
@@ -330,7 +331,7 @@ export function attachmentOf(
 
 /** Anybody can be many guests, so all of them have one quota together. */
 function shareOf(person: Person | undefined): string {
-  return !person || person.role === 'anonymous' ? 'anonymousUsers' : person.key;
+  return !person || person.role === 'anonymous' ? ANONYMOUS_SHARE : person.key;
 }
 
 /** The key of the room or conversation, if the person may post there. A conversation need not have begun. */
@@ -359,7 +360,7 @@ function refuseSize({ application, state, person }: Request, size: Pick<StoredFi
     const message = `${whose} take ${formatBytes(used)} of ${formatBytes(quota)}, and this one does not fit; ${advice}`;
     return used + chargeOf(size) > quota ? { code: 'over-quota', message } : undefined;
   };
-  const who = person.role === 'anonymous' ? 'anonymousUsers' : budgetName(state, person.key);
+  const who = person.role === 'anonymous' ? 'anonymous users' : budgetName(state, person.key);
   const usedBy = (account: string) => files.usedBy(account);
   const own = isExempt(state, person.key) ? 0 : totalOf(accountsOf(state, shareOf(person)), usedBy);
   const whose = who === 'you' ? 'your files' : `the files of ${who}`;

@@ -50,7 +50,7 @@ export function identity(flags: IdentityFlags): string {
   return key;
 }
 
-const DEFAULT_NICK = 'anonymous';
+const DEFAULT_NICK = 'user';
 const SPARE_NICKS = 8;
 
 /**

@@ -7,6 +7,7 @@ import { thisMachine } from '../../lib/machine';
 import { printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
 import { rescue } from '../maintain/rescue';
+import { LEGACY_HAS_ADMIN } from '../../lib/legacy-names';
 
 /** Never rejects: the chat runs without it. */
 export async function inviteFirstAdmin(
@@ -20,7 +21,7 @@ export async function inviteFirstAdmin(
   try {
     const code = newCode('recover', thisMachine);
     const refusal = await rescue(config, {}, { nick, code, isFirst: true });
-    if (refusal === HAS_ADMIN) return;
+    if (refusal === HAS_ADMIN || refusal === LEGACY_HAS_ADMIN) return;
     if (refusal !== undefined) return onFailure(refusal);
     const words = `open this link to be ${nick}, the first admin. It works once, within a week; until then each start replaces it`;
     printLink(nick, linkOf(targetOf({ config: config.file }).wayIn, { join: code, nick }), words, { json });

@@ -17,6 +17,6 @@ export function devices(typed: string): Action {
   if (verb === 'add' && name === '') return invite({ type: 'invite' });
   if (verb === 'password') return invite({ type: 'add-password', name });
   if (verb === 'token') return invite({ type: 'add-token', name });
-  if (verb === 'remove' && name !== '') return post({ type: 'remove', device: name });
+  if (verb === 'remove' && name !== '') return post({ type: 'remove-device', device: name });
   return problem('/devices takes add, password, token, or remove NAME');
 }

@@ -8,6 +8,7 @@ import { fileProblem } from '../../lib/system-errors';
 import { ConfigError } from '../problems';
 import type { ClusterConfig } from '../schema';
 import { OWNER_ONLY, requireOwnerOnly, textOf } from './text-file';
+import { GATEWAY_KEY_LABEL } from '../../lib/legacy-names';
 
 const SECRET_BYTES = 32;
 
@@ -47,7 +48,7 @@ export function readGatewaySecret(file: string): Uint8Array {
 
 /** With this a gateway proves that it may send pushes. */
 export function gatewaySigner(secret: Uint8Array): Signer {
-  return signerOfKey(keyOfSeed(derived(secret, 'synod door')));
+  return signerOfKey(keyOfSeed(derived(secret, GATEWAY_KEY_LABEL)));
 }
 
 /** What the configuration has as `people.doorKey`. */

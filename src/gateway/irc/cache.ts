@@ -47,7 +47,7 @@ export interface Who {
 }
 
 /** Whom a row of an answer names. */
-export function whoOf({ name, person }: PersonRow): Who {
+export function whoOf({ name, person }: Pick<PersonRow, 'name' | 'person'>): Who {
   return { nick: name, author: person };
 }
 

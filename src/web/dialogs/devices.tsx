@@ -32,7 +32,7 @@ export function Devices() {
                 of={device.name}
                 look="danger"
                 ask={`${device.current ? 'This browser' : 'It'} is disconnected at once, and needs a new link to come back. Links that you have made stop working.`}
-                deed={() => requests.post({ type: 'remove', device: device.name })}
+                deed={() => requests.post({ type: 'remove-device', device: device.name })}
               />
             )}
           </Entry>

@@ -39,6 +39,6 @@ export function presenceWords({ online, away, bot }: { online: boolean; away: st
 }
 
 /** '' for a plain member. */
-export function roleOf({ admin, anonymous, bot }: { admin: boolean; anonymous: boolean; bot: boolean }): string {
-  return admin ? 'admin' : anonymous ? 'anonymous' : bot ? 'bot' : '';
+export function roleOf({ admin, moderator, anonymous, bot }: Partial<Record<'admin' | 'moderator' | 'anonymous' | 'bot', boolean>>): string {
+  return admin ? 'admin' : moderator ? 'moderator' : anonymous ? 'anonymous' : bot ? 'bot' : '';
 }

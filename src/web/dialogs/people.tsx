@@ -15,7 +15,7 @@ type Listed = RowOf<'directory'>;
 const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'Removed' };
 
 /** What a list shows of somebody. */
-export function about(row: RowOf<'names'> & Partial<Listed>) {
+export function about(row: RowOf<'names' | 'people'> & Partial<Listed>) {
   const { name, online, away, state = 'active' } = row;
   const picture = <Avatar nick={name} bot={row.bot} presence={online ? (away ? 'away' : 'here') : undefined} />;
   return { picture, title: name, tags: [roleOf(row)], detail: STATES[state] || presenceWords(row) };

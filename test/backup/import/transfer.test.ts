@@ -15,6 +15,7 @@ import { ALICE, BOB, code, id, say, verdicts, World } from '../../chat/world';
 import { keyFor } from '../../people';
 import { backupOf, exported, newFolder } from '../folders';
 import { imported, jsonl, me, OPTIONS } from './imported';
+import { translatePersonOrRoom } from '../../../src/lib/legacy-names';
 
 const DAY_MS = 86_400_000;
 const time = '2024-05-17T09:30:00.000Z';
@@ -147,7 +148,8 @@ describe('JSON Lines', () => {
     const removed = { removed: true, devices: [], removedDevices: [key] };
     const expected = records
       .filter(({ type }) => type !== 'ruling')
-      .map(({ closed: _, pauseMs: __, ...one }) => (one.key === key ? { ...one, ...removed } : one));
+      .map(({ closed: _, pauseMs: __, ...one }) => (one.key === key ? { ...one, ...removed } : one))
+      .map(translatePersonOrRoom);
     expect(await exported(folder)).toMatchObject(expected);
     expect(told).toEqual([]);
     const [laptop, phone] = records.find(({ nick }) => nick === 'bob').devices;

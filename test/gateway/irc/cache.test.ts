@@ -1,16 +1,16 @@
 /** What a gateway remembers about people. */
 import { GatewayCache, hostOf } from '../../../src/gateway/irc/cache';
-import { presence } from '../../client/terminal/window-model';
+import { roomEvent } from '../../client/terminal/window-model';
 
 test('somebody from elsewhere has an account only while they are known not to be an anonymous user', () => {
   const cache = new GatewayCache();
   const accountOf = (nick: string, author: number) => cache.profileOf({ nick, author }).account;
-  cache.onRoomEvent(presence({ event: 'join', nick: 'ann', author: 1, text: '' }));
-  cache.onRoomEvent(presence({ event: 'join', nick: 'gus', author: 2, anonymous: true }));
+  cache.onRoomEvent(roomEvent({ event: 'join', nick: 'ann', author: 1, text: '' }));
+  cache.onRoomEvent(roomEvent({ event: 'join', nick: 'gus', author: 2, anonymous: true }));
   expect([accountOf('ann', 1), accountOf('gus', 2), accountOf('stranger', 3)]).toEqual(['ann', '', '']);
   // An old line of an anonymous user who had her nick.
   expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);
-  cache.onRoomEvent(presence({ event: 'quit', nick: 'anna', author: 1 }));
+  cache.onRoomEvent(roomEvent({ event: 'quit', nick: 'anna', author: 1 }));
   expect(accountOf('anna', 5)).toBe('');
 });
 

@@ -110,8 +110,8 @@ function join(before: readonly string[], after: readonly string[]): Draft {
   const last = before.at(-1);
   const [first] = after;
   if (last === undefined || first === undefined || graphemes(last + first)[0] === last) return { before, after };
-  const seam = splitAt(graphemes(last + after.join('')), last.length);
-  return { before: [...before.slice(0, -1), ...seam.before], after: seam.after };
+  const boundary = splitAt(graphemes(last + after.join('')), last.length);
+  return { before: [...before.slice(0, -1), ...boundary.before], after: boundary.after };
 }
 
 function splitAt(all: readonly string[], cursor: number): Draft {

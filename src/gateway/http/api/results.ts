@@ -77,7 +77,7 @@ export const NAMED_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
   },
   Event: {
     oneOf: [ref('Message'), ref('RoomEvent')],
-    discriminator: { propertyName: 'type', mapping: { message: ref('Message').$ref, presence: ref('RoomEvent').$ref } },
+    discriminator: { propertyName: 'type', mapping: { message: ref('Message').$ref, 'room-event': ref('RoomEvent').$ref } },
   },
 };
 

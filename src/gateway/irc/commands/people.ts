@@ -1,6 +1,6 @@
 /** People: who somebody is, who is here, and being away. */
 
-import type { PersonRow } from '../../../chat/features/membership';
+import type { MemberRow, PersonRow } from '../../../chat/features/membership';
 import { MAX_WATCHED } from '../../../chat/limits';
 import { fold, isConversation } from '../../../chat/names';
 import type { RowOf } from '../../../chat/queries';
@@ -55,12 +55,12 @@ async function who(connection: Connection, { params: [mask = '*', asked = ''], r
 }
 
 /** What WHO tells of somebody, by the letters of WHOX and in the order that it prescribes. */
-function whoFields(connection: Connection, row: PersonRow, room: string | undefined) {
-  const { name, online, away, admin } = row;
+function whoFields(connection: Connection, row: PersonRow | MemberRow, room: string | undefined) {
+  const { name, online, away } = row;
   const { cache, server, capabilities } = connection;
   const { user, account, realName, isBot } = cache.profileOf(whoOf(row));
-  const isOfCluster = room === undefined && admin;
-  const prefix = room !== undefined ? prefixOf(row, capabilities.has('multi-prefix')) : '';
+  const isOfCluster = 'admin' in row && row.admin;
+  const prefix = 'moderator' in row ? prefixOf(row, capabilities.has('multi-prefix')) : '';
   return {
     c: room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room),
     u: user,

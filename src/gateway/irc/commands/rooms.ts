@@ -1,7 +1,7 @@
 /** Rooms: joining and leaving, who is there, topic and modes, inviting and removing people. */
 
 import type { Command } from '../../../chat/commands';
-import type { PersonRow } from '../../../chat/features/membership';
+import type { MemberRow } from '../../../chat/features/membership';
 import {
   badRoom,
   conversationName,
@@ -61,7 +61,7 @@ export async function showRoom(connection: Connection, room: string, reply = con
 }
 
 /** Asks who is in a room, and notes it for all connections. */
-async function learnMembers({ session, cache }: Connection, room: string): Promise<readonly PersonRow[]> {
+async function learnMembers({ session, cache }: Connection, room: string): Promise<readonly MemberRow[]> {
   const rows = await session.query('names', room);
   // Others have other names for a conversation, and the same name for other ones.
   if (!rows || isConversation(room)) return rows ?? [];
@@ -82,7 +82,7 @@ function sendTopic(connection: Connection, target: string, text: string, reply: 
   if (change) reply.numeric(RPL.TOPICWHOTIME, target, change.nick, String(Math.floor(change.time / 1000)));
 }
 
-function sendNames(connection: Connection, target: string, rows: readonly PersonRow[], reply: Reply): void {
+function sendNames(connection: Connection, target: string, rows: readonly MemberRow[], reply: Reply): void {
   const { capabilities, cache } = connection;
   const entries = rows.map((row) => {
     const called = capabilities.has('userhost-in-names') ? cache.sourceOf(whoOf(row)) : row.name;
@@ -92,7 +92,7 @@ function sendNames(connection: Connection, target: string, rows: readonly Person
 }
 
 /** `@` for operators of a room, `+` for speakers. @param all whether to show both */
-export function prefixOf({ moderator, speaker }: PersonRow, all: boolean): string {
+export function prefixOf({ moderator, speaker }: MemberRow, all: boolean): string {
   const both = `${moderator ? '@' : ''}${speaker ? '+' : ''}`;
   return all ? both : both.slice(0, 1);
 }

@@ -1,0 +1,51 @@
+/** What release 0.2.0 stored under other names is still read, and what both versions write is the same. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { readRecords } from '../../src/backup/export/records';
+import { decodeDetails, encodeDetails } from '../../src/chat/kinds';
+import { checkConfig } from '../../src/config/load';
+import { auditTerm } from '../../src/lib/legacy-names';
+import { ROOT } from '../../src/lib/version';
+
+describe('a configuration of 0.2.0', () => {
+  const key = 'xprZJKagSVvmQUaB26XQp6IkR8GBUzYkeTvwdZexYFM';
+  const file = path.join(ROOT, 'config/cluster-1.json');
+  const configWith = (more: object) => checkConfig(file, { ...JSON.parse(readFileSync(file, 'utf8')), ...more });
+
+  test('loads with its old names', () => {
+    const people = { firstOperator: key, doorKey: key, guests: true };
+    expect(configWith({ door: { shared: true, port: 6700 }, people })).toMatchObject({
+      gateway: { port: 6700 },
+      access: { firstAdmin: key, gatewayKey: key, anonymousUsers: true },
+    });
+  });
+
+  test('is refused if it has both names of a setting', () => {
+    expect(() => configWith({ people: { guests: true, anonymousUsers: false } })).toThrow('people.guests: unknown key');
+  });
+});
+
+test('an export of 0.2.0 is read with the new roles and fields of rooms', () => {
+  const file = path.join(ROOT, 'test/releases/0.2.0/export.jsonl');
+  const records = [...readRecords(file, readFileSync(file, 'utf8').split('\n'))];
+  expect(records.flatMap((one) => (one.type === 'person' ? (one.role ?? []) : [])).slice(0, 3)).toEqual([
+    'admin',
+    'bot',
+    'webhook',
+  ]);
+  expect(records.find((one) => one.type === 'room' && one.name === 'plans')).toMatchObject({
+    options: ['invite-only'],
+    moderators: ['ann'],
+  });
+});
+
+test('details of events are stored under the keys of 0.2.0', () => {
+  expect(encodeDetails({ kind: 'join', anonymous: true, bot: undefined })).toBe('{"guest":true}');
+  expect(encodeDetails({ kind: 'option', option: 'archived' })).toBe('{"rule":"archived"}');
+  expect(decodeDetails('join', '{"guest":true}')).toEqual({ anonymous: true });
+  expect(decodeDetails('no-option', '{"rule":"archived"}')).toEqual({ option: 'archived' });
+});
+
+test('the audit log has the terms of 0.2.0 until the cluster is upgraded', () => {
+  expect([true, false].map((isLegacy) => auditTerm({ isLegacy }, 'admin'))).toEqual(['operator', 'admin']);
+});
