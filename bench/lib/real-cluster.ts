@@ -22,9 +22,9 @@ export interface Configuration extends Record<string, unknown> {
   servers: { id: number; pub: string; rep: string; dataDir: string }[];
   access: 'open' | 'closed';
   people: {
-    firstOperator?: string;
+    firstAdmin?: string;
     unlimited?: readonly string[];
-    guests?: boolean;
+    anonymousUsers?: boolean;
   };
   limits: Record<string, number>;
 }
@@ -190,4 +190,12 @@ export class RealCluster {
 export function gatewayCommandOf(bin: string): string {
   const help = execFileSync(process.execPath, [bin, '--help'], { encoding: 'utf8' });
   return ['gateway', 'door'].find((name) => new RegExp(`^ +${name} `, 'm').test(help)) ?? 'irc';
+}
+
+/** What a build calls the flag `--admin` of `synod init`, and the setting `people.anonymousUsers`. */
+export function initNamesOf(bin: string): { readonly adminFlag: string; readonly anonymousSetting: string } {
+  const help = execFileSync(process.execPath, [bin, 'init', '--help'], { encoding: 'utf8' });
+  return help.includes('--admin')
+    ? { adminFlag: '--admin', anonymousSetting: 'anonymousUsers' }
+    : { adminFlag: '--operator', anonymousSetting: 'guests' };
 }

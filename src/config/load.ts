@@ -9,6 +9,7 @@ import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, suggest } from './problems';
 import { brokenRelations } from './relations';
 import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, keysAt } from './schema';
+import { translateConfig } from '../lib/legacy-names';
 
 /** The size limit for a configuration file, far above any real one. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -19,7 +20,8 @@ export function loadConfig(file: string): ClusterConfig {
 }
 
 /** Validates and resolves parsed content like `loadConfig`, without reading `file`. @throws ConfigError */
-export function checkConfig(file: string, written: unknown): ClusterConfig {
+export function checkConfig(file: string, content: unknown): ClusterConfig {
+  const written = translateConfig(content);
   const checked = clusterSchema.safeParse(written);
   if (!checked.success) throw new ConfigError(checked.error.issues.flatMap((one) => showIssue(file, written, one)));
   return resolve(file, checked.data);
@@ -41,7 +43,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     ]);
   }
   const { firstNick, ...people } = written.people;
-  const { door } = written;
+  const { gateway } = written;
   const absolute = (name: string | undefined) => name && path.resolve(folder, name);
   return {
     file,
@@ -53,9 +55,9 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     balancers,
     storage: written.storage,
     keys: path.resolve(folder, written.keys),
-    access: { mode: written.access, firstOperator: undefined, ...people },
+    access: { mode: written.access, firstAdmin: undefined, ...people },
     url: written.url,
-    door: door && { ...door, tlsCert: absolute(door.tlsCert), tlsKey: absolute(door.tlsKey) },
+    gateway: gateway && { ...gateway, tlsCert: absolute(gateway.tlsCert), tlsKey: absolute(gateway.tlsKey) },
     firstNick,
     limits: limitsOf(written.timeouts, written.limits),
   };

@@ -82,11 +82,11 @@ const keys = z.array(key, KEYS).max(MAX_KEYS, KEYS).default([]);
 /** The `people` section. All keys except `firstNick` are explained in chat/access.ts. */
 const people = z.strictObject(
   {
-    firstOperator: key.optional(),
+    firstAdmin: key.optional(),
     firstNick: z.string(A_NICK).min(1, A_NICK).max(128, A_NICK).optional(),
-    doorKey: key.optional(),
+    gatewayKey: key.optional(),
     unlimited: keys,
-    guests: flag,
+    anonymousUsers: flag,
   },
   { error: 'an object' },
 );
@@ -102,10 +102,8 @@ const file = z
 const port = wholeNumber(1, MAX_PORT).optional();
 
 /** The gateway that `synod run` starts. The keys correspond to the options of `synod gateway`. */
-const door = z.strictObject(
+const gateway = z.strictObject(
   {
-    /** Ignored. Accepted so that configuration files from version 0.2.0 still load. */
-    shared: flag,
     host: z
       .string(AN_INTERFACE)
       .refine((text) => isIPv4(text) || isIPv6(text), AN_INTERFACE)
@@ -191,7 +189,7 @@ export const clusterSchema = z
       keys: folder.default('keys'),
       access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
       url: z.string(A_URL).refine(isPageUrl, A_URL).optional(),
-      door: door.optional(),
+      gateway: gateway.optional(),
       people: people.prefault({}),
       timeouts: timeouts.prefault({}),
       limits: limits.prefault({}),
@@ -215,7 +213,7 @@ export function keysAt(path: readonly PropertyKey[]): readonly string[] {
   const [section] = path;
   if (path.at(-1) === 'listen') return Object.keys((section === 'servers' ? serverListen : balancerListen).shape);
   if (section === 'balancers') return Object.keys(listedBalancer.shape);
-  if (section === 'door') return Object.keys(door.shape);
+  if (section === 'gateway') return Object.keys(gateway.shape);
   if (section === 'people') return Object.keys(people.shape);
   if (section === 'servers') return Object.keys(server.shape);
   if (section === 'balancer' || section === 'timeouts' || section === 'limits') return SECTIONS[section];
@@ -268,7 +266,7 @@ export interface ClusterConfig {
   /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
   /** The options of the gateway that `synod run` starts. Its file paths are absolute. */
-  readonly door?: ClusterFile['door'];
+  readonly gateway?: ClusterFile['gateway'];
   /** The nick for which `synod run` creates an invitation while the chat has no admin yet. */
   readonly firstNick?: string | undefined;
   readonly limits: Limits;
@@ -289,10 +287,10 @@ export function hostOf(address: string): string {
 }
 
 /** The balancer addresses for invitation links. Adds the web app's host name if the local balancer listens on all interfaces. */
-export function linkedEndpointsOf(config: Pick<ClusterConfig, 'balancers' | 'door' | 'url'>): readonly string[] {
-  const { balancers, door, url } = config;
+export function linkedEndpointsOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' | 'url'>): readonly string[] {
+  const { balancers, gateway, url } = config;
   const listened = balancers[0].listen?.clients;
-  const outside = door && url && listened?.includes('*') ? [listened.replace('*', hostOf(url))] : [];
+  const outside = gateway && url && listened?.includes('*') ? [listened.replace('*', hostOf(url))] : [];
   return [...new Set([...outside.filter(isAddress), ...endpointsOf(config)])].slice(0, MAX_BALANCERS);
 }
 

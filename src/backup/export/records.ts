@@ -4,12 +4,13 @@ import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/kinds';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { MAX_DEVICES } from '../../chat/people';
-import { ROOM_RULES } from '../../chat/rooms';
+import { ROOM_OPTIONS } from '../../chat/rooms';
 import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';
 import { PERSON_KEY } from '../../lib/signer';
+import { translatePersonOrRoom } from '../../lib/legacy-names';
 
 export const VERSION = 1;
 export const LINE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
@@ -58,7 +59,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     nick: name,
     otherNicks: z.array(name).optional(),
     key: key.optional(),
-    role: z.enum(['operator', 'member', 'bot', 'hook']).optional(),
+    role: z.enum(['admin', 'member', 'bot', 'webhook']).optional(),
     removed: z.boolean().optional(),
     muted: z.string().optional(),
     devices: z
@@ -73,9 +74,9 @@ export const ChatRecord = z.discriminatedUnion('type', [
     type: z.literal('room'),
     name,
     topic: z.string().optional(),
-    rules: z.array(z.enum(ROOM_RULES)).optional(),
+    options: z.array(z.enum(ROOM_OPTIONS)).optional(),
     members: people,
-    operators: people,
+    moderators: people,
     invited: people,
     speakers: people,
     muted: people,
@@ -131,6 +132,8 @@ export type ChatRecord = z.output<typeof ChatRecord>;
 export type WrittenRecord = z.input<typeof ChatRecord>;
 export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
 
+const RecordOfAnyRelease = z.preprocess(translatePersonOrRoom, ChatRecord);
+
 /** Sanitizes imported text: normalizes line breaks, and removes the characters that the chat does not allow. */
 export function clean(text: string): string {
   return plain(text.replace(/\r\n?|[\v\f\x85]/g, '\n')).toWellFormed();
@@ -166,7 +169,7 @@ export function* readRecords(file: string, lines: Iterable<string>): Iterable<Ch
   for (const line of lines) {
     number += 1;
     if (line.trim() === '') continue;
-    const record = parse(ChatRecord, line, `${file}:${number}`);
+    const record = parse(RecordOfAnyRelease, line, `${file}:${number}`);
     if (record.type === 'synod' && lacksEnd) break;
     if (record.type === 'synod' || record.type === 'end') lacksEnd = record.type === 'synod';
     yield record;

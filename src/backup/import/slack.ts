@@ -122,11 +122,11 @@ export class SlackExport {
       type: 'room',
       name: channel.id,
       topic: plainMessage({ text }, this.seenFrom(channel, this.folder)),
-      rules: channel.isOpen ? [] : ['invite-only'],
+      options: channel.isOpen ? [] : ['invite-only'],
       members: channel.is_archived ? [] : members,
       invited: channel.isOpen ? [] : members,
       // The creator becomes a moderator only if still a member, because moderators can read a private room.
-      operators: members.filter((id) => id === channel.creator),
+      moderators: members.filter((id) => id === channel.creator),
     };
   }
 

@@ -49,7 +49,7 @@ export interface ChatFlags extends TargetFlags, IdentityFlags {
   /** A one-time code that adds this device to an account. */
   readonly join?: string;
   /** Chat as an anonymous user, with a throwaway key. */
-  readonly guest?: boolean;
+  readonly anonymous?: boolean;
   readonly plain?: boolean;
   readonly json?: boolean;
   /** Lines that begin with a slash are commands, even if they do not come from a terminal. */
@@ -99,7 +99,7 @@ export async function chat(
   const invitation = invitationIn(given);
   const flags = invitation ? withInvitation(given, invitation) : given;
   const { endpoints, cluster, limits, security, wayIn, byToken } = chatTargetOf(flags, invitation?.key);
-  const isTemporary = context.isTemporary || flags.guest === true || byToken !== undefined;
+  const isTemporary = context.isTemporary || flags.anonymous === true || byToken !== undefined;
   // Local state files are named after the first endpoint only, so that adding balancers does not change their names.
   const [endpoint = ''] = endpoints;
   const signers = byToken ?? signersFor(flags, flags.nick ?? '');
@@ -123,7 +123,7 @@ export async function chat(
     ...signers,
     device: hostname(),
     named: flags.nick !== undefined,
-    guest: flags.guest ?? false,
+    anonymous: flags.anonymous ?? false,
     ...(flags.join !== undefined && { code: flags.join }),
     wayIn: () => wayIn,
     onFirstWelcome: () => keeping.push(keepKey(invitation?.key)),
@@ -270,8 +270,8 @@ function roomOfLink(link: string, room: readonly string[] | undefined, mode: Cha
 
 /** A window needs a terminal for input and output that can move its cursor (not TERM=dumb). */
 function modeOf(flags: ChatFlags): ChatSettings['mode'] {
-  if (flags.guest && flags.join !== undefined) {
-    throw new ExitError(EXIT.usage, '--guest and --join: use only one of them; a guest has no devices');
+  if (flags.anonymous && flags.join !== undefined) {
+    throw new ExitError(EXIT.usage, '--anonymous and --join: use only one of them; an anonymous user has no devices');
   }
   if (flags.json && flags.plain) throw new ExitError(EXIT.usage, '--json and --plain: use only one of them');
   if (flags.json) return 'json';

@@ -47,7 +47,7 @@ export interface Target {
 }
 
 /** The options that identify the user. They conflict with SYNOD_TOKEN, which carries its own identity. */
-const OF_PERSON = ['nick', 'identity', 'join', 'guest'] as const;
+const OF_PERSON = ['nick', 'identity', 'join', 'anonymous'] as const;
 
 /**
  * Like `targetOf`, for commands that a bot can run. With SYNOD_TOKEN no file is needed: the token holds the bot's identity and

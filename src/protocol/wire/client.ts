@@ -86,7 +86,7 @@ export const ClientRequest = union(
     /** If true, the request is refused unless the person has exactly this nick. */
     named: flag,
     /** Whether a new person is an anonymous user, who is forgotten soon after leaving. */
-    guest: flag,
+    anonymous: flag,
     /** `position`, `epoch` and `settled` say what the client has seen (`Seen` in chat/epochs.ts). */
     position: count,
     epoch: Name,

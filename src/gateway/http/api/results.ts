@@ -53,7 +53,7 @@ const MESSAGE: Describes<events.FoundLine & events.InboxEvent['lines'][number], 
 };
 
 const ROOM_EVENT: Describes<events.RoomEvent, 'before'> = {
-  type: oneOf(['presence']),
+  type: oneOf(['room-event']),
   event: oneOf(ROOM_EVENT_KINDS.map(({ kind }) => kind)),
   ...COMMON,
   again: optional(flag),
@@ -77,7 +77,7 @@ export const NAMED_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
   },
   Event: {
     oneOf: [ref('Message'), ref('RoomEvent')],
-    discriminator: { propertyName: 'type', mapping: { message: ref('Message').$ref, presence: ref('RoomEvent').$ref } },
+    discriminator: { propertyName: 'type', mapping: { message: ref('Message').$ref, 'room-event': ref('RoomEvent').$ref } },
   },
 };
 
