@@ -1,4 +1,4 @@
-/** Who may come in, as the configuration says. Roles are not here: they belong to people (people.ts). */
+/** The access rules from the configuration: who may enter the chat. Roles are not here; they belong to people (people.ts). */
 import { flag, listOf, type Of, oneOf, optional, record } from '../lib/schema';
 import { PersonKey } from './ids';
 import { MAX_KEYS } from './limits';
@@ -8,13 +8,13 @@ export const ACCESS_MODES = ['closed', 'open'] as const;
 
 export const AccessRules = record({
   mode: oneOf(ACCESS_MODES),
-  /** The key of a device. While the cluster has no operator, this device gets in, and its person becomes one. */
+  /** The key of a device. While the cluster has no admin, this device is admitted and its owner becomes the first admin. */
   firstOperator: optional(PersonKey),
   /** Keys of devices whose people have no limit for posts, sessions and invitations. */
   unlimited: listOf(PersonKey, MAX_KEYS),
-  /** Whether anybody may come in as a guest. */
+  /** Whether anonymous users are allowed. */
   guests: flag,
-  /** The key with which gateways prove that they may send pushes. It belongs to no person. */
+  /** The key with which gateways prove that they may send push notifications. It belongs to no person. */
   doorKey: optional(PersonKey),
 });
 export type AccessRules = Of<typeof AccessRules>;

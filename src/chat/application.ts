@@ -1,4 +1,4 @@
-/** What a command works with while a batch is applied: the state, and the events and outcomes so far. */
+/** The context in which a batch is applied: the state, and the events and outcomes produced so far. */
 
 import { keyOfFile } from './attachments';
 import { payerOf } from './budgets';
@@ -16,38 +16,38 @@ import type { Table } from './table';
 import { Texts, utf8Length } from './text';
 import { Work } from './work';
 
-/** How many conversations get an event when somebody changes their nick: the latest ones. */
+/** A nick change is announced in at most this many of the person's conversations, the newest ones. */
 const MAX_TOLD_CONVERSATIONS = 256;
 
 /** Who caused an event. */
 export interface Author {
   readonly session: SessionId;
-  /** The sequence of their command; 0: no command caused it. */
+  /** The sequence number of the command that caused the event; 0 if no command did. */
   readonly seq: number;
   readonly nick: string;
   /** The person's number; 0 for nobody. */
   readonly number: number;
 }
 
-/** A command of a person, while it is carried out. */
+/** The context of a person's command while it is applied. */
 export interface Request {
   readonly application: Application;
   readonly state: ChatState;
   readonly person: EditablePerson;
   readonly author: Author;
-  /** The lines that the commands of its group are about (`aboutLine`). */
+  /** The messages that the commands in this group refer to, as the server looked them up before proposing it. */
   readonly checked: readonly CheckedLine[];
-  /** Adds an event by this command to a room. */
+  /** Adds an event to a room, attributed to this command. */
   emit(room: Room, happening: Happening): undefined;
 }
 
 /** A table with entries that count against the budget of an account. */
 export interface Releasing extends Table {
-  /** These accounts, or their owners, are about to be removed from the chat. Not called by the rules of 0.2.0. */
+  /** Frees the entries of accounts that are about to be removed, or whose owners are. Not called under the rules of release 0.2.0. */
   release?(request: Request, accounts: ReadonlySet<PersonKey>): void;
 }
 
-/** What an application needs to know about the events of all features (kinds.ts). */
+/** What `Application` needs to know about the event kinds of all features (kinds.ts). */
 interface EventRules {
   readonly lines: ReadonlySet<EventRun['kind']>;
   encodeDetails(happening: Happening): string | undefined;
@@ -73,19 +73,19 @@ export class Application implements Applied {
     private readonly events: EventRules,
     readonly round: number,
     readonly time: number,
-    /** Time on the log's steady clock, which measures durations. */
+    /** The time on the log's monotonic clock, which measures durations. */
     readonly steady: number,
   ) {
     this.work = new Work(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
   }
 
-  /** Adds an event to a room. It gets the next position, and the next index if it is a line. */
+  /** Adds an event to a room. It gets the next position and, if it is a message, the room's next index. */
   addEvent({ key }: Room, author: Author, happening: Happening): undefined {
     const { kind, text = '', target } = happening;
     this.addRun(this.state.editRoom(key), author, kind, Texts.of([text]), target, this.events.encodeDetails(happening));
   }
 
-  /** Adds one event for each text, with the same result as adding them one by one. Only lines may be several. */
+  /** Adds one event per text, with the same result as adding them one by one. Only messages may be batched like this. */
   addRun(
     room: EditableRoom,
     author: Author,
@@ -98,7 +98,7 @@ export class Application implements Applied {
     const isLine = this.events.lines.has(kind);
     const position = state.position + 1;
     const index = isLine ? room.lines + 1 : room.lines;
-    // Nobody can limit what a conversation keeps.
+    // Conversations have no retention limits, so they need no retention marks.
     const hasMarks = !isConversation(room.key);
     const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
     for (let offset = 0; offset < texts.count; offset += 1) {
@@ -132,7 +132,7 @@ export class Application implements Applied {
     this.audiences.push(listenersOf(room));
   }
 
-  /** Adds a piece of a file. It gets the next position, and goes to nobody. */
+  /** Adds a chunk of a file as an event. It gets the next position, but is delivered to no client. */
   addPiece({ number, author }: { number: number; author: number }, index: number, bytes: Uint8Array): void {
     const { state, round, time } = this;
     state.position += 1;
@@ -144,27 +144,27 @@ export class Application implements Applied {
     this.audiences.push([]);
   }
 
-  /** Adds an event about a person, which none of their own commands caused. @param by the number of whoever did it */
+  /** Adds an event about a person that none of their own commands caused. @param by the person number of the actor */
   addAbout(room: Room, { nick, number }: Person, happening: Happening, by = number): void {
     this.addEvent(room, withoutCommand(nick, by), happening);
   }
 
-  /** Adds such an event to every room that the person is in, in the order of joining. */
+  /** Like `addAbout`, for every room that the person is in, in the order of joining. */
   addEverywhere(person: Person, happening: Happening, by = person.number): void {
     for (const key of person.rooms.keys()) this.addAbout(this.state.editRoom(key), person, happening, by);
   }
 
-  /** Adds a line to the audit room. */
+  /** Adds a message to the audit room. */
   audit(author: Author, text: string): void {
     this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });
   }
 
-  /** Puts a person into a room. @param author the command with which they join; without it, somebody else did it */
+  /** Adds a person to a room. @param author the person's own join command; omitted if somebody else added them */
   enter(person: EditablePerson, room: EditableRoom, author?: Author): undefined {
     room.members = [...room.members, person.key];
     room.invited = room.invited.filter((one) => one !== person.key);
     person.rooms.set(room.key, this.state.position + 1);
-    // Those in the room may not know it.
+    // Send a presence update: the room's members may not have the newcomer's away text yet.
     if (person.away !== '') this.onChanged(person);
     const happening = {
       kind: 'join',
@@ -188,7 +188,7 @@ export class Application implements Applied {
     for (const key of [...person.rooms.keys()]) this.remove(person, this.state.editRoom(key));
   }
 
-  /** Calls a person by another nick, which must be free. The people with whom they have conversations see it as well. */
+  /** Changes a person's nick, which must be free. The change is announced in their rooms and conversations. */
   rename(person: EditablePerson, nick: string, { session, seq } = { session: NO_SESSION, seq: 0 }): void {
     const { state } = this;
     const author = { session, seq, nick: person.nick, number: person.number };
@@ -200,7 +200,7 @@ export class Application implements Applied {
     state.setNick(person, nick);
   }
 
-  /** Any sign of life brings an offline session back online. */
+  /** Marks a session as online. Called on any activity of the session. */
   comeOnline(session: EditableSession): void {
     if (session.online) return;
     if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
@@ -230,13 +230,13 @@ export class Application implements Applied {
     if (session.lines > 0 && this.state.people.has(session.person))
       this.state.editPerson(session.person).lines += session.lines;
     this.closed.push({ session: session.id, refusal });
-    // If it was opened in this round, its client gets the refusal instead of a welcome.
+    // If the session was opened in this same round, its client gets the refusal instead of a successful open.
     this.opened.forEach((one, at) => {
       if (one.session === session.id && !one.refusal) this.opened[at] = { ...one, refusal };
     });
   }
 
-  /** A person has come or gone. */
+  /** Called when a person goes online or offline. */
   private onAttendance(key: PersonKey): void {
     const person = this.state.people.get(key);
     if (!person) return;
@@ -244,7 +244,7 @@ export class Application implements Applied {
     if (person.role === 'guest') this.state.editPerson(key).until = this.steady + GUEST_MS;
   }
 
-  /** To be called before the person changes. */
+  /** Queues a presence update for the person. Call it before the change, so that the old nick is recorded. */
   onChanged({ key, nick }: Person): void {
     if (!this.changed.has(key)) this.changed.set(key, nick);
   }

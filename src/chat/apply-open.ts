@@ -1,4 +1,4 @@
-/** Opens and resumes sessions in two steps: credentials.ts identifies who it is, and this file admits them if the limits allow it. */
+/** Opens and resumes sessions in two steps: credentials.ts identifies the person, and this file admits them if the limits allow. */
 
 import type { AccessRules } from './access';
 import type { Application } from './application';
@@ -24,7 +24,7 @@ import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 
-/** The first characters of an attachment's name identify the server process. */
+/** This many leading characters of an assignment ID identify the server process. */
 const PROCESS_CHARS = 8;
 
 const PUT_BACK: Refusal = {
@@ -32,7 +32,7 @@ const PUT_BACK: Refusal = {
   message: 'the servers were put back to an older copy of the log; later lines are lost',
 };
 
-/** For the commands of a session that only reads. */
+/** The refusal for commands from a read-only session, which has no person. */
 export const NOBODY: Refusal = {
   code: 'not-invited',
   message: 'this device belongs to nobody in the chat yet; run synod chat on it first',
@@ -41,7 +41,7 @@ export const NOBODY: Refusal = {
 export function applyOpen(application: Application, open: Open): void {
   const { state, opened, steady } = application;
   const { session: id, server, attachment, nick, resume } = open;
-  // Its server proposes it again.
+  // The round's work budget is spent. The session's server proposes the entry again.
   if (!application.work.admits(state.personOf(open.key))) return;
   state.beginEpoch(attachment.slice(0, PROCESS_CHARS));
   const before = state.position;
@@ -73,7 +73,7 @@ export function applyOpen(application: Application, open: Open): void {
   session.read = Math.max(session.read, open.position);
   application.comeOnline(session);
   if (state.people.has(person)) forgetPast(state, state.editPerson(person));
-  // If a client repeats the `open` of a new session, it did not get the first answer. It still needs all events since then.
+  // A client that retries the `open` of a new session missed the first reply, and still needs all events since the first open.
   opened.push({ session: id, server, attachment, nick, position: resume ? before : session.since });
 }
 
@@ -83,7 +83,7 @@ function hasSeenMore({ sessions, epochs, position }: ChatState, open: Open): boo
   return !epochs.has(open, position) || (isOwn(session, open) && session.lastSeq < open.settled);
 }
 
-/** A session's id is derived from the device's key, so only somebody who searched very long for a collision has another key. */
+/** Whether this device opened the session. Session IDs are derived from the device key, so a mismatch means a brute-forced collision. */
 function isOwn(session: Session | undefined, { key }: Open): session is Session {
   return session?.device === key;
 }
@@ -111,7 +111,7 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   const { sessions, limits } = state;
   const person = identity.kind === 'known' ? identity.person : undefined;
   const key = person?.key ?? open.key;
-  // Anybody can be many guests or readers, so they get no session once half of all are taken.
+  // One user can open any number of anonymous or read-only sessions, so these are refused once half of all sessions are in use.
   const isPassing =
     identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'guest';
   if (isPassing && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {
@@ -120,7 +120,7 @@ function refuseSession(application: Application, open: Open, identity: Identity)
       message: 'the cluster is too full for guests; an operator can raise limits.clients',
     };
   }
-  // Operators can always get in, even if somebody fills the cluster.
+  // Admins can always get in, even if somebody fills the cluster.
   const isSpared = person?.role === 'operator' || state.isFirstOperator(open.key) || isExempt(state, key);
   if (sessions.size >= limits.sessions && !isSpared) {
     return { code: 'too-many-sessions', message: `the cluster is full: it allows ${limits.sessions} sessions` };
@@ -147,7 +147,7 @@ function isFull(state: ChatState, person: PersonKey): boolean {
   return !isExempt(state, person) && sessionsInPool(state, person).length >= state.limits.sessionsPerPerson;
 }
 
-/** The session of the person's pool that has been offline for longest; undefined: all are online. */
+/** Among the sessions that share this person's session limit, the one offline for longest; undefined if all are online. */
 function longestOffline(state: ChatState, person: PersonKey): Session | undefined {
   const offline = sessionsInPool(state, person).filter(({ online }) => !online);
   return offline.reduce<Session | undefined>((found, session) => {
@@ -155,7 +155,7 @@ function longestOffline(state: ChatState, person: PersonKey): Session | undefine
   }, undefined);
 }
 
-/** The key of whoever opens a new session. Adds the person or the device if they are new. */
+/** Returns the person key for a new session. Adds the person or the device if they are new. */
 function admit(application: Application, open: Open, identity: Identity): PersonKey {
   const { state, round, runs, work } = application;
   if (identity.kind === 'reader') return madeUpKey('read', open.session, round, state.position);
@@ -173,7 +173,7 @@ function admit(application: Application, open: Open, identity: Identity): Person
   return person.key;
 }
 
-/** Makes the first operator, if the cluster has none and their device is known. */
+/** If the cluster has no admin, promotes the member who owns the device that is configured as first admin. */
 function makeFirstOperator(application: Application): void {
   const { state } = application;
   const device = state.access.firstOperator ?? '';
@@ -181,7 +181,7 @@ function makeFirstOperator(application: Application): void {
   if (person?.role !== 'member' || !hasDevice(person, device)) return;
   state.setRights(state.editPerson(person.key), 'operator');
   application.audit(withoutCommand(person.nick, person.number), 'is the first operator');
-  // Until now this device could read without a person. Such a session would outlive its removal.
+  // End this device's read-only sessions: they belong to no person, so removing the device later would not end them.
   for (const { id, person: key, device: used } of [...state.sessions.values()]) {
     if (used === device && isReader(key)) application.end(state.edit(id));
   }
@@ -193,7 +193,7 @@ function addPerson({ state, round }: Application, open: Open, role: Role): Edita
   return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }
 
-/** Uses up the code. With their first device, a member comes into the rooms that operators chose. */
+/** Adds the device and consumes its one-time code. With their first device, a member also joins the auto-join rooms. */
 function addDevice(application: Application, person: EditablePerson, { key, code, device }: Open): void {
   const { state, time } = application;
   if (code !== person.code) return state.bindPassword(person, code, key);
@@ -212,14 +212,14 @@ function addDevice(application: Application, person: EditablePerson, { key, code
   }
 }
 
-/** Drops memberships that ended before anything that a client or a consumer of the person still has to read. */
+/** Drops the person's past memberships that all of their sessions and consumers have already read to the end. */
 function forgetPast(state: ChatState, person: EditablePerson): void {
   const handled = Math.min(state.position, ...person.consumers.map(({ position }) => position));
   const read = state.sessionsOf(person.key).reduce((least, session) => Math.min(least, session.read), handled);
   if (person.past.some(({ to }) => to <= read)) person.past = person.past.filter(({ to }) => to > read);
 }
 
-/** The configuration has changed who may come in. Members stay. */
+/** Applies changed access rules. Ends anonymous and read-only sessions that are no longer allowed; members are not affected. */
 export function applyAccess(application: Application, rules: AccessRules): void {
   const { state } = application;
   const { mode, guests, unlimited } = rules;

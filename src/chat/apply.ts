@@ -1,4 +1,4 @@
-/** Applies a batch: its entries in order, with the events and outcomes that follow. */
+/** Applies the entries of a batch in order, and produces the resulting events and command outcomes. */
 
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
@@ -41,7 +41,7 @@ import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 import { clipped, Texts } from './text';
 
-/** The longest message of a refusal, in UTF-16 units. Sessions keep them with their outcomes. */
+/** The maximum length of a refusal message, in UTF-16 units. It is bounded because sessions store refusals with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;
 const ONLY_POSTS: Refusal = { code: 'not-allowed', message: 'a hook only posts into its room' };
 const NO_LINES: readonly CheckedLine[] = [];
@@ -60,13 +60,13 @@ export function applyBatch(application: Application, batch: Batch): void {
 function applyEntry(application: Application, entry: Entry): void {
   const { state } = application;
   if (entry.type === 'birth') {
-    // Only the first birth counts. A leader that did not know it yet may have proposed another.
+    // Only the first log ID counts. A leader that had not learned it yet may have proposed another.
     if (isBorn(state.birth)) return;
     state.birth = entry.id;
     if (entry.access) state.setAccess(entry.access);
     return;
   }
-  // Paxos follows a change of members even if the birth was lost with its leader.
+  // Paxos obeys a membership change even if the entry with the log ID was lost in a leader change, so the state must too.
   if (!isBorn(state.birth) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
@@ -82,7 +82,7 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'active':
       return applyActive(application, entry);
     case 'erase':
-      return; // It counts for the end of its round.
+      return; // `applyBatch` handles it at the end of the round.
     case 'limits':
       state.limits = entry.limits;
       return;
@@ -111,10 +111,10 @@ function applyEntry(application: Application, entry: Entry): void {
 }
 
 /**
- * Applies each command exactly once and in order. A repeated command gets its first outcome again. A group that
- * arrives before its predecessor is refused as a gap: otherwise the predecessor would later count as a repeat, and
- * its posts would be lost. Outcomes are dropped once the client has them, or when there are too many; a repeated
- * command then gets none. Commands for which the round has no room are deferred.
+ * Applies each command exactly once and in order. A duplicate gets its first outcome again. A group that arrives before its
+ * predecessor is refused as a gap: otherwise the predecessor would later count as a duplicate, and its posts would be lost.
+ * Outcomes are dropped once the client has acknowledged them, or when there are too many; a duplicate then gets none. Commands
+ * that exceed the round's work budget are deferred.
  */
 function applyGroup(application: Application, group: Group, checked: readonly CheckedLine[]): void {
   const { session: id, firstSeq, settled, commands } = group;
@@ -162,12 +162,15 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
     session.outcomes.add(outcome);
     pushOutcome(outcomes, outcome);
   }
-  // A client cannot know outcomes that do not exist yet, even if it says so.
+  // Cap `settled` at `lastSeq`: a client must not acknowledge outcomes that do not exist yet.
   session.outcomes.drop(Math.max(Math.min(settled, session.lastSeq), session.lastSeq - state.limits.sessionWindow));
   limitOutcomes(application, session);
 }
 
-/** A line may have been deleted and erased since it was looked up. The state no longer knows that, and an edit would bring text back. */
+/**
+ * Whether the group has an edit whose target was looked up before the last erasure. The target may have been erased since, which
+ * the state no longer records, and the edit would bring its text back.
+ */
 function isStale(
   { lastErasure, sessions }: ChatState,
   { group, erasedAt }: Extract<Entry, { type: 'checked' }>,
@@ -185,15 +188,15 @@ function skipStale({ state, stale }: Application, { session }: Group): void {
   state.unerased.hasCopies = true;
 }
 
-/** Whether a command may have been applied before this round already. */
+/** Whether the command with this sequence number may already have been applied before `round`. */
 function mayBeOlder(session: Session | undefined, seq: number, round: number): boolean {
   if (session && seq > session.lastSeq) return false;
   return (session?.outcomes.of(seq, 1)[0]?.round ?? 0) < round;
 }
 
 /**
- * Outcomes that a client has not confirmed cannot be dropped while its session lasts. So if a person keeps too many, the session
- * with the most ends. Its client finds out from the log which of its posts arrived.
+ * Unacknowledged outcomes cannot be dropped while their session lasts. So if a person has too many, this ends the session with
+ * the most. Its client then finds out from the log which of its posts arrived.
  */
 function limitOutcomes(application: Application, { person, outcomes }: Session): void {
   const { state } = application;
@@ -205,7 +208,7 @@ function limitOutcomes(application: Application, { person, outcomes }: Session):
   application.end(state.edit(fullest.id));
 }
 
-/** @param repeated how many of the command's lines were applied before */
+/** @param repeated how many of the command's messages are duplicates that were already applied */
 function applyNewCommand(
   application: Application,
   session: EditableSession,
@@ -246,7 +249,7 @@ function applyNewCommand(
     const first = runs.length;
     const result = applyCommand(application, session, command, checked);
     work.charge(session.person, runs, first);
-    // The session may have ended by its first command, which is counted only now.
+    // If a session's first command ended it, `lastSeq` was still 0, so `removeSession` did not record it as ended.
     if (!state.sessions.has(id)) state.rememberEnded(id);
     if (typeof result === 'number') addOutcome(1, result);
     else addOutcome(1, state.position > position ? position + 1 : position, result);
@@ -256,8 +259,8 @@ function applyNewCommand(
 const FEATURE_COMMANDS = new Map<string, unknown>(GroupCommand.members.map((one) => [one.type, one]));
 
 /**
- * Has the feature of a command carry it out, as the next one of its session.
- * @returns a position if it was carried out there before
+ * Dispatches the session's next command to the feature that declares it.
+ * @returns for a duplicate found by its idempotency key, the position of the first execution
  */
 function applyCommand(
   application: Application,
@@ -302,7 +305,7 @@ function applyDetach(application: Application, { session: id, attachment }: Deta
   if (state.sessions.get(id)?.attachment === attachment) application.goOffline(state.edit(id));
 }
 
-/** Checks every session, person and room. With the most that are allowed that takes milliseconds, a few times a minute. */
+/** Scans every session, person and room for expired data. At the size limits this takes milliseconds, a few times a minute. */
 function applySweep(application: Application): void {
   const { state, steady } = application;
   for (const session of [...state.sessions.values()]) {

@@ -1,9 +1,9 @@
-/** A file as its line shows it: its id, its name and its type. Clients, gateways and servers judge these alike. */
+/** A file attached to a message: its ID, name and type. Clients, gateways and servers share these rules. */
 import { sha256 } from '#crypto';
 import { count, countFrom, flag, nested, type Of, optional, text, textLike } from '../lib/schema';
 import { isLongerThan } from './text';
 
-/** 128 bits that nobody can guess. Only the line of a file has its id, and whoever has the id gets the file. */
+/** An unguessable 128-bit ID. It appears only in the file's message, and anybody who knows it can download the file. */
 export const FileId = textLike(/^[0-9a-f]{32}$/, 'the id of a file');
 /** The width or height of a picture. */
 export const Pixels = countFrom(1, 65_535);
@@ -12,20 +12,20 @@ export const Attachment = nested({
   id: FileId,
   name: text,
   bytes: count,
-  /** A media type, as `typeOf` has found it. */
+  /** The media type, as detected by `typeOf`. */
   type: text,
-  /** Of a picture, if its sender has told them. */
+  /** The dimensions of an image, if the sender supplied them. */
   width: optional(Pixels),
   height: optional(Pixels),
   hasPreview: optional(flag),
 });
-/** `url`: only in what a client gets. */
+/** `url` is set only in attachments that are delivered to a client. */
 export type Attachment = Of<typeof Attachment> & { readonly url?: string };
 
-/** The type of all files that are only ever downloaded. */
+/** The media type of all files that are downloaded instead of shown inline. */
 export const DOWNLOAD = 'application/octet-stream';
 
-/** How the files begin that a browser may show. None of these can run a script. */
+/** The magic bytes of the formats that a browser may show inline. None of these formats can run a script. */
 const SIGNATURES: readonly (readonly [RegExp, string])[] = [
   [/^\x89PNG\r\n/, 'image/png'],
   [/^\xff\xd8\xff/, 'image/jpeg'],
@@ -42,23 +42,23 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
 ];
 const SIGNATURE_BYTES = 48;
 
-/** The media type of a file, by its first bytes. Its name, and what its sender says, count for nothing. */
+/** Detects a file's media type from its first bytes. The file name and the type claimed by the sender are ignored. */
 export function typeOf(start: Uint8Array): string {
   const head = String.fromCharCode(...start.subarray(0, SIGNATURE_BYTES));
   return SIGNATURES.find(([signature]) => signature.test(head))?.[1] ?? DOWNLOAD;
 }
 
-/** Only the sender knows the secret. So no reader can bring the link of a deleted file back to life with another one. */
+/** Derives a file ID from the uploader's secret, so that a reader cannot upload other content under the URL of a deleted file. */
 export function idOfSecret(secret: string): string {
   return sha256(new TextEncoder().encode(secret)).slice(0, 32);
 }
 
-/** Control characters, those that hide or turn text around, and those that Windows forbids. */
+/** Characters replaced in file names: control characters, invisible and bidirectional ones, and those that Windows forbids. */
 const UNSAFE = /[^ -~\xa1-\u{10ffff}]|[\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff<>:"|?*]/gu;
 const WINDOWS_DEVICE = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 const MAX_NAME_BYTES = 200;
 
-/** A name under which a file can be saved: not a path, not hidden, not like an option, and with the ending that it shows. */
+/** Sanitizes a file name for saving: no path, no hidden file, nothing like a command-line option, and no disguised extension. */
 export function safeName(wanted: string): string {
   const last = wanted.slice(Math.max(wanted.lastIndexOf('/'), wanted.lastIndexOf('\\')) + 1);
   const plain = last
@@ -73,14 +73,14 @@ export function safeName(wanted: string): string {
   return WINDOWS_DEVICE.test(name) ? `_${name}` : name;
 }
 
-/** @param page the address of the page, with or without something after `#` */
+/** @param page the URL of the web app; a fragment is ignored */
 export function urlOfFile(page: string, { id, name }: Pick<Attachment, 'id' | 'name'>): string {
-  // Whoever finds links in a text takes these for the end of a sentence.
+  // Also escape `!'()*`, which link detectors would treat as punctuation after the URL.
   const escaped = encodeURIComponent(name).replace(/[!'()*]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);
   return `${page.replace(/\/?(#.*)?$/, '/')}files/${id}/${escaped}`;
 }
 
-/** The history keeps the pieces of a file like the lines of a room with this key. No other key begins so. */
+/** The history stores a file's chunks like the messages of a room with this key. No real room key begins with `/`. */
 export function keyOfFile(number: number): string {
   return `/${number}`;
 }

@@ -1,13 +1,13 @@
 /**
- * Who pays for what (ADR 48). A member can create accounts, so limits for each account would limit nobody.
+ * Shared budgets for quotas and rate limits (ADR 48). A member can create accounts, so per-account limits would be easy to evade.
  *
- * - A bot or webhook uses the budget of its owner, unless an admin has given it its own. Whose budget it is, is its **payer**.
+ * - A bot or webhook uses its owner's budget, unless an admin has given it its own. The holder of the budget is its **payer**.
  * - A member and everybody whom they invited, directly or through others, form an **invitation tree**. Each person in it has a
- *   budget, but together they leave room for the rest of the cluster. An admin and a removed person belong to no tree, so each of
- *   their invitees is the root of one. So are those whom somebody invited while they were an admin.
+ *   budget, but together they must leave capacity for the rest of the cluster. Admins and removed people belong to no tree, so
+ *   each of their invitees is the root of one. So is anybody who was invited by a person who was then an admin.
  *
- * The tables of the state record which account has each entry. Usage is summed up when it is needed, so it follows a bot to
- * its new owner. Only a claim to a lock stays with the payer that it had when it was made.
+ * The state's tables record which account holds each entry. Usage is summed on demand, so it follows a bot to its new owner. Only
+ * a claim to a lock stays with the payer that it had when it was made.
  */
 
 import { type Of, record, SchemaError } from '../lib/schema';
@@ -20,12 +20,12 @@ import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
 import type { Work } from './work';
 
-/** Whatever the others in a person's tree use, the person may use this fraction of what is free. It is below 1 / `invitedPerPerson`. */
+/** The fraction of a table's free capacity that a person may use however much their invitation tree uses. Below 1 / `invitedPerPerson`. */
 export const GUARANTEED_SHARE = 1 / 128;
 
-/** The bots of one budget together may have as many room memberships and read markers as so many people. */
+/** The bots that share a budget may together have this many times one person's limit of room memberships and read markers. */
 export const BOTS_FACTOR = 4;
-/** How far up an invitation tree is followed. New trees are less deep; an import may have longer chains, or circles. */
+/** How many levels of an invitation tree are followed upwards. New trees are shallower; an import may have longer chains, or cycles. */
 const MAX_DEPTH = 32;
 
 /** How much of a table one account uses, in the table's own unit. */
@@ -73,32 +73,32 @@ export class OwnBudgets implements Table<OwnBudget> {
   }
 }
 
-/** Whose budget an account uses. */
+/** The account whose budget this account uses: the owner for a bot or webhook without its own budget, otherwise itself. */
 export function payerOf(state: ChatState, key: PersonKey): PersonKey {
   const person = state.people.get(key);
   return (person && isBot(person) && !state.table(OwnBudgets).has(key) && person.inviter) || key;
 }
 
-/** Whether the configuration exempts an account or its payer from the limits of one person. */
+/** Whether the configuration exempts an account, or the account whose budget it uses, from per-person limits. */
 export function isExempt(state: ChatState, key: PersonKey): boolean {
   return state.isUnlimited(key) || (!state.isLegacy && state.isUnlimited(payerOf(state, key)));
 }
 
-/** All accounts that share a budget with this one, the payer first. Removed bots are among them, as their files and rooms stay. */
+/** All accounts that share a budget with this one, its holder first. Removed bots are included, as their files and rooms remain. */
 export function accountsOf(state: ChatState, key: PersonKey): readonly PersonKey[] {
   if (state.isLegacy) return [key];
   const payer = payerOf(state, key);
   return [payer, ...[...state.botsOf(payer)].filter((bot) => !state.table(OwnBudgets).has(bot))];
 }
 
-/** The same without the payer. */
+/** The bots and webhooks that share a budget with this account: `accountsOf` without the budget's holder. */
 export function botsInBudget(state: ChatState, key: PersonKey): readonly PersonKey[] {
   return accountsOf(state, key).slice(1);
 }
 
 /**
- * The sessions that count together with this account's: a person's own, or those of all bots of a budget. The owner is counted
- * apart, so that their bots cannot lock them out.
+ * The sessions that share a session limit with this account: a person's own, or those of all bots in one budget. The owner is
+ * counted separately, so that their bots cannot lock them out.
  */
 export function sessionsInPool(state: ChatState, key: PersonKey): readonly Session[] {
   if (state.isLegacy || payerOf(state, key) === key) return state.sessionsOf(key);
@@ -125,7 +125,7 @@ export function pathToRoot(state: ChatState, key: PersonKey): readonly PersonKey
 
 /**
  * A person and everybody whom they invited, directly or through others, in any order.
- * @param isFollowed false leaves out a whole branch. By default those that belong to another tree are left out
+ * @param isFollowed returning false skips an invitee's whole branch. By default, invitees who belong to another tree are skipped
  */
 export function treeOf(
   state: ChatState,
@@ -154,21 +154,21 @@ export function invitationsLeft(state: ChatState, key: PersonKey): number {
   return left;
 }
 
-/** A table of the cluster that all people share. */
+/** A cluster-wide table whose limited capacity all people share. */
 export interface SharedTable {
   /** Completes `… use too much of the cluster's …`. */
   readonly name: string;
-  /** Of a refusal. */
+  /** The refusal code to use when the table is too full. */
   readonly code: RefusalCode;
   readonly capacity: number;
-  /** By all accounts together, including what is only reserved. */
+  /** The usage of all accounts together, including capacity that is only reserved. */
   readonly used: number;
   readonly usedBy: UsedBy;
 }
 
 /**
- * Refuses an account more of a table if its invitation tree would then hold more than it leaves free.
- * The limits of one person and of the table itself are not checked here.
+ * Refuses `needed` more units of a table if the account's invitation tree would then hold more than the table has free. The
+ * per-person limit and the table's capacity are not checked here.
  */
 export function refuseTreeShare(
   { state, work }: { readonly state: ChatState; readonly work: Work },

@@ -1,4 +1,4 @@
-/** What many commands check first: whether somebody is in a room, may enter or found it, and may post there. */
+/** Preconditions shared by many commands: whether a person is in a room, may enter or create it, and may post there. */
 
 import type { Application } from './application';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeShare, totalOf } from './budgets';
@@ -13,22 +13,22 @@ import type { ChatState } from './state';
 import { excerpt } from './text';
 import { mayRead } from './visibility';
 
-/** How many operators a refusal names, at most. */
+/** The maximum number of moderators that a refusal names. */
 const MAX_NAMED = 4;
 
-/** The room with this name, if the person is in it. For a hook, any name means its room. */
+/** The room with this name, if the person is in it. For a webhook, any name resolves to its only room. */
 export function roomOf(state: ChatState, { rooms, role }: Person, name: string): EditableRoom | undefined {
   const key = (role === 'hook' ? rooms.keys().next().value : state.roomNamed(name)?.key) ?? '';
   return rooms.has(key) ? state.editRoom(key) : undefined;
 }
 
-/** The same, or the conversation that `@nick` means, if it has begun. */
+/** The room with this name if the person is in it, or their existing conversation named `@nick`. */
 export function roomOrConversation(state: ChatState, person: Person, name: string): Room | undefined {
   const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
   return room && (isConversation(room.key) || person.rooms.has(room.key)) ? room : undefined;
 }
 
-/** The index of the line that a command names, if the room keeps it. 0 names the last one. */
+/** Resolves the message index in a command, where 0 means the latest. Refuses if the room has no such message, or no longer keeps it. */
 export function lineIn(room: Room, name: string, index: number): number | Refusal {
   const found = index || room.lines;
   if (found === 0 || found > room.lines) return noSuchLine(room, name, found || 1);
@@ -40,7 +40,7 @@ export function noSuchLine({ lines }: Pick<Room, 'lines'>, name: string, index: 
   return { code: 'no-such-line', message: `${excerpt(name)} has ${lines} lines so far; there is no line ${index}` };
 }
 
-/** The room that a query names, if whoever asks may read it. */
+/** The room that a query names, if the sender may read it. */
 export function readableRoom({ state, person, name }: Asking): Room | undefined {
   const key = state.resolveRoom(person, name);
   return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
@@ -61,17 +61,17 @@ export function nameTaken(name: string): Refusal {
   return { code: 'room-exists', message: `the name #${name} is taken; choose another one` };
 }
 
-/** Scripts may still post to an earlier name of a room. So only those who run that room can give the name to another one. */
+/** Scripts may still post to a room's former name, so only those who may rename that room can give the name to another room. */
 export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
   return requireKeeper(state, holder, key, '') && nameTaken(name);
 }
 
-/** The key for a new room with this name. One that was renamed or deleted may have the plain one. */
+/** The key for a new room: its case-folded name, plus the log position if a renamed or deleted room already has that key. */
 export function newRoomKey({ roomsByKey, position }: ChatState, name: string): string {
   return roomsByKey.has(fold(name)) ? `${fold(name)}#${position}` : fold(name);
 }
 
-/** Refuses a new room or conversation if its founder has used up their share, or the cluster is full. */
+/** Refuses a new room or conversation if its creator has used up their quota, or the cluster is full. */
 export function refuseRoom(application: Application, key: string, founder: Person): Refusal | undefined {
   const { state } = application;
   const { roomsByKey, limits } = state;
@@ -84,7 +84,8 @@ export function refuseRoom(application: Application, key: string, founder: Perso
     const message = `${who} have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }
-  // Anybody can be many guests, so all of them together get only half. Operators can always reach people.
+  // One user can create many anonymous users, so these get only half the capacity. Admins are exempt, so they can always reach
+  // people.
   const most = founder.role === 'guest' ? Math.floor(limits.rooms / 2) : limits.rooms;
   if (roomsByKey.size >= most && !state.isOperator(founder.key))
     return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };
@@ -97,14 +98,14 @@ export function refuseRoom(application: Application, key: string, founder: Perso
   });
 }
 
-/** How a refusal calls the accounts that share a budget with the one that is refused. */
+/** The subject of a refusal about a shared budget: "you", "you and your bots", or "bob and their bots". */
 export function budgetName(state: ChatState, key: PersonKey): string {
   if (accountsOf(state, key).length === 1) return 'you';
   const payer = payerOf(state, key);
   return payer === key ? 'you and your bots' : `${state.nickOf(payer)} and their bots`;
 }
 
-/** Refuses a bot one more room if the bots of its budget are in too many together. @param key of the bot, or of the owner of a new one */
+/** Refuses one more room if the bots that share a budget are in too many in total. @param key of the bot, or of a new bot's owner */
 export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal | undefined {
   const max = BOTS_FACTOR * state.limits.roomsPerPerson;
   const memberships = totalOf(botsInBudget(state, key), (bot) => state.people.get(bot)?.rooms.size ?? 0);
@@ -116,7 +117,7 @@ export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal |
   };
 }
 
-/** Who is not in an invite-only room, and may join it: its operators, then whoever is invited. */
+/** The people who may join an invite-only room and are not in it yet: its moderators first, then its invitees. */
 export function invitedTo({ people }: ChatState, { key, rules, operators, invited }: Room): readonly PersonKey[] {
   if (!rules.includes('invite-only')) return [];
   return [...new Set([...operators, ...invited])].filter((one) => {
@@ -125,18 +126,18 @@ export function invitedTo({ people }: ChatState, { key, rules, operators, invite
   });
 }
 
-/** Whether a person who is not in a room may join it. Operators of the cluster always may. */
+/** Whether a person who is not in a room may join it. Admins always may. */
 export function mayEnter(state: ChatState, room: Room, key: PersonKey): boolean {
   if (!room.rules.includes('invite-only') || state.isOperator(key)) return true;
   return invitedTo(state, room).includes(key);
 }
 
-/** The operators of a room who were neither removed nor forgotten. */
+/** The moderators of a room who were neither removed nor forgotten. */
 function operatorsOf({ people }: ChatState, { operators }: Room): readonly PersonKey[] {
   return operators.filter((one) => (people.get(one)?.state ?? 'removed') !== 'removed');
 }
 
-/** Like `requireOperator`, for what is too grave to leave to everybody in a room without operators. */
+/** Requires a moderator or an admin, for drastic actions. Unlike the usual check, a room without moderators requires an admin. */
 export function requireOwner(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   const isOrphan = operatorsOf(state, room).length === 0;
   return isOrphan
@@ -144,14 +145,14 @@ export function requireOwner(state: ChatState, room: Room, key: PersonKey, what:
     : requireOperator(state, room, key, what);
 }
 
-/** Who may rename, archive or delete a room. One that new people start in belongs to the cluster. */
+/** Checks the right to rename, archive or delete a room: moderators and admins have it, but only admins for an auto-join room. */
 export function requireKeeper(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   return room.rules.includes('auto-join')
     ? requireClusterOperator(state, key, what)
     : requireOwner(state, room, key, what);
 }
 
-/** In a room without operators everybody may. @param what completes `only operators of #lobby may …` */
+/** Requires a moderator or an admin, unless the room has no moderators. @param what the action, which completes the refusal's `… may` */
 export function requireOperator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   const present = operatorsOf(state, room);
   if (present.length === 0 || present.includes(key) || state.isOperator(key)) return undefined;
@@ -165,7 +166,7 @@ export function refuseInRoom(application: Application, key: PersonKey, room: Edi
   return requireVoice(application.state, room, key) ?? refusePosting(application, key, [room.key]);
 }
 
-/** Says why a person cannot post in this room although they can elsewhere; undefined: they can. */
+/** Refuses a post because of this room's settings: the room is archived or moderated, or the person is muted in it. */
 export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
   const { name, quiet, rules, operators, speakers } = room;
   if (quiet.length === 0 && rules.length === 0) return undefined;
@@ -188,34 +189,34 @@ export function refusePosting(application: Application, key: PersonKey, rooms: I
 }
 
 /**
- * Refuses everybody who is not an operator.
- * @param what completes `only operators may …`
+ * Refuses everybody who is not an admin.
+ * @param what the action, which completes the refusal's `… may`
  */
 export function requireClusterOperator(state: ChatState, key: PersonKey, what: string): Refusal | undefined {
   if (state.isOperator(key)) return undefined;
   return { code: 'not-operator', message: `only operators of the cluster may ${what}` };
 }
 
-/** Whether this is a bot or a hook that the person owns. Operators may run all of them. */
+/** Whether the person may manage this bot or webhook: its owner and admins may. */
 export function mayRun(state: ChatState, { key }: Person, bot: Person): boolean {
   return isBot(bot) && (bot.inviter === key || state.isOperator(key));
 }
 
-/** Refuses one more person if the cluster is full. Anybody can be many guests, so they get only half of it. */
+/** Refuses one more person if the cluster is full. One user can create many anonymous users, so these get only half the capacity. */
 export function refuseNewPerson({ people, limits }: ChatState, isGuest: boolean): Refusal | undefined {
   if (people.size < (isGuest ? limits.people / 2 : limits.people)) return undefined;
   const what = isGuest ? 'too full for guests' : `full: it allows ${limits.people} people`;
   return { code: 'too-many-people', message: `the cluster is ${what}; an operator can raise limits.clients` };
 }
 
-/** Refuses the hash of a new code if it is none, or somebody has it already. */
+/** Refuses the hash of a new one-time code if it is malformed or already in use. */
 export function refuseCode(state: ChatState, code: string): Refusal | undefined {
   return CODE_HASH.test(code) && !state.hasCode(code)
     ? undefined
     : { code: 'bad-code', message: 'this code cannot be used' };
 }
 
-/** Says why a person cannot post at all; undefined: neither the person nor their owner is muted. */
+/** Refuses a post if the person, or the owner of this bot, is muted in the whole chat. */
 export function refuseMuted(state: ChatState, key: PersonKey): Refusal | undefined {
   const muted = state.people.get(key)?.muted;
   if (muted) return { code: 'muted', message: `you are muted by ${muted}` };
@@ -223,7 +224,7 @@ export function refuseMuted(state: ChatState, key: PersonKey): Refusal | undefin
   return owner?.muted ? { code: 'muted', message: `your owner, ${owner.nick}, is muted` } : undefined;
 }
 
-/** undefined: this is no bot or hook. */
+/** The owner of a bot or webhook; undefined for any other account. */
 function ownerOf({ people }: ChatState, key: PersonKey): Person | undefined {
   const person = people.get(key);
   return person && isBot(person) ? people.get(person.inviter) : undefined;

@@ -1,6 +1,6 @@
 /**
- * What the log contains: the value of each round is a batch of entries and a time. Most entries are groups of commands, which
- * people and bots send. Each command is described by its feature (features/).
+ * The contents of the log. The value of each Paxos round is a batch of entries and a time. Most entries are groups of commands,
+ * which people and bots send. Each command is declared by its feature (features/).
  */
 
 import {
@@ -43,9 +43,9 @@ import { Texts } from './text';
 const OF_FEATURES = numbered(FEATURES.map(({ commands }): readonly FeatureCommand[] => commands));
 type FeatureCommand = (typeof FEATURES)[number]['commands'][number];
 
-/** A command of a feature, with a `say` for each line. */
+/** A feature's command as clients create it: one `say` per message, not batched. */
 export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Lines>;
-/** What a consumer can answer with. None of these causes more than one event. */
+/** The commands that a consumer may send as replies in an `advance`. Each causes at most one event. */
 export const ANSWERS = ['say', 'direct', 'react', 'edit', 'delete', 'topic'] as const;
 export type AnswerCommand = Extract<PlainCommand, { readonly type: (typeof ANSWERS)[number] }>;
 
@@ -63,7 +63,7 @@ const Once = describeOnce(
 const Advance = describeAdvance(
   withSay(OF_FEATURES, (type) => ANSWERS.some((one) => one === type)) as Schema<AnswerCommand>,
 );
-/** The commands that carry others are those of no feature, and have the numbers from here on. */
+/** `once` and `advance` wrap other commands and belong to no feature. Their wire numbers start here. */
 const CARRIERS_FROM = 10_000;
 const COMMANDS = new Map<number, FeatureCommand | typeof Once | typeof Advance>([
   ...OF_FEATURES,
@@ -75,18 +75,18 @@ const COMMANDS = new Map<number, FeatureCommand | typeof Once | typeof Advance>(
 export const GroupCommand = numberedUnion(COMMANDS);
 export type GroupCommand = Of<typeof GroupCommand>;
 
-/** What a person or a bot asks for. Its place in a group gives it a sequence number within its session. */
+/** A request by a person or a bot. Its position in a group determines its sequence number within the session. */
 export type Command = Of<typeof Say> | Exclude<GroupCommand, Lines>;
-/** As on the wire, but with a `say` for each line. */
+/** The schema of a single command: like `GroupCommand`, but with one `say` per message instead of a batch. */
 export const Command = withSay(COMMANDS, () => true) as Schema<Command>;
 
 export type CommandOf<Type extends Command['type']> = Extract<Command, { readonly type: Type }>;
 
-/** The commands that programs send as they are. */
+/** The commands that programs may send directly, through `--json` or the library. */
 export type PublicCommand = Extract<FeatureCommand, { readonly isPublic: true }>;
 export const PUBLIC_COMMANDS = GroupCommand.members.filter((one): one is PublicCommand => one.isPublic);
 
-/** The commands that this one carries, or else itself. */
+/** Unwraps `once` and `advance` to the commands inside them. Any other command is returned as is. */
 export function carriedBy<One extends Command | GroupCommand>(
   command: One,
 ): readonly (Exclude<One, { readonly type: 'once' | 'advance' }> | PlainCommand)[] {
@@ -94,7 +94,7 @@ export function carriedBy<One extends Command | GroupCommand>(
   return command.type === 'advance' ? command.answers : [command as never];
 }
 
-/** Whether a command was refused only because it lacks `confirmed`. The message then says what it would do. */
+/** Whether a command was refused only because `confirmed` was not set. The refusal then describes what the command would do. */
 export function asksForConfirmation(code: string): boolean {
   return code === 'deletes-lines' || code === 'needs-confirmation';
 }
@@ -109,7 +109,7 @@ export function countOfAll(commands: readonly GroupCommand[]): number {
   return commands.reduce((sum, command) => sum + countOf(command), 0);
 }
 
-/** Turns commands into those of a group: consecutive lines for one room become one command. */
+/** Converts commands to their wire form: consecutive messages for one room are batched into one command. */
 export function toGroupCommands(commands: readonly Command[]): readonly GroupCommand[] {
   const together: GroupCommand[] = [];
   let texts: string[] = [];
@@ -135,9 +135,9 @@ export function toGroupCommands(commands: readonly Command[]): readonly GroupCom
 export const Group = checked(
   typed('group', {
     session: SessionId,
-    /** The sequence of the first command, or of its first text. Sequences of a session start at 1. */
+    /** The sequence number of the first command, or of its first message. A session's sequence numbers start at 1. */
     firstSeq: countFrom(1, Number.MAX_SAFE_INTEGER - MAX_GROUP_COMMANDS),
-    /** The client has the outcomes up to this sequence, so servers can drop them. Below `firstSeq`. */
+    /** The client has the outcomes up to this sequence number, so servers can drop them. Always below `firstSeq`. */
     settled: count,
     commands: listOf(GroupCommand, MAX_GROUP_COMMANDS),
   }),
@@ -151,7 +151,7 @@ export type Group = Of<typeof Group>;
 
 const ABOUT_LINE = new Set<string>(GroupCommand.members.flatMap((one) => ('isAboutLine' in one ? [one.type] : [])));
 
-/** The lines of which the commands of a group need to know who wrote them. */
+/** The messages whose authors the server must look up in the history before it proposes this group. */
 export function linesAskedBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {
   return commands.flatMap(carriedBy).flatMap((one) => (ABOUT_LINE.has(one.type) && 'index' in one ? [one] : []));
 }
@@ -160,7 +160,7 @@ const SINCE = new Map<string, number | undefined>(
   GroupCommand.members.map((one) => [one.type, 'since' in one ? one.since : undefined]),
 );
 
-/** The protocol version that the log must have switched on for this group; 0 for any. */
+/** The minimum protocol version that the log must have enabled to accept this group; 0 for any. */
 export function versionNeededBy({ commands }: Group): number {
   return commands.flatMap(carriedBy).reduce((needed, { type }) => Math.max(needed, SINCE.get(type) ?? 0), 0);
 }
@@ -168,42 +168,39 @@ export function versionNeededBy({ commands }: Group): number {
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
 const Birth = typed('birth', {
   id: checked(BirthId, isBorn, 'a birth id that is not complete'),
-  /** The restored folders that begin the log, as their tickets call them. */
+  /** After a restore: the IDs of the data folders that start the log, as in the `disk` field of their tickets. */
   disks: optional(listOf(textLike(ID, 'the name of a folder'), MAX_MEMBERS)),
-  /** Who may come in, so that this holds from the first session on. */
+  /** The initial access rules, so that they apply from the very first session. */
   access: optional(AccessRules),
 });
 
 /**
- * A session that is no chat, and what it makes of a device that the log does not know.
- * - `reading`: nobody. It may only read.
- * - `command`: the same, unless it is the device of the first operator.
- * - `passer-by`: a guest, even in an open cluster without other guests: whoever has the key file could be a member there.
+ * The purpose of a session that is not for chatting. It decides how an unknown device is treated.
+ * - `reading`: it gets no account, and may only read.
+ * - `command`: the same, unless it is the device of the first admin.
+ * - `passer-by`: it becomes an anonymous user. An open cluster always allows that, as the key file would admit it as a member.
  */
 export const Visit = oneOf(['reading', 'command', 'passer-by']);
 export type Visit = Of<typeof Visit>;
 
-/**
- * Opens or resumes a session when a client attaches to a server. This is in the log, so all servers know who serves
- * it.
- */
+/** Opens or resumes a session when a client connects to a server. It is in the log so that all servers know which one serves it. */
 const Open = typed('open', {
   session: SessionId,
   /** The device's key. The client has proved that it owns it. */
   key: PersonKey,
-  /** What the device calls itself. */
+  /** The display name of the device. */
   device: Name,
-  /** The hash of the code with which a new device joins its person; '' for none. */
+  /** The hash of the one-time code that adds a new device to an account; '' for none. */
   code: text,
-  /** For a new person. */
+  /** The requested nick, used if a new person is created. */
   nick: Name,
-  /** Whether the person must have this nick: whoever has another one is refused. */
+  /** Whether the device must belong to the person with `nick`. If it belongs to somebody else, the session is refused. */
   named: flag,
-  /** Whether a new person is only a guest, and forgotten soon after leaving. */
+  /** Whether a new person is created as an anonymous user, who is forgotten soon after leaving. */
   guest: flag,
   /** The server that serves the session from now on. */
   server: count,
-  /** Different for each attachment of a session. The first 8 characters identify the server process. */
+  /** The ID of this assignment of the session to a server, new for each one. Its first 8 characters identify the server process. */
   attachment: text,
   /** Whether the session must exist already: it is refused if it has ended, instead of opened as a new one. */
   resume: flag,
@@ -212,7 +209,7 @@ const Open = typed('open', {
 });
 export type Open = Of<typeof Open>;
 
-/** A server says that these sessions are attached to it, though the log has them as offline. */
+/** A server reports that these sessions are connected to it, although the log has them as offline. */
 const Touch = typed('touch', { server: count, sessions: listOf(SessionId, MAX_TOUCH_SESSIONS) });
 export type Touch = Of<typeof Touch>;
 
@@ -228,23 +225,22 @@ export const Entry = union(
   Touch,
   Detach,
   /**
-   * Housekeeping: ends sessions that were offline too long, forgets guests and unused
-   * invitations, and deletes what rooms need not keep. It is in the log so that all servers do it at the same place, by the log's
-   * time.
+   * Housekeeping: ends sessions that were offline too long, forgets anonymous users and unused invitations, and applies room
+   * retention. It is a log entry so that all servers do it at the same position, and by the log's clock.
    */
   typed('sweep', {}),
   /** Sets the limits from here on. The leader proposes those of its configuration. */
   typed('limits', { limits: ChatLimits }),
-  /** Sets who may come in, from the leader's configuration. */
+  /** Sets the access rules. The leader proposes those of its configuration. */
   typed('access', { rules: AccessRules }),
-  /** Switches on what is new in a version of the protocol. All members speak it. */
+  /** Enables the new features of a protocol version, once all servers of the cluster support it. */
   typed('version', { version: count }),
   typed('members', { change: MemberChange }),
-  /** It counts only while the audit room has so many lines. It adds one there, so a late copy does nothing. */
+  /** Applied only if the audit room has exactly `audited` messages. Applying it adds one, so a late duplicate is ignored. */
   typed('rescue', { rescue: Rescue, audited: count }),
-  /** A group, and the lines that its commands are about, as its server has found them after the erasure at round `erasedAt`. No client can send this. */
+  /** A group plus the messages that it refers to, looked up by its server after the erasure at round `erasedAt`. Clients cannot send it. */
   typed('checked', { group: Group, lines: listOf(CheckedLine, MAX_GROUP_COMMANDS), erasedAt: count }),
-  /** After this round every server erases all that was deleted so far (erasure.ts). */
+  /** After this round, every server erases from disk everything that was deleted so far (erasure.ts). */
   typed('erase', {}),
   Piece,
   Expire,
@@ -254,12 +250,9 @@ export type Entry = Of<typeof Entry>;
 
 /** The log's time, in milliseconds. */
 export interface LogTime {
-  /** Since the epoch, by most servers' clocks. Dates the lines. Goes back if those clocks are put back. */
+  /** Wall-clock time by the majority of servers, used to timestamp messages. It goes backwards if their clocks are set back. */
   readonly time: number;
-  /**
-   * The log's steady clock, which measures all durations. It starts at `time`, never goes back, and is not affected
-   * by wrong clocks.
-   */
+  /** The log's monotonic clock, used for all durations. It starts at `time`, never goes back, and is not affected by wrong clocks. */
   readonly steady: number;
 }
 

@@ -1,4 +1,4 @@
-/** Finds out who opens a session, from the key of the device and its code. It changes nothing; apply-open.ts admits them. */
+/** Identifies who opens a session, from the device's key and its one-time code. It changes no state; apply-open.ts admits the person. */
 
 import type { AccessRules } from './access';
 import type { Open } from './commands';
@@ -18,9 +18,9 @@ const BAD_CODE: Refusal = {
 };
 
 /**
- * - `known`: a person of the chat, by one of their devices or by a code that lets a new device join them.
- * - `new`: an unknown device that becomes a new person.
- * - `reader`: an unknown device that stays nobody, and may only read.
+ * - `known`: an existing person, identified by one of their devices or by a code that adds a new device to them.
+ * - `new`: an unknown device for which a new person is created.
+ * - `reader`: an unknown device that gets no account, and may only read.
  */
 export type Identity =
   | { readonly kind: 'known'; readonly person: Person }
@@ -32,7 +32,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   const owner = state.people.get(state.personOf(open.key));
   const invited = state.invitedBy(open.code, state.steady);
   if (owner && invited && owner !== invited) return otherPerson(owner);
-  // A device that has used its code may repeat it.
+  // A device that is already registered may send its used code again, for example in a retry.
   const person = invited ?? (owner && hasDevice(owner, open.key) ? owner : undefined);
   if (person) return owner && !mayStay(state.access, owner) ? NO_GUESTS : { kind: 'known', person };
   if (open.code !== '') return BAD_CODE;
@@ -42,7 +42,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   return onlyReads(state, open) ? { kind: 'reader' } : { kind: 'new', role: isGuest(open) ? 'guest' : 'member' };
 }
 
-/** Whether the client has asked for this person, or for nobody in particular. They may have taken another nick since. */
+/** Whether the client asked for this person, or for nobody in particular. A former nick matches too, unless somebody else has it now. */
 export function isMeant({ nicks }: ChatState, { key, formerNicks }: Person, { named, nick }: Open): boolean {
   const holder = nicks.holderOf(nick);
   return !named || (holder === undefined ? formerNicks.some((one) => fold(one) === fold(nick)) : holder === key);
@@ -60,7 +60,7 @@ function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
   return { code: 'device-removed', message: `this is no longer a device of ${nick}; ${advice}` };
 }
 
-/** Says why a device that the log does not know cannot come in without a code. */
+/** Refuses an unknown device that has no code, unless the access rules let it in. */
 function refuseStranger(state: ChatState, open: Open): Refusal | undefined {
   const { access } = state;
   if (isGateway(state, open)) return undefined;
@@ -81,12 +81,12 @@ export function cameAs({ visit }: Open): Person['cameAs'] {
   return visit === undefined || visit === 'reading' ? 'chat' : visit;
 }
 
-/** Whether a device that the log does not know stays nobody. */
+/** Whether an unknown device gets a read-only session instead of an account. */
 function onlyReads(state: ChatState, { visit, key }: Open): boolean {
   return visit === 'reading' || (visit === 'command' && !state.isFirstOperator(key));
 }
 
-/** Whether a gateway comes to send pushes. It stays nobody. */
+/** Whether this is a gateway that connects to send push notifications. It gets no account. */
 export function isGateway({ access }: ChatState, { visit, key }: Open): boolean {
   return visit === 'reading' && key === access.doorKey;
 }

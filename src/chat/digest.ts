@@ -15,7 +15,7 @@ export class Digest {
     return this.a >>> 0;
   }
 
-  /** The lower 32 bits of a whole number. */
+  /** Adds the lower 32 bits of an integer. */
   word(word: number): this {
     this.a = nextA(this.a, word);
     this.b = nextB(this.b, word);
@@ -42,7 +42,7 @@ export class Digest {
   bytes(value: Uint8Array): this {
     const [view, end] = [dataViewOf(value), value.length];
     this.word(end);
-    // Four bytes at a time, and in local variables: most of the input is lines.
+    // Four bytes at a time and in local variables, for speed: most of the input is message text.
     let a = this.a | 0;
     let b = this.b | 0;
     let at = 0;

@@ -1,21 +1,21 @@
 /**
- * Recognizes a log that was put back to an older copy while clients were away. It still has its birth id, and may
- * have grown past a client's position again, so positions alone do not show it.
+ * Detects a log that was rolled back to an older copy while clients were away. Such a log keeps its log ID, and may have grown
+ * past a client's position again, so positions alone do not reveal the rollback.
  *
- * An epoch begins when a new server process opens its first session. After servers were put back, they start as new
- * processes, and nobody can post without a session. So everything after the copy is in new epochs. A client remembers
- * the epoch of its position and sends both when it reconnects. (Kafka's consumers do the same: KIP-320.)
+ * An epoch begins when a new server process opens its first session. After a rollback, servers start as new processes, and nobody
+ * can post without a session, so everything after the copy is in new epochs. A client remembers the epoch of its position and
+ * sends both when it reconnects. (Kafka's consumers do the same: KIP-320.)
  */
 import { count, type Of, record, text } from '../lib/schema';
 import { Name } from './ids';
 
 /** What a client has seen of the log, for comparison when it reconnects. */
 export const seen = {
-  /** The last position; 0 for none. */
+  /** The position of the last event that the client saw; 0 for none. */
   position: count,
   /** The epoch of that position; '' if the client does not know it. */
   epoch: Name,
-  /** The client knows that all its commands up to this sequence are in the log. */
+  /** The client has acknowledgements for all its commands up to this sequence number. */
   settled: count,
 };
 export type Seen = Of<typeof Seen>;
@@ -29,11 +29,11 @@ export const Epoch = record({
 });
 export type Epoch = Of<typeof Epoch>;
 
-/** Where a log ends: its last position, and the epoch of that. */
+/** The end of a log: its last position, and the epoch that contains that position. */
 export const Tip = record({ position: count, epoch: Epoch });
 export type Tip = Of<typeof Tip>;
 
-/** Enough for years of server starts. The oldest are dropped. */
+/** How many epochs are kept: enough for years of server restarts. The oldest are dropped. */
 const MAX_EPOCHS = 256;
 
 export class Epochs {
@@ -54,21 +54,21 @@ export class Epochs {
     return true;
   }
 
-  /** The id of the epoch that has this position; '' if unknown. */
+  /** The ID of the epoch that contains this position; '' if unknown. */
   at(position: number): string {
     return this.list.findLast(({ from }) => from <= position)?.id ?? '';
   }
 
-  /** @param position the log's last one @returns undefined if no epoch has it */
+  /** @param position the log's last position @returns undefined if no known epoch contains it */
   tipAt(position: number): Tip | undefined {
     const epoch = this.list.findLast(({ from }) => from <= position);
     return epoch && { position, epoch };
   }
 
   /**
-   * Whether another log of the same birth has other events than this one.
+   * Whether another log with the same log ID has diverged from this one, judging by its tip.
    * @param end this log's last position
-   * @returns undefined if that cannot be told from here. Then the other log can tell, from this one's tip
+   * @returns undefined if this side cannot decide. The other side then can, from this log's tip
    */
   forksFrom({ position, epoch }: Tip, end: number): boolean | undefined {
     const common = Math.min(position, end);

@@ -1,23 +1,23 @@
 /**
- * What was deleted, and has to be erased from the files of the servers (ADR 37). The state collects it. An entry `erase` hands all of
- * it to the history, which hides it from readers until the volumes are written again.
+ * Tracks deleted data that must still be erased from the servers' disks (ADR 37). The state collects deletions. An `erase` entry
+ * hands them all to the history, which hides the data from readers until the affected segments are rewritten.
  */
 
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { keyOfFile } from './attachments';
 import { MAX_UNERASED } from './limits';
 
-/** The last event that a room has deleted, and the index of the last line up to there. */
+/** How far a room's history is deleted: the position of the last deleted event, and the index of the last deleted message. */
 const Floor = record({ position: count, index: count });
 export type Floor = Of<typeof Floor>;
 
-/** `by`: the number of whoever deleted it. */
+/** `by`: the number of the person who deleted the message. */
 const DeletedLine = record({ room: text, index: count, position: count, by: count });
 type DeletedLine = Of<typeof DeletedLine>;
 const MovedFloor = record({ room: text, from: Floor, to: Floor });
 export type MovedFloor = Of<typeof MovedFloor>;
 
-/** Its pieces have positions above `after`. */
+/** A deleted file. All its chunks have positions above `after`. */
 const DeletedFile = record({ number: count, after: count });
 type DeletedFile = Of<typeof DeletedFile>;
 
@@ -26,34 +26,34 @@ const ANY_NUMBER = Number.POSITIVE_INFINITY;
 export const StoredErasure = record({
   lines: listOf(DeletedLine, ANY_NUMBER),
   floors: listOf(MovedFloor, ANY_NUMBER),
-  /** All that these people wrote, up to a position. */
+  /** People whose content is erased entirely, each up to the position `through`. */
   authors: listOf(record({ author: count, through: count }), ANY_NUMBER),
   files: listOf(DeletedFile, ANY_NUMBER),
   hasCopies: flag,
 });
 export type StoredErasure = Of<typeof StoredErasure>;
 
-/** Where the log has last had an entry `erase` with something to do. */
+/** The last `erase` entry in the log that had anything to erase. */
 export const LastErasure = record({
-  /** The round after that entry; 0: there was none. */
+  /** The round after the `erase` entry; 0 if there was none. */
   round: count,
-  /** It covers all that was deleted up to this position. */
+  /** The erasure covers everything that was deleted up to this position. */
   position: count,
-  /** On the log's steady clock. */
+  /** The time of the erasure, on the log's monotonic clock. */
   steady: count,
 });
 export type LastErasure = Of<typeof LastErasure>;
 export const NEVER_ERASED: LastErasure = { round: 0, position: 0, steady: 0 };
 
 export class Erasure {
-  /** By room and index. */
+  /** The deleted messages, by room key and index. */
   private readonly linesByRoom = new Map<string, Map<number, DeletedLine>>();
   private readonly countsByDeleter = new Map<number, number>();
   lineCount = 0;
   private readonly floorsByRoom = new Map<string, MovedFloor>();
   private readonly authors = new Map<number, number>();
   private readonly filesByKey = new Map<string, DeletedFile>();
-  /** The log has got a late copy of commands, or a late edit. That may have a text that was erased before. */
+  /** Whether the log received a late duplicate command or a late edit, which may contain text that was already erased. */
   hasCopies = false;
 
   constructor(stored?: StoredErasure) {
@@ -64,7 +64,7 @@ export class Erasure {
     this.hasCopies = stored?.hasCopies ?? false;
   }
 
-  /** A copy that later changes leave alone. */
+  /** A copy for snapshots, which later changes do not affect. */
   get stored(): StoredErasure {
     const authors = Array.from(this.authors, ([author, through]) => ({ author, through }));
     return { lines: this.lines, floors: this.floors, authors, files: this.files, hasCopies: this.hasCopies };
@@ -94,7 +94,7 @@ export class Erasure {
     return this.lineCount + this.floorsByRoom.size + this.filesByKey.size === 0 && !this.hasAuthors && !this.hasCopies;
   }
 
-  /** How many of the lines a person has deleted. @param by their number */
+  /** How many of the pending message deletions a person made. @param by the person's number */
   countOf(by: number): number {
     return this.countsByDeleter.get(by) ?? 0;
   }
@@ -119,7 +119,7 @@ export class Erasure {
     this.filesByKey.set(keyOfFile(number), { number, after });
   }
 
-  /** @param key that its pieces have in the history */
+  /** @param key the key under which the history stores the file's chunks (`keyOfFile`) */
   hasFile(key: string): boolean {
     return this.filesByKey.has(key);
   }
@@ -128,17 +128,17 @@ export class Erasure {
     return this.linesByRoom.get(room)?.has(index) ?? false;
   }
 
-  /** Whether any event of a room may change. */
+  /** Whether this erasure may affect any event of the room. */
   concerns(room: string): boolean {
     return this.hasAuthors || this.linesByRoom.has(room) || this.floorsByRoom.has(room);
   }
 
-  /** The floor that a room has now, if it has moved. */
+  /** The point up to which this erasure deletes the room's history; undefined if that point has not moved. */
   floorOf(room: string): Floor | undefined {
     return this.floorsByRoom.get(room)?.to;
   }
 
-  /** Up to which position all that this author wrote is erased; 0 if nothing is. */
+  /** The position up to which everything by this author is erased; 0 if nothing is. */
   erasedThrough(author: number): number {
     return this.authors.get(author) ?? 0;
   }

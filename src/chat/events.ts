@@ -1,6 +1,4 @@
-/**
- * The results of a batch: events, which members of a room see, and the outcome of each command. Also runs of events.
- */
+/** The results of applying a batch: events, which a room's members see, and each command's outcome. Also helpers for runs of events. */
 import { count, flag, type Of, optional, record, text } from '../lib/schema';
 import type { Erasure } from './erasure';
 import { type PersonKey, SessionId } from './ids';
@@ -20,54 +18,54 @@ export type Happening = (DeclaredEvents extends { readonly all: infer All } ? Al
   readonly target?: number | undefined;
 };
 
-/** One event in one room. Never changes. */
+/** One event in one room. Immutable. */
 export interface ChatEvent {
   readonly kind: Happening['kind'] | 'unknown';
-  /** Its number among all events of the log: 1, 2, 3, … without a gap. */
+  /** The event's number among all events of the log: 1, 2, 3, … without a gap. */
   readonly position: number;
   readonly round: number;
-  /** Milliseconds since the epoch. Earlier than that of the previous event if most servers' clocks were put back. */
+  /** Milliseconds since the epoch. May be earlier than the previous event's time if most servers' clocks were set back. */
   readonly time: number;
   /** The room's name, or the key of a conversation (see rooms.ts). */
   readonly room: string;
-  /** The number of a line in its room: 1, 2, 3, … without a gap. Other events have that of the line before them. */
+  /** A message's number in its room: 1, 2, 3, … without a gap. Any other event has the index of the preceding message. */
   readonly index: number;
-  /** The session that caused it; only zeros: none did. */
+  /** The session that caused the event; all zeros if none did. */
   readonly session: SessionId;
   readonly nick: string;
-  /** The number of the person who did it; 0: nobody. If an operator did it to somebody, `nick` is that other person's. */
+  /** The person number of the actor; 0 for nobody. If an admin or moderator acted on somebody, `nick` names the person affected. */
   readonly author: number;
-  /** The sequence of the command that caused it; 0: no command did. */
+  /** The sequence number of the command that caused the event; 0 if no command did. */
   readonly seq: number;
-  /** What somebody wrote: the line, topic, new nick or reason. */
+  /** The user-written text: a message, topic, new nick or reason. */
   readonly text: string;
-  /** The index of the earlier line of its room that it is about. */
+  /** The index of the earlier message in the same room that the event refers to. */
   readonly target?: number | undefined;
-  /** What its kind describes, encoded (kinds.ts). Wire and history do not look into it. */
+  /** The fields specific to the event's kind, as JSON (kinds.ts). Opaque to the wire protocol and the history. */
   readonly details?: string | undefined;
-  /** Only in what a client gets. It names a conversation for all of its people, whatever they are called. */
+  /** The conversation's number, which is the same for all participants and survives nick changes. Set only in events sent to clients. */
   readonly conversation?: number | undefined;
-  /** Only in a line that a client gets from the history: what its author is called now, if that differs. */
+  /** The author's current nick, if it differs from `nick`. Set only in messages that a client reads from the history. */
   readonly nickNow?: string | undefined;
 }
 
 /**
- * Lines in a row of one person in one room and round, kept together because that is faster. The fields describe the
- * first line; position, index and sequence go up by one with each further line. Any other event is a run of one.
+ * Consecutive messages of one person in one room and round, batched for speed. The fields describe the first message; position,
+ * index and sequence number increase by one with each further message. Any other event is a run of length one.
  */
 export interface EventRun extends Omit<ChatEvent, 'text'> {
   readonly texts: Texts;
 }
 
 /**
- * The result of `count` commands with consecutive sequences: either all were applied, at consecutive positions, or
- * one was refused. A repeated command gets the same outcome again.
+ * The result of `count` commands with consecutive sequence numbers: either all were applied, at consecutive positions, or a
+ * single one was refused. A duplicate command gets the same outcome again.
  */
 export const Outcome = record({
   session: SessionId,
   firstSeq: count,
   count,
-  /** The round in which they were first applied. */
+  /** The round in which the commands were first applied. */
   round: count,
   /** The position of the first command's event; if it caused none, the last position before it. */
   firstPosition: count,
@@ -75,7 +73,7 @@ export const Outcome = record({
 });
 export type Outcome = Of<typeof Outcome>;
 
-/** A line of the history. `room`: its key. `author`: 0 if nobody wrote it. `isText`: it is a message, an action or a notice. */
+/** A message as looked up in the history. `room`: the room's key. `author`: 0 for nobody. `isText`: a message, action or notice. */
 export const CheckedLine = record({
   room: text,
   index: count,
@@ -97,9 +95,9 @@ export interface Opened {
   readonly session: SessionId;
   readonly server: number;
   readonly attachment: string;
-  /** The client needs all events after this position, which may be in the same round. */
+  /** The client needs all events after this position. Some of them may be in the same round. */
   readonly position: number;
-  /** The nick that was asked for. */
+  /** The nick that the client requested. */
   readonly nick: string;
   /** Why the session was not opened, or has ended in the same round. */
   readonly refusal?: Refusal;
@@ -121,18 +119,18 @@ export interface Applied {
   readonly audiences: readonly (readonly PersonKey[])[];
   readonly outcomes: readonly Outcome[];
   readonly gaps: readonly Gap[];
-  /** Sessions with commands for which the round had no room. These have no outcome yet. */
+  /** Sessions whose commands exceeded the round's work budget. Those commands have no outcome yet. */
   readonly deferred: ReadonlySet<SessionId>;
-  /** Sessions with commands whose lines have to be looked up again. These have no outcome yet, and the client sends them again. */
+  /** Sessions with commands whose target messages must be looked up again. They have no outcome yet, and the client resends them. */
   readonly stale: ReadonlySet<SessionId>;
   readonly work: { readonly total: number; readonly fanOut: ReadonlyMap<PersonKey, number> };
   readonly opened: readonly Opened[];
   readonly closed: readonly Closed[];
-  /** People who came or went, or have another nick or away text; with the nick that they had before the round. */
+  /** People whose online state, nick or away text changed, each with the nick that they had before the round. */
   readonly changed: ReadonlyMap<PersonKey, string>;
-  /** People who have changed the level of a room. All their devices are told. */
+  /** People who changed their notification level for a room. All their devices get the update. */
   readonly newLevels: ReadonlySet<PersonKey>;
-  /** What has to be erased from the files now. */
+  /** The deleted data that must now be erased from disk. */
   readonly erasure: Erasure | undefined;
 }
 
@@ -171,9 +169,9 @@ export function sliceRun<Run extends EventRun>(run: Run, from: number, to: numbe
 }
 
 /**
- * A run of lines, of which some are changed.
- * @param changeOf what changes in the line with this index; undefined: nothing
- * @returns the run itself, alone, if nothing changes
+ * Splits a run of messages so that some of them can be changed.
+ * @param changeOf returns the changes to the message with this index, or undefined for none
+ * @returns a list with just the original run if nothing changes
  */
 export function changeLines(
   run: EventRun,
@@ -214,5 +212,5 @@ function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
   };
 }
 
-/** Why a first operator is refused in the usual course of things. */
+/** The expected, harmless refusal of a request to create the first admin: the cluster already has one. */
 export const HAS_OPERATOR = 'this chat has an operator';

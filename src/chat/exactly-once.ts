@@ -1,6 +1,6 @@
 /**
- * Two commands that carry others, for programs that keep nothing themselves (ADR 44). A session already makes each command count once.
- * These do the same across sessions: `once` by a key, and `advance` by the position of a consumer.
+ * Two wrapper commands that give stateless programs exactly-once delivery (ADR 44). A session already deduplicates its own
+ * commands. These deduplicate across sessions: `once` by an idempotency key, and `advance` by the position of a consumer.
  */
 import { addCount } from '../lib/multimap';
 import {
@@ -25,30 +25,30 @@ import type { Refusal } from './refusals';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
 
-/** Made with a secret of the sender, so that it lets nobody guess a text that was erased. */
+/** A hash keyed with a secret of the sender, so that nobody can use it to guess an erased text. */
 const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
 const ONCE = { key: Hash, alias: optional(Hash), request: Hash, keepMs: countFrom(1, MAX_KEEP_MS) };
 const ADVANCE = { consumer: ConsumerName, from: count, to: count };
 
 /**
- * Carries out `command`, unless the person has used `key` before: then the outcome is that of the first time. `request` stands for what
- * was asked, and has to be the same. The key is remembered for `keepMs`, unless the command is refused. `alias` is another key
- * that counts as well if it was used, but is not remembered. Only gateways of 0.2.0 send one.
+ * Applies `command` unless the person has used the idempotency key `key` before, in which case the first outcome is returned.
+ * `request` is a hash of the request and must match. The key is kept for `keepMs`, unless the command is refused. `alias` is a
+ * second key that is checked but not stored; only gateways of 0.2.0 send one.
  */
 export function describeOnce<Inner>(command: Schema<Inner>) {
   return { ...typed('once', { ...ONCE, command }), type: 'once', isPublic: false } as const;
 }
 
 /**
- * Moves a consumer from one position to a later one, and carries out its answers to what lies between. If the consumer is not at `from`,
- * nothing is done. An answer that is refused is left out: the consumer moves all the same, and the outcome is the first refusal.
+ * Atomically moves a consumer from `from` to `to` and applies its replies to the events in between. If the consumer is not at
+ * `from`, nothing happens. A refused reply is skipped: the consumer still moves, and the outcome is the first refusal.
  */
 export function describeAdvance<Inner>(answer: Schema<Inner>) {
   const fields = { ...ADVANCE, answers: listOf(answer, MAX_ANSWERS) };
   return { ...typed('advance', fields), type: 'advance', isPublic: false } as const;
 }
 
-/** @returns why it was refused; or the position that it had the first time; undefined: it was carried out now */
+/** @returns the refusal; or, for a duplicate, the position of the first execution; undefined if the command was applied now */
 export function applyOnce<Inner>(
   { application, state, person }: Request,
   { key, alias = key, request, keepMs, command }: ValuesOf<typeof ONCE> & { readonly command: Inner },
@@ -58,7 +58,7 @@ export function applyOnce<Inner>(
   const usedKeys = state.table(UsedKeys);
   const used = usedKeys.get(person.key, key, application.steady) ?? usedKeys.get(person.key, alias, application.steady);
   if (used) {
-    // Its text may be erased already, and the log has it again.
+    // The original may have been erased, and this duplicate has put its text into the log again, so another erasure is needed.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
     return used.request === request ? used.position : KEY_REUSED;
   }
@@ -72,7 +72,7 @@ export function applyOnce<Inner>(
   usedKeys.add(entry, state.isLegacy ? usedKeys.legacyEviction(entry) : evicted);
 }
 
-/** If an account's budget has all the keys that it may keep: which of its accounts has the most, and so gives up its oldest. */
+/** If the budget that this account shares is at its limit of idempotency keys, returns its account with the most keys, for eviction. */
 function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undefined {
   const usedKeys = state.table(UsedKeys);
   if (usedKeys.size < MAX_KEYS_OF_PERSON) return undefined;
@@ -81,7 +81,7 @@ function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undef
   return accounts.reduce((a, b) => ((usedKeys.countOf(a) - usedKeys.countOf(b) || (a < b ? 1 : -1)) > 0 ? a : b));
 }
 
-/** A key that cannot be remembered for its whole time is refused, and its command is not carried out. */
+/** Refuses a command if there is no capacity to store its idempotency key for the full time. */
 function refuseKey(application: Application, key: PersonKey): Result {
   const { size, countOf } = application.state.table(UsedKeys);
   const table = {
@@ -96,7 +96,7 @@ function refuseKey(application: Application, key: PersonKey): Result {
   return { code: table.code, message };
 }
 
-/** Anybody can be many guests, and their keys would stay long after they are forgotten. */
+/** One user can create any number of anonymous users, and their keys would stay long after the users are forgotten. */
 const NO_KEYS: Refusal = { code: 'not-allowed', message: 'a guest cannot use idempotency keys' };
 const KEY_REUSED: Refusal = { code: 'key-reused', message: 'this key was used for another request; choose a new one' };
 
@@ -135,7 +135,7 @@ export function setConsumers(state: ChatState, person: EditablePerson, consumers
 
 // ---- The keys that were used --------------------------------------------------------------------------------------
 
-/** `owner`: the payer when it was used. `position`: that of the command's outcome. `until`: on the log's steady clock. */
+/** `owner`: whose budget the key counts against. `position`: of the command's outcome. `until`: expiry, on the log's monotonic clock. */
 export const UsedKey = record({
   person: PersonKey,
   owner: PersonKey,
@@ -146,16 +146,16 @@ export const UsedKey = record({
 });
 export type UsedKey = Of<typeof UsedKey>;
 
-/** The most keys of one person and their bots. One more replaces an old one of theirs. */
+/** The maximum number of idempotency keys of one person and their bots. A further key evicts an old one of theirs. */
 export const MAX_KEYS_OF_PERSON = 10_000;
-/** The most keys of the cluster. */
+/** The maximum number of idempotency keys in the cluster. */
 export const MAX_USED_KEYS = 100_000;
 /** The limits of `legacyEviction`. */
 const LEGACY = { ofOwner: 30_000, share: 100 };
-/** Expired keys wait so long for a sweep, so that sweeps are rare. Near a limit they do not wait. */
+/** Expired keys trigger a sweep only after this delay, so that sweeps are rare. Near a limit they trigger one at once. */
 const SWEEP_AFTER_MS = 3_600_000;
 
-/** Each person's keys are in the order of their use, also in a restored state. */
+/** The idempotency keys that were used. Each person's keys are in the order of use, also after restoring a snapshot. */
 export class UsedKeys implements Table<UsedKey>, Releasing {
   static readonly format: TableFormat<UsedKey> = {
     name: 'usedKeys',
@@ -184,7 +184,7 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
 
   readonly countOf = (person: PersonKey): number => this.byPerson.get(person)?.size ?? 0;
 
-  /** @param evictFrom the account whose oldest key it replaces, unless it replaces an expired copy of itself */
+  /** @param evictFrom the account whose oldest key is evicted. Nothing is evicted if `used` replaces an expired entry with its key */
   add(used: UsedKey, evictFrom: PersonKey | undefined): void {
     const [oldest] = this.byPerson.get(evictFrom ?? '')?.values() ?? [];
     const replaced = this.byPerson.get(used.person)?.get(used.key) ?? oldest;
@@ -193,7 +193,7 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
     this.state.note(`key ${used.key} ${this.size}`);
   }
 
-  /** Whose key a new one replaces by the rules of 0.2.0, where a crowded table left everybody only a small share. */
+  /** Whose oldest key a new key evicts under the rules of release 0.2.0, where a full table left each person only a small share. */
   legacyEviction({ person, owner }: UsedKey): PersonKey | undefined {
     const isCrowded = this.size >= MAX_USED_KEYS || this.countOfOwner(owner) >= LEGACY.ofOwner;
     return this.countOf(person) >= (isCrowded ? LEGACY.share : MAX_KEYS_OF_PERSON) ? person : undefined;
@@ -214,7 +214,7 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
     return false;
   }
 
-  /** Looks at each key: they are kept for different times, so they do not expire in order. */
+  /** Scans all keys: their lifetimes differ, so they do not expire in insertion order. */
   onSweep(steady: number): void {
     for (const keys of this.byPerson.values())
       for (const used of keys.values()) if (used.until < steady) this.drop(used);

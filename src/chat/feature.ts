@@ -1,6 +1,6 @@
 /**
- * How a feature of the chat is described: its commands, events, queries and tables. Their types, their encoding, their JSON and their
- * random test values follow from that. CONTRIBUTING.md shows how to add one.
+ * Helpers to declare a chat feature: its commands, events, queries and tables. Types, wire encoding, JSON form and random test
+ * values are derived from the declaration. CONTRIBUTING.md shows how to add a feature.
  */
 import { invariant } from '../lib/assert';
 import { type Fields, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
@@ -11,10 +11,10 @@ import type { ChatState, TableClass } from './state';
 
 type None = Record<never, never>;
 
-/** How many numbers each feature has on the wire: for its commands, for its events, and for its queries. */
+/** Size of the range of wire type numbers reserved for each feature. Commands, events and queries are numbered separately. */
 const NUMBERS = 32;
 
-/** Add new commands, events and queries at the end of their lists: the place gives them their number. */
+/** Declares a feature. Append new commands, events and queries to their lists: the list index determines the wire number. */
 export function feature<const Commands = never, const Events = never, const Queries = never>(parts: {
   readonly commands?: readonly Commands[];
   readonly events?: readonly Events[];
@@ -35,23 +35,23 @@ export function numbered<Item>(features: readonly (readonly Item[])[]): Readonly
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-/** Why a command was refused; undefined: it was carried out. A refused command changes nothing. */
+/** Why a command was refused, or undefined if it was applied. A refused command changes nothing. */
 export type Result = Refusal | undefined;
 
 export interface CommandDescription<Type extends string, Described extends Fields, IsPublic>
   extends TypedSchema<Typed<Type, Described>> {
   readonly type: Type;
   readonly fields: Described;
-  /** Whether programs send it as it is, in `--json` and with the library. */
+  /** Whether programs may send this command directly, through `--json` or the library. */
   readonly isPublic: IsPublic;
-  /** Whether the server looks up the line that its `room` and `index` name. */
+  /** Whether the server looks up the message named by the command's `room` and `index` before proposing the command. */
   readonly isAboutLine?: true;
-  /** The protocol version that introduced it. */
+  /** The protocol version that introduced the command. */
   readonly since?: number;
   apply(request: Request, command: ValuesOf<Described>): Result;
 }
 
-/** @param apply write `: Result` after its parameters, or the compiler goes in circles */
+/** @param apply annotate its return type as `Result`, or type inference becomes circular */
 export function command<const Type extends string, const Described extends Fields>(
   type: Type,
   fields: Described,
@@ -60,21 +60,21 @@ export function command<const Type extends string, const Described extends Field
   return { ...typed(type, fields), type, fields, isPublic: true, apply };
 }
 
-/** A command that only clients themselves send, because it needs a code, a question first, or something else of theirs. */
+/** Hides a command from the public API, because the client has to prepare it first, for example with a code or a query. */
 export function internal<Type extends string, Described extends Fields>(
   described: CommandDescription<Type, Described, true>,
 ): CommandDescription<Type, Described, false> {
   return { ...described, isPublic: false };
 }
 
-/** A command that needs to know who wrote a line. Applying cannot read the history, so `Request.checked` has that. */
+/** Marks a command that needs a message's author. The state machine cannot read the history, so `Request.checked` supplies it. */
 export function aboutLine<Type extends string, Described extends Fields>(
   described: CommandDescription<Type, Described, true>,
 ): CommandDescription<Type, Described, true> {
   return { ...described, isAboutLine: true };
 }
 
-/** A command that older servers cannot decode. No server proposes it until the log has switched this version on (ADR 26). */
+/** Marks a command that older servers cannot decode. It is not proposed until the log has enabled this version (ADR 26). */
 export function since<Type extends string, Described extends Fields>(
   version: number,
   described: CommandDescription<Type, Described, true>,
@@ -84,56 +84,56 @@ export function since<Type extends string, Described extends Fields>(
 
 // ---- Events -------------------------------------------------------------------------------------------------------
 
-/** What every event says, besides its details. */
+/** The fields common to all kinds of events. */
 export interface Happened {
-  /** Whom it is about: mostly its author. */
+  /** The nick of the person whom the event is about, usually its author. */
   readonly nick: string;
-  /** The number of the person who did it. Missing if it was imported without a person. */
+  /** The number of the person who caused the event. Missing for an imported event that has no account. */
   readonly author?: number | undefined;
-  /** What somebody wrote: a line, a topic, a new nick, a reason. */
+  /** The user-written text of the event: a message, topic, new nick or reason. */
   readonly text: string;
-  /** The index of the line that it is about. */
+  /** The index of the earlier message that the event refers to. */
   readonly target?: number | undefined;
 }
 
 export interface EventDescription<Kind extends string, Details extends Fields, Marks extends object> {
   readonly kind: Kind;
-  /** Single values, or `nested` ones. They travel as JSON, so a client ignores those that it does not know. */
+  /** The extra fields of this kind of event: scalars or `nested` values. They are sent as JSON, so clients skip unknown ones. */
   readonly details: Details;
-  /** A line has an index of its own. One that is `posted` is the only event of its command, and acknowledges it. */
+  /** Set for messages, which get their own index. A `posted` one is the only event of its command, and acknowledges the command. */
   readonly line?: 'posted' | 'written';
-  /** Whether it has any bytes in place of a text. */
+  /** Whether the payload is arbitrary bytes instead of text. */
   readonly isBinary?: true;
-  /** One sentence, for wherever it has no form of its own. */
+  /** Formats the event as one sentence, for displays that have no special rendering for this kind. */
   words(event: Happened & ValuesOf<Details>): string;
-  /** What it changes in the line that is its target. Such an event is shown there, and not by itself. */
+  /** Returns the changes that the event makes to its target message. Such an event is shown on that message, not separately. */
   onTarget?(line: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
-  /** Whether it stays when its target is erased. Then it must have nothing that somebody wrote. */
+  /** Whether the event is kept when its target message is erased. If so, it must contain no user-written text. */
   readonly outlivesTarget?: true;
-  /** Whether its text goes when its author is erased. The event itself stays. */
+  /** Whether erasing the author removes only the event's text, and keeps the event itself. */
   readonly isTextErased?: true;
-  /** What windows show below a line that such events have changed. */
+  /** The badges, such as reaction counts, that clients show below a message changed by events of this kind. */
   badges?(line: Partial<Marks>, reader: BadgeReader): readonly Badge[];
 }
 
-/** Who looks at a line. */
+/** The person who views a message. */
 export interface BadgeReader {
-  /** Their number. */
+  /** The reader's person number. */
   readonly person: number;
   ignores(nick: string): boolean;
 }
 
 export interface Badge {
   readonly label: string;
-  /** The same in a sentence. */
+  /** The label spelled out as a sentence. */
   readonly title: string;
-  /** Whether the reader has a part in it. */
+  /** Whether the reader contributed to the badge, for example by adding this reaction. */
   readonly isOwn: boolean;
-  /** What a click sends, without the `room` and `index` of the line. Without it, a click opens the line's thread. */
+  /** The command that a click sends, minus the message's `room` and `index`. If missing, a click opens the message's thread. */
   readonly command?: { readonly type: string; readonly [field: string]: unknown };
 }
 
-/** Something that happens in a room, and is no line. */
+/** Declares a kind of room event that is not a message, such as a join or a topic change. */
 export function event<const Kind extends string, const Details extends Fields = None, Marks extends object = None>(
   kind: Kind,
   description: Omit<EventDescription<Kind, Details, Marks>, 'kind' | 'details' | 'line'> & {
@@ -143,7 +143,7 @@ export function event<const Kind extends string, const Details extends Fields = 
   return { kind, details: {} as Details, ...description };
 }
 
-/** A kind of line. A client that does not know it shows its text. */
+/** Declares a kind of message. A client that does not know the kind shows it as plain text. */
 export function line<const Kind extends string, const Details extends Fields>(
   kind: Kind,
   how: 'posted' | 'written',
@@ -157,25 +157,25 @@ export function line<const Kind extends string, const Details extends Fields>(
 export interface Asking {
   readonly state: ChatState;
   readonly person: PersonKey;
-  /** The key of the device that asks. */
+  /** The key of the device that sent the query. */
   readonly device: PersonKey;
-  /** The room or person that is asked about; '' for all. */
+  /** The name of the room or person to query; '' for all. */
   readonly name: string;
-  /** The most rows of an answer that may be cut short. */
+  /** The maximum number of rows, for queries whose result may be truncated. */
   readonly limit: number;
 }
 
-/** Turns milliseconds since the epoch into the reader's date, and time of day if that is wanted. */
+/** Formats milliseconds since the epoch as a date in the reader's time zone, optionally with the time of day. */
 export type DateOf = (time: number, withClock?: boolean) => string;
 
 export interface QueryDescription<What extends string, Row extends Fields> {
   readonly what: What;
   readonly row: Row;
-  /** @returns the rows, or why there are none */
+  /** @returns the result rows, or an error message */
   answer(asking: Asking): readonly ValuesOf<Row>[] | string;
-  /** How many items `answer` looks at, if that grows with the cluster. Whoever asks pays for them. */
+  /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */
   scans?(asking: Asking): number;
-  /** The answer as lines for people. */
+  /** Formats the result as human-readable lines of text. */
   words(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
 }
 
@@ -187,7 +187,7 @@ export function query<const What extends string, const Row extends Fields>(
   return { what, row, ...description };
 }
 
-/** A title, and a line for each row below it. */
+/** Formats a title followed by one indented line per row. */
 export function listed(title: string, rows: readonly string[]): readonly string[] {
   return [rows.length === 0 ? `${title}: none` : title, ...rows.map((row) => `  ${row}`)];
 }

@@ -1,6 +1,6 @@
 /**
- * Who is forgotten: a guest who has gone, and somebody whose invitation was never used. A member never is. Both kinds have a key
- * that the log made up and never makes again, so nobody can inherit what is left of them.
+ * Forgetting a person deletes them from the state. It happens to anonymous users who have left and to invitees who never joined,
+ * never to members. Both kinds have a generated key that is never reused, so nobody can inherit their leftover data.
  */
 import type { Application } from './application';
 import { expiredHostTokens, revokeHostTokens } from './host-admin';
@@ -10,12 +10,12 @@ import type { Refusal } from './refusals';
 import { partnersIn } from './rooms';
 import type { ChatState } from './state';
 
-/** How many conversations with forgotten people somebody keeps: the latest ones. */
+/** A person keeps at most this many conversations whose other participants were all forgotten, the newest ones. */
 export const MAX_ORPHANED = 256;
-/** How many people a sweep forgets, at most. The round's budget may allow fewer. */
+/** The maximum number of people that one sweep forgets. The round's work budget may allow fewer. */
 const MAX_FORGOTTEN = 2000;
 
-/** Whether a sweep would forget the person, or end their code. @param steady now, on the log's steady clock */
+/** Whether a sweep would forget the person, or expire their one-time code. @param steady now, on the log's monotonic clock */
 export function isOverdue(state: ChatState, person: Person, steady: number): boolean {
   if (person.key === HOST_ADMIN) return expiredHostTokens(state, steady).length > 0;
   if (person.until > 0) return person.until < steady && !state.isOnline(person.key);
@@ -33,19 +33,19 @@ export function forgetOverdue(application: Application): void {
   }
 }
 
-/** The link that was made for this person stops working. If it made the person and was never used, they are forgotten. */
+/** Cancels the person's invitation link or one-time code. A person who exists only through that unused link is forgotten. */
 export function endLink(application: Application, person: EditablePerson): void {
   if (person.until > 0) forget(application, person, '');
   else application.state.endCode(person);
 }
 
-/** Ends all links that a person has made. */
+/** Cancels all outstanding invitation links and one-time codes that a person has created. */
 export function endLinksOf(application: Application, maker: PersonKey): void {
   const { state } = application;
   for (const key of state.linksOf(maker)) endLink(application, state.editPerson(key));
 }
 
-/** Ends the links that the key of a server has made for new operators. `synod run` leaves one in a log, which others may read. */
+/** Cancels unused admin invitations created with a server's key. `synod run` prints one to its output, which others may read. */
 export function endRescueLinks(application: Application): void {
   const { state } = application;
   for (const { key, role, state: now, code, codeBy } of [...state.people.values()]) {
@@ -54,7 +54,7 @@ export function endRescueLinks(application: Application): void {
   }
 }
 
-/** @param text the reason that others see @param refusal the reason that their clients get */
+/** @param text the reason shown to other people @param refusal the reason sent to the person's own clients */
 export function forget(application: Application, person: EditablePerson, text: string, refusal?: Refusal): void {
   const { state } = application;
   const { key } = person;
@@ -63,12 +63,12 @@ export function forget(application: Application, person: EditablePerson, text: s
   state.removePerson(key);
   for (const { room } of person.past) dropForgotten(state, room);
   for (const room of [...state.conversations(key)]) {
-    // It may have ended to make room for an earlier one of this list.
+    // An earlier iteration may have evicted this conversation to stay within `MAX_ORPHANED`.
     if (state.roomsByKey.has(room)) endOrphaned(state, room, partnersIn(room, key));
   }
 }
 
-/** Takes forgotten people off the lists of a room. Those who were never in it go when a list is next changed. */
+/** Removes forgotten people from a room's lists. Those who never joined the room are removed only when a list is next changed. */
 export function dropForgotten(state: ChatState, key: string): void {
   const room = state.roomsByKey.get(key);
   const isThere = (one: PersonKey) => state.people.has(one);
@@ -77,7 +77,7 @@ export function dropForgotten(state: ChatState, key: string): void {
   }
 }
 
-/** Somebody in a conversation was forgotten. It stays for the others, who may not have read it yet. */
+/** Cleans up after a participant was forgotten. The conversation is kept for the others, up to `MAX_ORPHANED`, as it may be unread. */
 function endOrphaned(state: ChatState, room: string, partners: readonly PersonKey[]): void {
   const isThere = (one: PersonKey) => state.people.has(one);
   const [partner, third] = partners.filter(isThere);

@@ -13,7 +13,7 @@ import type { ChatState } from './state';
 /** How long a token works. Tokens expire so that a replaced server key leaves no hidden way in. */
 export const HOST_TOKEN_MS = 15 * 60_000;
 
-/** Any other command could put the host admin into a room or a list. */
+/** The commands that the host admin may send. Any other could add that account to a room or a list. */
 export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'invite-person',
   'uninvite',

@@ -1,14 +1,11 @@
-/** What identifies sessions, people and rooms. */
+/** The identifiers of sessions, people and rooms. */
 import { textLike, textTo } from '../lib/schema';
 import { PERSON_KEY } from '../lib/signer';
 import { MAX_NAME_UNITS } from './limits';
 
 export const ID = /^[0-9a-f]{16}$/;
 
-/**
- * Identifies a client across reconnects: 16 hexadecimal digits, derived from its person's key and bytes that it
- * chose.
- */
+/** Identifies a client across reconnects: 16 hexadecimal digits, derived from its device key and bytes that the client chose. */
 export const SessionId = textLike(ID, 'a session id');
 export type SessionId = string;
 /** The session of events that no command caused. */
@@ -25,7 +22,7 @@ export function withoutCommand(nick: string, number = 0) {
 export const PersonKey = textLike(PERSON_KEY, "a person's key");
 export type PersonKey = string;
 
-/** Has the form of a key, but no device has it. @param step differs between two keys of one session and round */
+/** Generates an ID in the form of a key, which no device owns. @param step distinguishes IDs from the same session and round */
 export function madeUpKey(
   kind: 'guest' | 'link' | 'read' | 'bot' | 'host',
   session: SessionId,
@@ -33,19 +30,19 @@ export function madeUpKey(
   step: number,
 ): PersonKey {
   const digits = (number: number, length: number) => number.toString(36).padStart(length, '0');
-  // Not every character can end a key.
+  // End with `0`: only some base64url characters are valid as the last one of a key.
   return `${session}${digits(round, 10)}${digits(step, 11)}${kind.padStart(5, '-')}0`;
 }
 
-/** The key of the account that operators use with the key of a server (host-admin.ts). */
+/** The key of the host admin, the account that an operator uses by presenting a server's key (host-admin.ts). */
 export const HOST_ADMIN: PersonKey = madeUpKey('host', NO_SESSION, 0, 0);
 
-/** Whether this key stands for nobody: a device that only reads (`Visit` in commands.ts). */
+/** Whether this is the placeholder key of a read-only session, which has no person (`Visit` in commands.ts). */
 export function isReader(key: PersonKey): boolean {
   return key.endsWith('-read0');
 }
 
-/** The hash of a code that lets a device in (protocol/wire/proof.ts). */
+/** Matches the hash of a one-time code that admits a new device (protocol/wire/proof.ts). */
 export const CODE_HASH = /^[0-9a-f]{32}$/;
 
 /** The name of a room, nick or epoch. The chat's own limit is lower (`nameChars`). */

@@ -1,4 +1,4 @@
-/** The kinds of events of all features: their numbers, their details, and what they mean for the line that is their target. */
+/** The event kinds of all features: their wire numbers, their details, and their effect on the message that they refer to. */
 import { count, type Fields, fromJson, type Schema, SchemaError, type ValuesOf } from '../lib/schema';
 import { type Badge, type BadgeReader, type EventDescription, type Happened, numbered } from './feature';
 import { FEATURES } from './features';
@@ -7,13 +7,13 @@ type Described = (typeof FEATURES)[number]['events'][number];
 type WithDetails<One> = One extends Described ? { readonly kind: One['kind'] } & ValuesOf<One['details']> : never;
 type MarksOf<One> = One extends EventDescription<string, infer _, infer Marks> ? (marks: Marks) => void : never;
 
-/** `unknown` is an event of a later version, which is no line. Only clients meet it, and skip it. */
+/** `unknown` stands for a non-message event from a newer version. Only clients encounter it, and they skip it. */
 export type EventKind = Described['kind'] | 'unknown';
-/** A kind with its details. */
+/** An event kind together with its detail fields. */
 export type Detailed = WithDetails<Described>;
-/** The same, of the kinds that are no lines. */
+/** Like `Detailed`, but only the kinds that are not messages. */
 export type DetailedOther = WithDetails<Exclude<Described, { readonly line: string }>>;
-/** All that later events may add to a line. */
+/** The fields that later events, such as edits and reactions, may add to a message. */
 export type LineMarks = MarksOf<Described> extends (marks: infer All) => void ? Partial<All> : never;
 
 declare module './events' {
@@ -24,7 +24,7 @@ declare module './events' {
 
 type Description = EventDescription<EventKind, Fields, object>;
 
-/** The number of a line's kind is odd. So a client counts lines right, even if it does not know them. */
+/** Message kinds have odd wire numbers, so that a client can count messages correctly even if it does not know their kind. */
 const BY_NUMBER = new Map(
   Array.from(numbered(FEATURES.map(({ events }) => events as readonly unknown[] as Description[])), ([place, one]) => {
     return [2 * place + (one.line ? 1 : 0), one];
@@ -36,7 +36,7 @@ export const KINDS: ReadonlyMap<EventKind, Description> = new Map(
   [...BY_NUMBER.values()].map((one) => [one.kind, one]),
 );
 
-/** The kinds that count as lines of a room: they have an index and can be paged through. */
+/** The kinds that count as messages of a room: they have an index and can be paged through. */
 export const LINES = kindsThat(({ line }) => line !== undefined);
 /** The kinds with a text that a search can find. */
 export const SEARCHED: typeof LINES = new Set([...LINES, 'edit']);
@@ -48,7 +48,7 @@ function kindsThat(is: (one: Description) => boolean): ReadonlySet<EventKind> {
   return new Set([...KINDS.values()].filter(is).map(({ kind }) => kind));
 }
 
-/** Whether these are lines that a person posted. Its author gets each of them too, which acknowledges its command. */
+/** Whether this is a message posted by a person. Its author receives it too, which acknowledges the command. */
 export function isPostedLine({ kind }: { readonly kind: EventKind }): boolean {
   return POSTED.has(kind);
 }
@@ -62,7 +62,7 @@ export function kindOfNumber(number: number): EventKind | undefined {
   return BY_NUMBER.get(number)?.kind;
 }
 
-/** A kind as clients read it. A line of a later version is read as a message. */
+/** The schema with which clients read an event kind. An unknown message kind from a newer version is read as `message`. */
 export const EventKind: Schema<EventKind> = {
   width: 1,
   holds: { kind: 'one of', names: [...KINDS.keys()] },
@@ -95,12 +95,12 @@ export function decodeDetails(kind: EventKind, json = '{}'): object | undefined 
 
 // ---- For those who show events ------------------------------------------------------------------------------------
 
-/** What happened, in one sentence. @param event with its details */
+/** Formats an event as one sentence. @param event with its details decoded */
 export function wordsOf(kind: EventKind, event: Happened): string {
   return KINDS.get(kind)?.words(event as never) ?? '';
 }
 
-/** Whether events of this kind change an earlier line, and are shown there. */
+/** Whether events of this kind modify an earlier message, and are shown on that message. */
 export function changesTarget(kind: string): boolean {
   return KINDS.get(kind as EventKind)?.onTarget !== undefined;
 }
@@ -109,13 +109,13 @@ export function outlivesTarget(kind: string): boolean {
   return KINDS.get(kind as EventKind)?.outlivesTarget === true;
 }
 
-/** A line after an event that has it as its target. @param event with its details */
+/** Applies an event, such as an edit or a reaction, to its target message. @param event with its details decoded */
 export function amended<Line extends Happened & LineMarks>(line: Line, kind: string, event: Happened): Line {
   if (line.deleted && !outlivesTarget(kind)) return line;
   return { ...line, ...KINDS.get(kind as EventKind)?.onTarget?.(line, event as never) };
 }
 
-/** What is shown below a line. */
+/** The badges shown below a message, such as reactions and the reply count. */
 export function badgesOf(line: LineMarks, reader: BadgeReader): readonly Badge[] {
   return WITH_BADGES.flatMap((one) => one.badges?.(line, reader) ?? []);
 }

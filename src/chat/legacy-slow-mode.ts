@@ -1,7 +1,7 @@
 /**
  * Slow mode, which only release 0.2.0 has: each person may post once every `pauseMs` in a room. It is kept so that journals of
  * 0.2.0 replay to the same state, and so that a mixed cluster agrees (ADR 26). It can be set only while `ChatState.isLegacy`
- * holds, and the entry that switches the next version on turns it off in every room.
+ * holds; the log entry that enables the next protocol version turns it off in every room.
  */
 import { countTo } from '../lib/schema';
 import type { Application, Request } from './application';

@@ -1,4 +1,4 @@
-/** Which lines of a room call for a person. They choose that for each room, for all their devices. */
+/** Notification levels: which messages in a room notify a person. A level is set per room, and applies to all their devices. */
 import { type Of, oneOf } from '../lib/schema';
 import { isConversation } from './names';
 
@@ -6,10 +6,10 @@ export const LEVELS = ['all', 'mentions', 'muted'] as const;
 export const Level = oneOf(LEVELS);
 export type Level = Of<typeof Level>;
 
-/** How many rooms and conversations of a person may have another level than the usual one. */
+/** In how many rooms and conversations a person may override the default notification level. */
 export const MAX_LEVELS = 512;
 
-/** @param room its key or its name */
+/** The default notification level. @param room the room's key or name */
 export function usualLevel(room: string): Level {
   return isConversation(room) ? 'all' : 'mentions';
 }

@@ -1,26 +1,26 @@
 /** All limits of the chat. */
 import { count, countFrom, record, type Schema } from '../lib/schema';
 
-/** Bytes of one string in UTF-8: a text, a name, a reason. */
+/** The maximum UTF-8 bytes of any one string: a text, a name or a reason. */
 export const MAX_STRING_BYTES = 64 * 1024;
-/** Bytes of the tags of a line: as many as IRC allows a client. */
+/** The maximum bytes of a message's IRC tags: the limit that IRCv3 sets for clients. */
 export const MAX_TAGS_BYTES = 4094;
-/** People in one conversation. */
+/** The maximum number of people in one conversation. */
 export const MAX_IN_CONVERSATION = 8;
-/** UTF-16 units of a name before it is normalized. */
+/** The maximum UTF-16 units of a name before normalization. */
 export const MAX_NAME_UNITS = 512;
-/** Keys in one list of AccessRules. */
+/** The maximum number of keys in one list of `AccessRules`. */
 export const MAX_KEYS = 2000;
-/** Commands in one group. */
+/** The maximum number of commands in one group. */
 export const MAX_GROUP_COMMANDS = 4096;
-/** How many people one answer lists. */
+/** The maximum number of people in one query result. */
 export const PEOPLE_ROWS = 1000;
-/** How many people a session may watch. */
+/** How many people one session may watch for presence changes. */
 export const MAX_WATCHED = 100;
-/** How many deleted lines may wait for the next erasure: of those that one person and their bots deleted, and in all. */
+/** How many deleted messages may await erasure from disk: per deleting person (with their bots), and in total. */
 export const MAX_UNERASED_OF_ONE = 2048;
 export const MAX_UNERASED = 65_536;
-/** Sessions in one `touch`. */
+/** The maximum number of sessions in one `touch` entry. */
 export const MAX_TOUCH_SESSIONS = 4096;
 
 /** The protocol version that introduced shared budgets (ADR 48). Earlier rounds are applied by the rules of 0.2.0. */
@@ -28,19 +28,18 @@ export const BUDGETS_VERSION = 18;
 
 const DAY_MS = 24 * 3600 * 1000;
 
-/** Answers that move a consumer together. */
+/** The maximum number of replies that a consumer may send in one `advance` command. */
 export const MAX_ANSWERS = 16;
-/** How long the key of a `once` may be remembered. */
+/** The maximum lifetime of the idempotency key of a `once` command. */
 export const MAX_KEEP_MS = DAY_MS;
 /** The shortest and the longest lease of a lock. */
 export const MIN_LEASE_MS = 1000;
 export const MAX_LEASE_MS = 3600 * 1000;
 
 /**
- * The limits that are set by the log, each with its least and greatest value. All servers must use the same ones,
- * so a leader with another configuration proposes an entry `limits`. Values outside these bounds are ignored. With
- * lower values a client could wait for an outcome that was dropped, or be marked offline before its server confirms
- * it again.
+ * The replicated limits, each with its minimum and maximum value. All servers must use the same limits, so a leader whose
+ * configuration differs proposes a `limits` entry. Values outside these bounds are ignored. With lower values, a client could
+ * wait for an outcome that was dropped, or be marked offline before its server confirms it again.
  */
 export const CHAT_BOUNDS = {
   /** UTF-8 bytes of one message. */
@@ -52,29 +51,29 @@ export const CHAT_BOUNDS = {
   roomsPerPerson: [1, 4096],
   /** All rooms and conversations, including empty ones. */
   rooms: [1, 10_000_000],
-  /** How many of them one person may have founded. */
+  /** How many of the existing rooms and conversations one person may have created. */
   foundedPerPerson: [1, 10_000_000],
   sessions: [1, 10_000_000],
   sessionsPerPerson: [1, 10_000_000],
   /** How many people a member may have invited, also through others, whether they have joined or not (budgets.ts). */
   invitedPerPerson: [0, 10_000_000],
-  /** All people, including those who are invited or were removed. Operators can always add more. */
+  /** All people, including invited and removed ones. Admins can always add more. */
   people: [1, 10_000_000],
   /** How many outcomes are kept for a session. A client never has more unacknowledged commands. */
   sessionWindow: [2048, 65_536],
-  /** How many outcomes the sessions of one person may keep together. Beyond that, the one that keeps most is ended. */
+  /** How many outcomes all sessions of one person may keep. Beyond that, the session with the most is ended. */
   outcomesPerPerson: [64, 10_000_000],
   /** Bytes of one file; of all files of one person and their bots; and of all files. */
   fileBytes: [0, 2 ** 32],
   fileQuotaPerPerson: [0, 2 ** 38],
   fileQuota: [0, 2 ** 38],
-  /** Bytes of a piece of a file that is begun now. */
+  /** The chunk size of new uploads, in bytes. */
   filePieceBytes: [64, MAX_STRING_BYTES],
-  /** The budget of a round, bytes (work.ts). */
+  /** The work budget of one round, in bytes (work.ts). */
   roundWork: [1024, 4 * 1024 * 1024],
-  /** A session counts as offline if its server has not confirmed it for this long, milliseconds of the steady clock. */
+  /** A session counts as offline if its server has not confirmed it for this long, by the monotonic clock. */
   offlineAfterMs: [20_000, DAY_MS],
-  /** A session ends after being offline for this long, milliseconds of the steady clock. */
+  /** A session ends after being offline for this long, by the monotonic clock. */
   sessionTtlMs: [60_000, 10 * 365 * DAY_MS],
 } as const satisfies { readonly [name: string]: readonly [number, number] };
 
@@ -89,7 +88,7 @@ function limits(one: (bounds: readonly [number, number]) => Schema<number>): Sch
   return record(Object.fromEntries(fields)) as Schema<ChatLimits>;
 }
 
-/** The limits before the first entry `limits`. Never change them: that would change the meaning of existing logs. */
+/** The limits before the first `limits` entry. Never change them: that would change the meaning of existing logs. */
 export const FIRST_LIMITS: ChatLimits = {
   textBytes: 4096,
   topicBytes: 512,

@@ -1,8 +1,8 @@
 /**
- * The id of a log (ADR 27). It is decided in up to two steps, and each only adds to its end:
+ * The ID of a log (ADR 27). It is decided in up to two steps, and each step only appends to it:
  *
  *   (empty)                             a server without a log
- *   5d1e0c7a9b3f2468                    a log that began empty: its first leader drew this
+ *   5d1e0c7a9b3f2468                    a log that began empty: its first leader chose this at random
  *   0f9a3c5e71b2d846-                   a restored folder: a hash of the backup, the same on all hosts
  *   0f9a3c5e71b2d846-e4c1a7035f68b92d   a restored log: its servers added this at their first start
  */
@@ -11,32 +11,32 @@ import type { Epochs } from './epochs';
 
 export const BirthId = textLike(/^([0-9a-f]{16}(-([0-9a-f]{16})?)?)?$/, 'a birth id');
 
-/** What a restored folder has until its log is born. @param backup 16 hexadecimal digits */
+/** The partial log ID of a restored data folder, until its servers complete it at first start. @param backup 16 hexadecimal digits */
 export function restoredFrom(backup: string): string {
   return `${backup}-`;
 }
 
-/** Whether this is of a restored folder whose log is not born yet. */
+/** Whether this is the partial log ID of a restored data folder whose cluster has not started yet. */
 export function isRestored(birth: string): boolean {
   return birth.endsWith('-');
 }
 
-/** Whether the id is complete. */
+/** Whether the log ID is complete. */
 export function isBorn(birth: string): boolean {
   return birth !== '' && !isRestored(birth);
 }
 
-/** Whether `later` is the same id as `earlier`, or one that it can become. */
+/** Whether log ID `later` equals `earlier`, or is a completion of it. */
 export function continues(later: string, earlier: string): boolean {
   return later.startsWith(earlier);
 }
 
-/** Whether two ids can never be of the same log. */
+/** Whether two log IDs conflict, so that they can never name the same log. */
 export function areOtherLogs(one: string, other: string): boolean {
   return !continues(one, other) && !continues(other, one);
 }
 
-/** The part that a restored folder has already. */
+/** The first part of a log ID, which a restored data folder has before its first start. */
 export function originOf(birth: string): string {
   return birth.slice(0, 16);
 }
@@ -47,7 +47,7 @@ interface Log {
   readonly position: number;
 }
 
-/** Whether one of two states is an earlier state of the other's log, as far as births and epochs show. */
+/** Whether two states belong to the same log without a fork, as far as their log IDs and epochs show. */
 export function areOfOneLog(one: Log, other: Log): boolean {
   const forks = (own: Log, { epochs, position }: Log) => {
     const tip = epochs.tipAt(position);

@@ -1,4 +1,4 @@
-/** The lowest layer of `ChatState`: the log's position and clocks, the limits, the cluster, and what the present batch has changed. */
+/** The base class of `ChatState`: log position, clocks, limits, cluster membership, and the changes made by the current batch. */
 
 import { NEW_CLUSTER } from './cluster';
 import { Epochs } from './epochs';
@@ -14,49 +14,49 @@ export interface Edited {
   readonly people: Person[];
   readonly sessions: Session[];
   readonly rooms: Room[];
-  /** All other changes, as texts. */
+  /** All other changes, as strings that go into the state digest. */
   readonly notes: string[];
 }
 
 export abstract class LogState {
-  /** '' until the log has one. */
+  /** The log ID; '' until the log has one. */
   birth = '';
   /** The position of the last event. */
   position = 0;
-  /** The log's time in the last batch, milliseconds since the epoch. */
+  /** The wall-clock time of the last batch, in milliseconds since the epoch. */
   time = 0;
-  /** The log's steady clock in the last batch. */
+  /** The log's monotonic clock at the last batch, in milliseconds. */
   steady = 0;
-  /** The number of the newest person or file. */
+  /** The last ID that `newNumber` gave out, for example to a person or file. */
   lastNumber = 0;
   limits: ChatLimits = FIRST_LIMITS;
   cluster = NEW_CLUSTER;
   /** What was deleted since the last erasure. */
   unerased = new Erasure();
   lastErasure = NEVER_ERASED;
-  /** When server processes started, to recognize a log that was put back. Change it only with `beginEpoch`. */
+  /** Records when server processes started, to detect a log that was rolled back. Change it only with `beginEpoch`. */
   epochs = new Epochs();
-  /** The tables of all features, in the order in which their hooks are called. */
+  /** The tables of all features, in the order in which their callbacks run. */
   abstract readonly tables: readonly Table[];
 
-  /** How many batches were applied here. */
+  /** How many batches this instance has applied. Used as the version for copy-on-write. */
   protected edition = 0;
-  /** A snapshot shares the objects last changed in this edition or before: they are copied before the next change. */
+  /** Objects last changed in this edition or earlier are shared with a snapshot, and must be copied before they are modified. */
   protected frozen = -1;
   /** What the present batch has changed. */
   protected edited: Edited = { people: [], sessions: [], rooms: [], notes: [] };
 
-  /** Whether rounds are still applied by the rules of 0.2.0, so that its servers and its journals give the same result (ADR 26). */
+  /** Whether rounds are still applied by the rules of release 0.2.0, to match its servers and to replay its journals (ADR 26). */
   get isLegacy(): boolean {
     return this.cluster.version < BUDGETS_VERSION;
   }
 
-  /** Adds a change to the digest of this batch. It must not contain what somebody wrote (ADR 13). */
+  /** Adds a change to the digest of this batch. The string must contain no user-written text (ADR 13). */
   note(change: string): void {
     this.edited.notes.push(change);
   }
 
-  /** Numbers follow the log's time. So a restored log does not give one out again, unless a clock was wrong (`--fence-above`). */
+  /** Allocates a unique ID. IDs track the log's time, so a restored log never reuses one unless a clock was wrong (`--fence-above`). */
   newNumber(): number {
     this.lastNumber = Math.max(this.lastNumber + 1, this.time);
     return this.lastNumber;
@@ -71,7 +71,7 @@ export abstract class LogState {
     if (this.epochs.begin({ id, from })) this.note(`epoch ${id} ${from}`);
   }
 
-  /** Hands over all that was deleted since the last time; undefined: nothing was. @param round the next one */
+  /** Returns and resets the deletions collected since the last erasure; undefined if there are none. @param round the next round */
   takeErasure(round: number): Erasure | undefined {
     const { unerased, position, steady } = this;
     if (unerased.isEmpty) return undefined;

@@ -28,7 +28,7 @@ import type { Table } from './table';
 
 /** How far the clocks of two leaders may normally differ, milliseconds. */
 const LEADERS_DIFFER_MS = 1000;
-/** The chain before the first batch. */
+/** The initial value of the hash chain. */
 const EMPTY_CHAIN = new Digest().hex();
 const EVENT_RULES = { lines: LINES, encodeDetails };
 
@@ -36,7 +36,7 @@ export class ChatMachine extends ChatState {
   /** A hash chain over the results of all batches, without the texts of events. */
   chain = EMPTY_CHAIN;
 
-  /** @param image the state to start from; without it, that before the first round */
+  /** @param image the state to start from; by default the empty state before the first round */
   constructor(image?: ChatImage) {
     super(TABLES);
     if (!image) return;
@@ -93,7 +93,8 @@ export class ChatMachine extends ChatState {
     this.edition += 1;
     this.edited = { people: [], sessions: [], rooms: [], notes: [] };
     for (const table of this.tables) table.onRoundStart?.();
-    // A larger step back means that wrong clocks were corrected.
+    // Ignore a small step back in time, caused by clock skew between leaders. A larger one means that wrong clocks were
+    // corrected.
     this.time = batch.time < this.time - LEADERS_DIFFER_MS ? batch.time : Math.max(this.time, batch.time);
     this.steady = Math.max(this.steady, batch.steady);
     const application = this.newApplication(round, this.time, this.steady);
@@ -105,8 +106,8 @@ export class ChatMachine extends ChatState {
   }
 
   /**
-   * Ends an upgrade from 0.2.0. Servers that were upgraded at different times have worded refusals differently, so their chains
-   * and stored outcomes differ. This removes both differences. Any other difference shows in the new chain.
+   * Completes an upgrade from 0.2.0. Servers upgraded at different times worded refusals differently, so their hash chains and
+   * stored outcomes differ. This removes both differences. Any other divergence still shows in the new chain.
    */
   private restartChain(): void {
     for (const { id, outcomes } of this.sessions.values()) this.edit(id).outcomes = withoutWording(outcomes);
@@ -114,22 +115,22 @@ export class ChatMachine extends ChatState {
     this.chain = this.fullDigest();
   }
 
-  /** Also for changes that no batch makes: those of an import, or of restoring a backup. */
+  /** Creates the context in which changes are applied. Also used outside of batches, by imports and by restoring a backup. */
   newApplication(round: number, time: number, steady: number): Application {
     return new Application(this, EVENT_RULES, round, time, steady);
   }
 
-  /** Whether a room still has this event. */
+  /** Whether the event's room still retains it, that is, the event is above the room's retention floor. */
   keeps({ room, kind, position, index }: Pick<ChatEvent, 'room' | 'kind' | 'position' | 'index'>): boolean {
     const floor = this.roomsByKey.get(room)?.floor;
     if (!floor || position <= this.floorOf(room)) return false;
-    // Other events have the index of the line before them.
+    // An event that is not a message has the index of the preceding message.
     return LINES.has(kind) ? index > floor.index : index >= floor.index;
   }
 
   /**
    * Whether a sweep would change anything.
-   * @param steady the time of the sweep on the log's steady clock
+   * @param steady the time of the sweep on the log's monotonic clock
    */
   sweepDue(steady: number): boolean {
     for (const session of this.sessions.values()) if (this.isExpired(session, steady)) return true;
@@ -165,8 +166,8 @@ function membersOf(people: readonly Person[]): ReadonlyMap<string, readonly Pers
 }
 
 /**
- * The next link of the hash chain over all batches. It covers all fields of the changed people, sessions and rooms, but
- * only the length of their lists: new items of a list are in the events and outcomes.
+ * Extends the hash chain by one batch. The hash covers all fields of the changed people, sessions and rooms, but only the lengths
+ * of their lists, because new list items are already covered by the events and outcomes.
  */
 function nextChain(
   { chain, birth, time, steady, position, limits, cluster }: ChatMachine,
@@ -199,7 +200,7 @@ function nextChain(
   return digest.row(notes).hex();
 }
 
-/** Texts are left out: the chain stays for good, and must not let anybody guess a text that was erased (ADR 13). */
+/** Texts are not hashed: the chain is kept forever, and must not let anybody guess an erased text (ADR 13). */
 function addRun(digest: Digest, { kind, room, index, session, nick, author, seq, texts, target = 0 }: EventRun): void {
   digest.text(kind).text(room).text(session).text(nick);
   digest.number(index).number(author).number(seq).number(texts.count).number(target);

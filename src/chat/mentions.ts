@@ -1,24 +1,22 @@
-/**
- * Whom a text mentions. The result may differ between versions of Unicode, so applying a round must not depend on it.
- */
+/** Finds mentions in a text. The result may differ between Unicode versions, so the state machine must not depend on it. */
 
-/** A block of code without an end. Its fence begins a line, or ends one. */
+/** Matches an unterminated code block. Its opening fence must be at the start or the end of a line. */
 const OPEN = /(?<=^|\n)```[\s\S]*$|```[\w+#.-]{0,16}(?:\n[\s\S]*)?$/;
-/** Code in a block, or within a line. */
+/** Matches a code block or inline code. */
 const CODE = new RegExp(`(${/````[\s\S]*?(?:````|$)|```[\s\S]*?```/.source}|${OPEN.source}|${/`[^`\n]+`/.source})`);
 
-/** A text in parts: every second one is code. */
+/** Splits a text into alternating prose and code. The parts at odd indexes are code. */
 export function splitAtCode(text: string): readonly string[] {
   return text.includes('`') ? text.split(CODE) : [text];
 }
 
-/** Match if a word is only part of a longer one: next to it is a letter, a digit, or a dot that does not end a sentence. */
+/** These detect that a match is only part of a longer word: it touches a letter, a digit, or a dot that does not end a sentence. */
 const GOES_ON_BEFORE = /[\p{L}\p{N}\p{M}_-]\.?$/u;
 const GOES_ON_BEHIND = /^\.?[\p{L}\p{N}\p{M}_-]/u;
-/** How many UTF-16 units these two look at. */
+/** How many UTF-16 units before and after a match are examined for a word boundary. */
 const NEAR_UNITS = 3;
 
-/** A whole word, by the same rule. */
+/** Matches a whole word. As above, a dot between word characters is part of the word. */
 const WORD = /[\p{L}\p{N}\p{M}_-]+(?:\.[\p{L}\p{N}\p{M}_-]+)*/gu;
 
 /** Whether a text has one of these words outside of code. Ignores upper and lower case. */
@@ -33,12 +31,12 @@ export function hasWord(text: string, words: readonly string[]): boolean {
   });
 }
 
-/** The words of a text outside of code. With them, many nicks are looked for at once. */
+/** The words of a text outside of code, in lower case. Use it to check for many nicks at once. */
 export function wordsIn(text: string): readonly string[] {
   return comparable(withoutCode(text)).match(WORD) ?? [];
 }
 
-/** Whether a text is for everybody who is online. */
+/** Whether a text mentions `@here`, which addresses everybody who is online. */
 export function isForAllHere(text: string): boolean {
   return text.includes('@') && hasWord(text, ['@here']);
 }
@@ -49,7 +47,7 @@ export function withoutCode(text: string): string {
     .join(' ');
 }
 
-/** Makes texts comparable: some keyboards write an accented letter as two characters. */
+/** Normalizes a text for comparison. NFC is needed because some keyboards write an accented letter as two characters. */
 function comparable(text: string): string {
   return text.normalize('NFC').toLowerCase();
 }

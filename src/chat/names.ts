@@ -1,14 +1,14 @@
 /**
- * Names of rooms and nicks: which are valid, which are the same name, and which look alike.
+ * Room names and nicks: which are valid, which are equal, and which look alike.
  *
- * A name is normalized to NFKC, so that wide, joined and styled letters become plain ones. It has letters, digits and
- * marks of scripts in use, and no invisible characters. A nick uses one script. Applying `nickName`, `fold` or
- * `skeletonOf` twice changes nothing more. Names that differ only in case have the same skeleton.
+ * A name is normalized to NFKC, so that wide, joined and styled letters become plain ones. It has letters, digits and marks of
+ * scripts in current use, and no invisible characters. A nick uses one script. `nickName`, `fold` and `skeletonOf` are
+ * idempotent. Names that differ only in case have the same skeleton.
  *
- * All servers must judge a name alike. Which characters are allowed, their scripts and their looks are in
- * name-data.ts. Normalization and case mapping come from Node, but only for characters of that table: Unicode
- * guarantees that those never change. Node also decides which characters are marks: the same in Unicode 15.0 to 17.0.
- * A changed table changes what existing logs mean.
+ * All servers must validate a name identically. The allowed characters, their scripts and their lookalikes are in name-data.ts.
+ * Normalization and case mapping come from Node, but only for characters of that table, for which Unicode guarantees stability.
+ * Node also decides which characters are marks; that is the same in Unicode 15.0 to 17.0. Changing the table changes the meaning
+ * of existing logs.
  */
 
 import { counted } from '../lib/format';
@@ -29,13 +29,13 @@ const MAX_COMPARED_UNITS = 1024;
 
 type Verdict = { readonly name: string } | { readonly problem: string };
 
-/** The room for those who name none. */
+/** The room that is used when the user names none. */
 export const DEFAULT_ROOM = 'lobby';
 
 /** The nick of the host admin (host-admin.ts). No person can take it, because it begins with `_`. */
 export const HOST_ADMIN_NICK = '_server-key';
 
-/** Key and name of the room that records what operators do. It has no members. */
+/** The key and name of the room that records the actions of admins. It has no members. */
 export const AUDIT_ROOM = '!audit';
 
 /** Whether a room's key, or its name (`@nick`), is that of a conversation. */
@@ -43,7 +43,7 @@ export function isConversation(room: string): boolean {
   return room.startsWith('@');
 }
 
-/** The nicks in the name of a conversation, such as `@bob,carol`. Of a name with too many, one too many. */
+/** The nicks in a conversation name such as `@bob,carol`. Returns at most one more than allowed, so that callers can detect excess. */
 export function nicksIn(conversation: string): readonly string[] {
   return conversation.slice(1).split(',', MAX_IN_CONVERSATION + 1);
 }
@@ -53,7 +53,7 @@ export function numberedName(conversation: number): string {
   return `@#${conversation}`;
 }
 
-/** The number in such a name; undefined: it is another kind of name. */
+/** The conversation number in a name made by `numberedName`; undefined for any other name. */
 export function numberIn(name: string): number | undefined {
   return /^@#\d{1,16}$/.test(name) ? Number(name.slice(2)) : undefined;
 }
@@ -63,7 +63,7 @@ export function isGroup(room: string): boolean {
   return isConversation(room) && room.includes(',');
 }
 
-/** What somebody calls their conversation with these people, in whatever order they are named. @param own their own nick */
+/** The canonical name of a conversation with these nicks, given in any order. @param own the viewer's nick, which is left out */
 export function conversationName(nicks: readonly string[], own = ''): string {
   const named = new Map(nicks.map((nick) => [fold(nick), nick]));
   if (named.size > 1) named.delete(fold(own));
@@ -71,22 +71,22 @@ export function conversationName(nicks: readonly string[], own = ''): string {
   return `@${sorted.map(([, nick]) => nick).join()}`;
 }
 
-/** The services of IRC networks. Programs send them passwords without asking, so nobody may be called like one. */
+/** The names of IRC network services. IRC clients send passwords to them automatically, so no nick may resemble one. */
 const SERVICES = /* @__PURE__ */ 'Nick Chan Auth Sasl User Oper Memo Host Bot Help Hist Info Stat Group'
   .split(' ')
   .map((name) => `${name}Serv`);
 
-/** Whether IRC programs mean a service by this name. They also write `Q@services.example.org`. */
+/** Whether an IRC client means a network service by this name. That includes the form `Q@services.example.org`. */
 export function isService(name: string): boolean {
   return name.indexOf('@') > 0 || (/serv$/i.test(name) && SERVICES.some((service) => fold(service) === fold(name)));
 }
 
-/** The name of a room as shown: normalized, without its leading `#`; undefined: not valid. */
+/** The display form of a room name: normalized and without the leading `#`; undefined if the name is invalid. */
 export function roomName(text: string, limits: ChatLimits): string | undefined {
   return nameOf(judgeRoom(text, limits));
 }
 
-/** A nick as shown: normalized; undefined: not valid. */
+/** The normalized display form of a nick; undefined if the nick is invalid. */
 export function nickName(text: string, limits: ChatLimits): string | undefined {
   return nameOf(judgeNick(text, limits));
 }
@@ -101,7 +101,7 @@ export function badNick(text: string, limits: ChatLimits): Refusal {
   return { code: 'bad-nick', message: `a nick ${problemOf(judgeNick(text, limits))}` };
 }
 
-/** The form in which names are compared: without differences of case, in every script. `ß` equals `ss`. */
+/** Case-folds a name for comparison, in every script. `ß` equals `ss`. */
 export function fold(name: string): string {
   if (ASCII.test(name)) return name.toLowerCase();
   if (!isComparable(name)) return name;
@@ -133,10 +133,10 @@ export function skeletonsOf(nick: string): readonly string[] {
   return shown === skeleton ? [skeleton] : [skeleton, shown];
 }
 
-/** Whether a mask with `*` and `?` fits all of a text. Takes at most as many steps as both lengths multiplied. */
+/** Whether a glob pattern with `*` and `?` matches the whole text. Takes O(mask length × text length) steps. */
 export function matches(mask: string, text: string): boolean {
   let [at, from] = [0, 0];
-  /** The last star, and where the text after it begins. */
+  /** For backtracking: the index of the last `*` in the mask, and the offset in the text at which matching resumes after it. */
   let star = -1;
   let after = 0;
   while (from < text.length) {
@@ -163,7 +163,7 @@ function judgeRoom(text: string, limits: ChatLimits): Verdict {
   return judge(text.startsWith('#') ? text.slice(1) : text, limits);
 }
 
-/** Stricter than for rooms: a letter of another script could imitate somebody's nick. */
+/** Nicks have stricter rules than room names, because a letter from another script could be used to impersonate somebody. */
 function judgeNick(text: string, limits: ChatLimits): Verdict {
   const verdict = judge(text, limits);
   if ('problem' in verdict) return verdict;
@@ -206,13 +206,13 @@ function problemOf(verdict: Verdict): string {
   return 'problem' in verdict ? verdict.problem : 'is valid';
 }
 
-/** The code of the first such character, because the character itself may be invisible. */
+/** The first bad character as `U+XXXX`, because the character itself may be invisible. */
 function codeOfFirst(text: string, isBad: (character: string) => boolean): string {
   const found = ([...text].find(isBad) ?? text).codePointAt(0) as number;
   return `U+${found.toString(16).toUpperCase().padStart(4, '0')}`;
 }
 
-/** Other texts are not names, and their normal form may depend on the version of Node. */
+/** Whether a text can be folded deterministically. Other texts are not names, and their normal form may depend on the Node version. */
 function isComparable(name: string): boolean {
   return name.length <= MAX_COMPARED_UNITS && STABLE.test(name);
 }
@@ -274,10 +274,10 @@ function parseLooks(table: string): ReadonlyMap<string, string> {
   );
 }
 
-/** The character that stands for all that look alike in upper or lower case; without an entry: the character itself. */
+/** Maps each character to the representative of all its lookalikes, in either case. A character without an entry maps to itself. */
 const prototypes = /* @__PURE__ */ rememberingLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
 
-/** What a character looks like as written, if that differs from `prototypes`. */
+/** Maps a character to its lookalike in the case in which it is written, where that differs from `prototypes`. */
 const prototypesAsShown = /* @__PURE__ */ rememberingLast<void, ReturnType<typeof parseLooks>>(() =>
   parseLooks(LOOKS_AS_SHOWN),
 );
@@ -287,7 +287,7 @@ function compose(text: string): string {
   return text.normalize('NFKC').replaceAll('\u0e4d\u0e32', '\u0e33').replaceAll('\u0ecd\u0eb2', '\u0eb3');
 }
 
-/** Goes through upper case, so that a final sigma becomes a sigma and a dotless i an i. Uses no rules of a single language. */
+/** Folds via upper case, so that a final sigma becomes a sigma and a dotless i an i. Independent of the locale. */
 function foldCharacter(character: string): string {
   const small = character.toUpperCase().toLowerCase();
   return STABLE.test(small) ? small : character;
@@ -311,7 +311,7 @@ export function roomLabel(name: string): string {
   return isConversation(name) || name === '' ? name : `#${name}`;
 }
 
-/** What people call a bot or a webhook. */
+/** The word that users see for this kind of account. */
 export function kindOfBot({ role }: { readonly role: string }): 'bot' | 'webhook' {
   return role === 'hook' ? 'webhook' : 'bot';
 }

@@ -21,7 +21,7 @@ export class Nicks {
     return this.holders.get(fold(nick))?.key;
   }
 
-  /** Whose nicks have this folded text, each with the folded nick, in any order. */
+  /** The people whose case-folded nick contains this text, each with that folded nick. Unordered. */
   holdersWith(part: string): readonly { readonly folded: string; readonly key: PersonKey }[] {
     const found = [];
     for (const [folded, { key }] of this.holders) if (folded.includes(part)) found.push({ folded, key });
@@ -30,7 +30,7 @@ export class Nicks {
 
   /** Somebody else who has this nick, or one that looks like it. */
   conflictFor(nick: string, key: PersonKey): Holder | undefined {
-    // Sorted, so that a restored state names the same one.
+    // Sorted, so that a state restored from a snapshot reports the same conflict.
     const alike = skeletonsOf(nick).flatMap((skeleton) => [...(this.bySkeleton.get(skeleton) ?? [])].sort());
     return alike.map((folded) => this.holders.get(folded) as Holder).find((holder) => holder.key !== key);
   }

@@ -1,4 +1,4 @@
-/** Nicks. Each person has one, also after they were removed. Nobody else can take it, or one that looks like it. */
+/** Nicks. Each person keeps theirs even after being removed. Nobody else can take it, or one that looks like it. */
 
 import { isKeyText } from '../lib/signer';
 import { HOST_ADMIN, type PersonKey } from './ids';
@@ -14,7 +14,7 @@ export function findPerson(state: ChatState, who: string): Person | undefined {
   return key === HOST_ADMIN ? undefined : state.people.get(key ?? '');
 }
 
-/** Says why a person cannot be called by a nick; undefined: they can. @param key theirs; '' for somebody new */
+/** Refuses a nick that is invalid or taken. @param key of the person who wants the nick; '' for a new person */
 export function refuseNick(state: ChatState, asked: string, key: PersonKey): Refusal | undefined {
   const nick = nickName(asked, state.limits);
   if (nick === undefined) return badNick(asked, state.limits);

@@ -1,27 +1,26 @@
 /**
- * The outcomes of a session's latest commands, in order and without a gap, so that a repeated command gets its
- * first outcome again. Outcomes that the client has are dropped; of the others only the latest are kept. A command
- * whose outcome was dropped gets no answer when repeated: no client waits for it. (Ongaro's dissertation, section
- * 6.3.)
+ * The outcomes of a session's latest commands, in order and without a gap, so that a duplicate command gets its first outcome
+ * again. Outcomes that the client has acknowledged are dropped; of the others, only the latest are kept. A duplicate whose
+ * outcome was dropped gets no reply, as no client waits for it. (Ongaro's dissertation, section 6.3.)
  */
 import { invariant } from '../lib/assert';
 import { converted, count, listOf, record } from '../lib/schema';
 import { Outcome } from './events';
 
-/** The read-only view. */
+/** The read-only view of an `OutcomeList`. */
 export interface Outcomes extends Iterable<Outcome> {
-  /** How many runs there are. */
+  /** The number of stored entries. One entry may cover a run of consecutive commands. */
   readonly size: number;
-  /** Outcomes up to this sequence are dropped. */
+  /** Outcomes up to this sequence number have been dropped. */
   readonly droppedThrough: number;
   /** The outcomes of `count` commands from `firstSeq` on, without dropped ones. */
   of(firstSeq: number, count: number): readonly Outcome[];
 }
 
-/** Dropped outcomes stay in the array until they are this share of it, because removing each one at once would be slow. */
+/** Dropped outcomes stay in the array until they exceed this fraction of it, because removing them one at a time would be slow. */
 const DROPPED_SHARE = 1 / 4;
 
-/** The list as the state machine changes it. */
+/** The mutable implementation, used by the state machine. */
 export class OutcomeList implements Outcomes {
   private readonly runs: Outcome[];
   /** Index of the first run that is not dropped. */
@@ -67,7 +66,7 @@ export class OutcomeList implements Outcomes {
     pushOutcome(this.runs, outcome);
   }
 
-  /** Drops outcomes up to this sequence. A run that reaches beyond it stays whole. */
+  /** Drops outcomes up to this sequence number. A run that extends beyond it is kept whole. */
   drop(through: number): void {
     if (through <= this.dropped) return;
     this.dropped = through;
@@ -77,7 +76,7 @@ export class OutcomeList implements Outcomes {
     this.first = 0;
   }
 
-  /** Index of the first run that reaches this sequence. */
+  /** Binary search for the first run that ends at or after this sequence number. */
   private indexOf(seq: number): number {
     let [low, high] = [this.first, this.runs.length];
     while (low < high) {

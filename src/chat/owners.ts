@@ -1,6 +1,7 @@
 /**
- * Whoever has the token of a bot reads what it reads. So a bot with a token is in a private room only while its owner is in it, too, or is an
- * operator of the cluster. A hook reads nothing. It stays when its owner leaves, so that no alert is lost.
+ * A bot's owner holds its token, and so can read whatever the bot reads. A bot with a token may therefore stay in a private room
+ * only while its owner is in the room too, or is an admin. A webhook reads nothing, and stays when its owner leaves, so that no
+ * alert is lost.
  */
 
 import { pushTo } from '../lib/multimap';
@@ -14,9 +15,9 @@ import type { Room } from './rooms';
 import type { ChatState } from './state';
 import { mayOwnerRead, mayRead } from './visibility';
 
-/** For how many bots one command adds an event. The others leave without one. */
+/** When one command removes many bots from rooms, at most this many get a leave event. The others leave silently. */
 export const MAX_TOLD_BOTS = 512;
-/** How many rooms one command tells that bots have stopped, and how many bots it describes in each. */
+/** When a command stops bots: the maximum number of rooms that get a notice, and of bots named in each notice. */
 const MAX_ANNOUNCED_ROOMS = 1024;
 const MAX_ANNOUNCED_BOTS = 4;
 
@@ -25,7 +26,10 @@ export function isStray(state: ChatState, bot: Person, room: Room): boolean {
   return bot.role === 'bot' && bot.devices.length > 0 && !mayOwnerRead(state, bot, room);
 }
 
-/** To be called when a room becomes private, somebody leaves it, or the owner of a bot in it changes or loses their role. */
+/**
+ * Removes bots from private rooms that their owners cannot read. Call it when a room becomes private, somebody leaves it, or a
+ * bot's owner changes or loses their role.
+ */
 export function removeStrayBots(application: Application, rooms: Iterable<string>): void {
   const { state } = application;
   const closed = [...rooms].filter((key) => state.roomsByKey.get(key)?.rules.includes('invite-only'));
@@ -33,25 +37,25 @@ export function removeStrayBots(application: Application, rooms: Iterable<string
 }
 
 /**
- * A bot without a token stays in its rooms, so that an admin can renew it. Its owner must not replay what happened there
- * meanwhile. So when it gets a token again, it forgets its past in all rooms that its owner cannot read.
+ * A bot without a token stays in its rooms, so that an admin can renew it. Its owner must not be able to replay what happened
+ * there meanwhile. So when the bot gets a token again, this drops its past memberships in all rooms that its owner cannot read.
  */
 export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
   if (!state.isOperator(bot.inviter)) bot.past = bot.past.filter(({ room }) => mayRead(state, bot.inviter, room));
 }
 
-/** Somebody who is kicked takes their bots and hooks along. */
+/** Removes the bots and webhooks of a kicked person from the room as well. */
 export function removeBotsOf(application: Application, owner: Person, { key }: Room): void {
   removeBots(application, [key], ({ inviter }) => inviter === owner.key);
 }
 
-/** Somebody's bots and webhooks that are not removed. Sorted, so that a restored state has the same order. */
+/** A person's bots and webhooks, except removed ones. Sorted, so that a restored state has the same order. */
 export function ownedBy(state: ChatState, owner: PersonKey): readonly Person[] {
   const all = [...state.botsOf(owner)].sort().map((key) => state.people.get(key) as Person);
   return all.filter((bot) => bot.state !== 'removed');
 }
 
-/** Those of `ownedBy` that have a token. */
+/** A person's bots and webhooks that have a valid token. */
 export function workingBotsOf(state: ChatState, owner: PersonKey): readonly Person[] {
   return ownedBy(state, owner).filter(({ devices }) => devices.length > 0);
 }
@@ -62,10 +66,10 @@ export function roomsOfAll(people: readonly Person[]): readonly string[] {
 }
 
 /**
- * Posts one notice in each room of these bots and webhooks, which says that they have stopped working. Otherwise a room would take
- * missing alerts for good news.
+ * Posts a notice in each room of these bots and webhooks, saying that they have stopped working. Otherwise the room's members
+ * would mistake the absence of alerts for good news.
  * @param why completes `The webhook pager has stopped working: …`
- * @param roomsOf the keys of the rooms to tell about one of them; by default all that it is in
+ * @param roomsOf the keys of the rooms to notify about a bot; by default all rooms that it is in
  */
 export function announceStopped(
   application: Application,
@@ -92,8 +96,8 @@ export function announceStopped(
 }
 
 /**
- * To be called before a change of who may post. Those of the accounts that are not working bots or webhooks are ignored.
- * @returns a function to call after the change: it announces each one in the rooms where it could post before, and no longer can
+ * Call before changing who may post. Accounts other than bots and webhooks with a valid token are ignored.
+ * @returns a function to call after the change, which posts a notice in each room where one of them can no longer post
  */
 export function watchForMuting(
   application: Application,
@@ -125,8 +129,8 @@ function removeBots(
 }
 
 /**
- * Takes people out of rooms. It goes through the members of each room once, however many leave.
- * @param maxEvents for how many of them an event is added. The others leave without one
+ * Removes people from rooms, with one pass over each room's members however many leave.
+ * @param maxEvents the maximum number of events to add. Further members leave silently
  */
 export function removeMembers(
   application: Application,
@@ -144,7 +148,7 @@ export function removeMembers(
       if (events < maxEvents) application.addAbout(room, member, eventOf(member));
       events += 1;
     }
-    // Each is in the audience of all these events, so its membership ends after the last one.
+    // Every leaving member receives all of these events, so their membership must end after the last one.
     for (const member of leaving) endMembership(state.editPerson(member.key), key, state.position);
     if (leaving.length > 0) room.members = room.members.filter((one) => state.people.get(one)?.rooms.has(key));
   }

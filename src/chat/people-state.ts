@@ -1,4 +1,4 @@
-/** The layer of `ChatState` that has people, their devices, codes and sessions, and the indexes of these. */
+/** The base class of `ChatState` that holds people, their devices, one-time codes and sessions, and the indexes over them. */
 
 import { invariant } from '../lib/assert';
 import { addTo, removeFrom } from '../lib/multimap';
@@ -22,32 +22,32 @@ import {
 } from './people';
 import { type EditableSession, editableSession, type Session } from './sessions';
 
-/** How much of the hash of their key names a person who has no nick any more. */
+/** A forgotten person has no nick, and is shown as this many characters of the hash of their key. */
 const KEY_CHARS = 8;
-/** How many ended sessions are remembered. Late copies of messages come within seconds. */
+/** How many ended sessions are remembered, to reject late duplicates of their requests. Those arrive within seconds. */
 const MAX_ENDED = 8192;
 
 export abstract class PeopleState extends LogState {
-  /** Who may come in. Change it only with `setAccess`, which notes the change for the digest. */
+  /** The access rules. Change them only with `setAccess`, which records the change in the digest. */
   access = OPEN_TO_ALL;
-  /** Who has which nick. An index of the people. */
+  /** An index of the people by nick. */
   readonly nicks = new Nicks();
 
   private readonly personTable = new Map<PersonKey, EditablePerson>();
-  /** The person of each device, by its key; of removed ones too. */
+  /** The owner of each device by device key, including removed devices. */
   private readonly deviceTable = new Map<PersonKey, PersonKey>();
-  /** Who has invited another device, by the hash of the code. */
+  /** The person to whom each one-time code adds a device, by the hash of the code. */
   private readonly codeTable = new Map<string, PersonKey>();
-  /** For whom each person has made a code that has not ended. */
+  /** For each creator of one-time codes, the people for whom such a code is outstanding. */
   private readonly linkTable = new Map<PersonKey, Set<PersonKey>>();
   /** Whom each person has invited. */
   private readonly inviteeTable = new Map<PersonKey, Set<PersonKey>>();
   /** The bots and webhooks of each owner. */
   private readonly botTable = new Map<PersonKey, Set<PersonKey>>();
   private readonly numberTable = new Map<number, PersonKey>();
-  /** The operators who have joined. */
+  /** The admins who have joined, that is, who are not merely invited. */
   private readonly operatorTable = new Set<PersonKey>();
-  /** The people of `access.unlimited`; undefined: they have to be found again. */
+  /** Cache of the owners of the devices in `access.unlimited`; undefined if it must be recomputed. */
   private unlimited: ReadonlySet<PersonKey> | undefined;
   private readonly sessionTable = new Map<SessionId, EditableSession>();
   /** The sessions of each person, in the order of opening. */
@@ -55,14 +55,14 @@ export abstract class PeopleState extends LogState {
   /** The latest sessions that ended after they had sent commands, the oldest first. */
   protected readonly endedTable = new Set<SessionId>();
 
-  /** In the order of their first session. */
+  /** All people by key, in the order in which they were added. */
   readonly people: ReadonlyMap<PersonKey, Person> = this.personTable;
-  /** In the order of opening. */
+  /** All sessions by ID, in the order of opening. */
   readonly sessions: ReadonlyMap<SessionId, Session> = this.sessionTable;
 
   // ---- Changes -------------------------------------------------------------------------------------------------------
 
-  /** The person, to be changed in this batch. Objects that `people` gave before may be outdated afterwards. */
+  /** Returns the person for modification in this batch (copy-on-write). References taken from `people` earlier may be stale. */
   editPerson(key: PersonKey): EditablePerson {
     let person = this.personTable.get(key);
     invariant(person, 'a person who is not there is edited');
@@ -76,7 +76,7 @@ export abstract class PeopleState extends LogState {
     return person;
   }
 
-  /** The session, to be changed in this batch. Objects that `sessions` gave before may be outdated afterwards. */
+  /** Returns the session for modification in this batch (copy-on-write). References taken from `sessions` earlier may be stale. */
   edit(id: SessionId): EditableSession {
     let session = this.sessionTable.get(id);
     invariant(session, 'a session that is not there is edited');
@@ -106,7 +106,7 @@ export abstract class PeopleState extends LogState {
     return added;
   }
 
-  /** Forgets a person altogether. */
+  /** Forgets a person: deletes them from the state and all its indexes. */
   removePerson(key: PersonKey): void {
     const person = this.editPerson(key);
     for (const device of keysOf(person)) this.deviceTable.delete(device);
@@ -120,7 +120,7 @@ export abstract class PeopleState extends LogState {
     this.note(`no person ${key}`);
   }
 
-  /** The nick must be free. */
+  /** Changes a person's nick. The caller must have checked that it is free. */
   setNick(person: EditablePerson, nick: string): void {
     const others = person.formerNicks.filter((one) => fold(one) !== fold(person.nick));
     person.formerNicks = [...others, person.nick].filter((one) => fold(one) !== fold(nick)).slice(-MAX_FORMER_NICKS);
@@ -151,7 +151,7 @@ export abstract class PeopleState extends LogState {
     return isBot(person) ? this.botTable : this.inviteeTable;
   }
 
-  /** With their first device, somebody who was invited has joined. */
+  /** Adds a device. The first device makes an invited person active. */
   addDevice(person: EditablePerson, device: Device): void {
     person.devices = [...person.devices, device];
     person.revoked = person.revoked.filter((key) => key !== device.key);
@@ -161,7 +161,7 @@ export abstract class PeopleState extends LogState {
     this.note(device.key);
   }
 
-  /** A password is used for the first time. From now on its key counts, and its code no longer does. */
+  /** On the first use of a password, replaces its placeholder with the real device key. Afterwards only that key logs in. */
   bindPassword(person: EditablePerson, code: string, key: PersonKey): void {
     const unused = unusedPasswordKey(code);
     const device = person.devices.find((one) => one.key === unused) as Device;
@@ -170,7 +170,7 @@ export abstract class PeopleState extends LogState {
     this.addDevice(person, { ...device, key });
   }
 
-  /** These devices stop working. So does the person's code, which one of them may have made. */
+  /** Revokes these devices. Also cancels the person's outstanding one-time code, which one of the devices may have created. */
   revokeDevices(person: EditablePerson, keys: readonly PersonKey[]): void {
     person.devices = person.devices.filter(({ key }) => !keys.includes(key));
     person.revoked = [...person.revoked, ...keys];
@@ -179,14 +179,14 @@ export abstract class PeopleState extends LogState {
     this.edited.notes.push(...keys);
   }
 
-  /** Forgets the oldest removed devices but so many. They count as unknown from now on. */
+  /** Keeps only the newest `kept` revoked keys. The others count as unknown devices from now on. */
   trimRevoked(person: EditablePerson, kept: number): void {
     for (const key of person.revoked.slice(0, -kept)) this.deviceTable.delete(key);
     person.revoked = person.revoked.slice(-kept);
     this.unlimited = undefined;
   }
 
-  /** Lets one more device join a person. @param code the hash of its code @param until on the steady clock */
+  /** Sets the one-time code that adds a device to the person. @param code its hash @param until its expiry, on the monotonic clock */
   setCode(person: EditablePerson, code: string, until: number, by: PersonKey): void {
     this.endCode(person);
     Object.assign(person, { code, codeUntil: until, codeBy: by });
@@ -229,12 +229,12 @@ export abstract class PeopleState extends LogState {
 
   // ---- Queries -------------------------------------------------------------------------------------------------------
 
-  /** The person who has, or had, the device with this key; without one, the key names a person itself. */
+  /** The person who owns or owned the device with this key. Any other key is returned unchanged, as a person key. */
   personOf(key: PersonKey): PersonKey {
     return this.deviceTable.get(key) ?? key;
   }
 
-  /** As whom a code lets a new device in, given its hash; undefined: it is wrong, used or too old. */
+  /** The person to whom the code with this hash adds a device; undefined if the code is wrong, used or expired. */
   invitedBy(code: string, steady: number): Person | undefined {
     const person = this.people.get(this.codeTable.get(code) ?? '');
     if (person) return person.codeUntil >= steady ? person : undefined;
@@ -243,12 +243,12 @@ export abstract class PeopleState extends LogState {
     return owner && hasDevice(owner, unused) ? owner : undefined;
   }
 
-  /** Whether anybody has this code, valid or not. */
+  /** Whether this code hash is already in use, even if the code has expired. */
   hasCode(code: string): boolean {
     return this.codeTable.has(code) || this.deviceTable.has(unusedPasswordKey(code));
   }
 
-  /** For whom a person has made a code that has not ended. Sorted, so that a restored state has the same order. */
+  /** The people for whom `maker` has created an outstanding code. Sorted, so that a restored state has the same order. */
   linksOf(maker: PersonKey): readonly PersonKey[] {
     return [...(this.linkTable.get(maker) ?? [])].sort();
   }
@@ -271,12 +271,12 @@ export abstract class PeopleState extends LogState {
     return this.operatorTable.has(key) || key === HOST_ADMIN;
   }
 
-  /** In any order, without the host admin. */
+  /** The keys of the active admins, unordered and without the host admin. */
   get operators(): ReadonlySet<PersonKey> {
     return this.operatorTable;
   }
 
-  /** Whether this device would make its person the first operator. */
+  /** Whether the cluster has no admin yet, and this device is configured to make its owner the first one. */
   isFirstOperator(device: PersonKey): boolean {
     return this.operatorTable.size === 0 && device === this.access.firstOperator;
   }
@@ -288,8 +288,8 @@ export abstract class PeopleState extends LogState {
   }
 
   /**
-   * What the author of an event is called now; undefined: the same as then. A forgotten guest whose nick somebody else has now
-   * gets `_` before it.
+   * The current nick of an event's author; undefined if it is unchanged. If the author was a forgotten anonymous user whose nick
+   * now belongs to somebody else, the nick is prefixed with `_`.
    */
   nickNow({ nick, author }: Pick<ChatEvent, 'nick' | 'author'>): string | undefined {
     const now = this.people.get(this.numberTable.get(author) ?? '')?.nick;
@@ -297,12 +297,12 @@ export abstract class PeopleState extends LogState {
     return fold(now) === fold(nick) ? undefined : now;
   }
 
-  /** A person's nick. Whoever was forgotten is called by a hash of their key, and `_` before it, as no nick begins. */
+  /** A person's nick. A forgotten person is shown as `_` plus a hash of their key; no real nick begins with `_`. */
   nickOf(key: PersonKey): string {
     return this.people.get(key)?.nick ?? `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
   }
 
-  /** Whether a session has ended lately. If it were opened again, late copies of its commands would be applied again. */
+  /** Whether a session ended recently. It must not be reopened, or late duplicates of its commands would be applied again. */
   hasEnded(id: SessionId): boolean {
     return this.endedTable.has(id);
   }

@@ -42,7 +42,7 @@ export const Answer = converted(
   ({ what, rows }) => ({ type: what, rows }),
 );
 
-/** @returns the answer, or why there is none; and how many items were looked at besides its rows */
+/** @returns the result or an error message, and how many items the query scanned in addition to its rows */
 export function answerQuery(
   what: QueryKind,
   asking: Asking,
@@ -52,7 +52,7 @@ export function answerQuery(
   return { answer: typeof rows === 'string' ? rows : ({ what, rows } as Answer), scanned: scans?.(asking) ?? 0 };
 }
 
-/** An answer as lines for people. @param name what was asked about */
+/** Formats a query result as human-readable lines. @param name the room or person that was queried */
 export function answerWords({ what, rows }: Answer, name: string, dateOf: DateOf): readonly string[] {
   return QUERIES.get(what)?.words(rows, name, dateOf) ?? [];
 }

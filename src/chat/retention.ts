@@ -1,37 +1,37 @@
 /**
- * How much of a room is kept. A room has *marks*, places in its past up to which it can be deleted, and a *floor*,
- * the mark up to which it is deleted. Marks follow from the log alone, so every server has the same ones.
+ * Retention: how much of a room's history is kept. A room has *marks*, checkpoints up to which its history can be deleted, and a
+ * *floor*, the mark up to which it has been deleted. Marks are derived from the log alone, so every server has the same ones.
  *
- * A limit on lines is kept exactly, as lines are numbered. The state does not know the size and time of each event, so by bytes and
- * by age the floor moves from mark to mark, and about a 32nd of the limit more stays. A small room has a mark after each event. In
- * a larger one without a limit, marks are close together near the end and farther apart in the past, by about a quarter of their
- * distance from the end. So whatever limit is set later, a mark is near it.
+ * A limit on the number of messages is exact, as messages are numbered. The state does not record each event's size and time, so
+ * for limits on bytes and age the floor moves from mark to mark, and about 1/32 of the limit is kept in excess. A small room has
+ * a mark after each event. In a larger room without a limit, the gap between marks is about a quarter of their distance from the
+ * newest event. So whatever limit is set later, a mark is near it.
  */
 
 import { counted } from '../lib/format';
 import { count as amount, type Of, record } from '../lib/schema';
 
-/** The limits of a room: the age of events, the number of lines, the bytes of all events. 0: no such limit. */
+/** A room's retention limits: the age of events, the number of messages, and the bytes of all events. 0 means no limit. */
 export const Retention = record({
   ageMs: amount,
-  /** Lines. */
+  /** The number of messages. */
   count: amount,
   /** UTF-8 bytes of texts and details, plus EVENT_BYTES for each event. */
   bytes: amount,
 });
 export type Retention = Of<typeof Retention>;
 
-/** A place in a room's past, directly after an event. */
+/** A checkpoint in a room's history, directly after an event. Retention deletes history up to such checkpoints. */
 export const Mark = record({
-  /** The position of that event; 0: before the first one. A floor between two marks has the least one that is possible. */
+  /** The position of the event before the mark; 0 at the start. For a floor between two marks, the lowest possible position. */
   position: amount,
-  /** The index of the last line up to there. */
+  /** The index of the last message before the mark. */
   index: amount,
-  /** When the event happened, on the log's steady clock, as all times here. */
+  /** The time of the event before the mark. Like all times in this file, it is on the log's monotonic clock. */
   time: amount,
-  /** The bytes of all events up to there. */
+  /** The total bytes of all events before the mark. */
   bytes: amount,
-  /** The time and the bytes of the event that follows; 0 while there is none. */
+  /** The time and size of the first event after the mark; 0 while there is none. */
   nextTime: amount,
   nextBytes: amount,
 });
@@ -58,24 +58,24 @@ export const EVENT_BYTES = 64;
 /** The most marks of one room. Twice 32, because thinning out leaves gaps of two sizes. */
 export const MAX_MARKS = 64;
 
-/** The least distance between marks in a larger room without a limit. */
+/** The minimum distance between marks in a room that has no retention limit and already has `MAX_MARKS` marks. */
 const SPACING: Retention = { ageMs: 60_000, count: 64, bytes: 16 * 1024 };
-/** When marks are thinned out, a gap that is much shorter than this counts for little. */
+/** When marks are thinned out, time gaps much shorter than this carry little weight. */
 const SHORT_MS = 3_600_000;
 
 export function isLimited({ ageMs, count, bytes }: Retention): boolean {
   return ageMs > 0 || count > 0 || bytes > 0;
 }
 
-/** Whether one retention deletes something that the other keeps. */
+/** Whether retention `one` deletes anything that `other` keeps. */
 export function keepsLess(one: Retention, other: Retention): boolean {
   const isLess = (limit: number, before: number) => limit > 0 && (before === 0 || limit < before);
   return isLess(one.ageMs, other.ageMs) || isLess(one.count, other.count) || isLess(one.bytes, other.bytes);
 }
 
 /**
- * To be called just before a new event. Adds a mark if the last one is far enough away.
- * @param time of the event @param size its bytes @param isNeeded adds the mark in any case
+ * Call just before adding an event. Adds a retention mark if the previous mark is far enough back.
+ * @param time of the event @param size the event's bytes @param isNeeded forces a mark
  */
 export function markBefore(room: Growing, time: number, size: number, isNeeded: boolean): void {
   const last = room.marks[room.marks.length - 1] ?? room.floor;
@@ -95,8 +95,8 @@ export function markBefore(room: Growing, time: number, size: number, isNeeded: 
 }
 
 /**
- * The new floor of a room; undefined: nothing more can be deleted.
- * @param time now, on the log's steady clock
+ * The mark up to which retention should now delete a room's history; undefined if nothing more can be deleted.
+ * @param time now, on the log's monotonic clock
  */
 export function dueFloor(room: RetainedRoom, time: number): Mark | undefined {
   if (!isLimited(room.retention)) return undefined;
@@ -107,17 +107,17 @@ export function dueFloor(room: RetainedRoom, time: number): Mark | undefined {
   return due.position > floor.position ? due : undefined;
 }
 
-/** What a new retention does to the lines that a room has now. */
+/** The effect that new retention limits would have on a room's existing messages. */
 export interface Forecast {
-  /** The next sweep deletes the lines up to this index. */
+  /** The next sweep deletes the messages up to this index. */
   readonly through: number;
-  /** At most so many more are beyond a limit already. They go when the floor reaches the next mark. */
+  /** An upper bound on further messages that already exceed a limit. They are deleted when the floor reaches the next mark. */
   readonly later: number;
 }
 
-/** @param time now, on the log's steady clock */
+/** @param time now, on the log's monotonic clock */
 export function forecast(before: RetainedRoom, retention: Retention, time: number): Forecast {
-  // The event that tells of the change counts as well.
+  // The event that announces the retention change counts against the limits too.
   const size = EVENT_BYTES + JSON.stringify(retention).length;
   const room = { ...before, retention };
   markBefore(room, time, size, true);
@@ -145,7 +145,7 @@ function isMarkDue({ retention, lines, bytes }: RetainedRoom, last: Mark, time: 
   );
 }
 
-/** Whether everything up to the mark is beyond a limit. */
+/** Whether all events up to the mark are outside a retention limit, and so may be deleted. */
 function isExpired({ retention, lines, bytes }: RetainedRoom, mark: Mark, time: number): boolean {
   return (
     (retention.ageMs > 0 && mark.time < time - retention.ageMs) ||
@@ -154,10 +154,7 @@ function isExpired({ retention, lines, bytes }: RetainedRoom, mark: Mark, time: 
   );
 }
 
-/**
- * The index of the mark that can be removed at the least loss: its neighbours are closest together. Never the last
- * mark.
- */
+/** The index of the mark to drop when thinning out: the one whose neighbours are closest together. Never the last mark. */
 function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
   const hasLimit = isLimited(room.retention);
   let found = 0;
@@ -173,7 +170,7 @@ function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
   return found;
 }
 
-/** The size of a gap relative to the limits. */
+/** The size of the gap between two marks, relative to the room's retention limits. */
 function gapByLimits({ retention: { count, bytes, ageMs } }: RetainedRoom, from: Mark, to: Mark): number {
   return (
     (count > 0 ? (to.index - from.index) / count : 0) +
@@ -182,7 +179,7 @@ function gapByLimits({ retention: { count, bytes, ageMs } }: RetainedRoom, from:
   );
 }
 
-/** The size of a gap relative to its distance from the end. */
+/** The size of the gap between two marks, relative to its distance from the newest event. */
 function gapByDistance({ lines, lastTime, bytes }: RetainedRoom, from: Mark, to: Mark): number {
   return (
     (to.index - from.index) / (lines - from.index + SPACING.count) +
@@ -204,7 +201,7 @@ const SIZES = [
   [1000, 'kB'],
 ] as const;
 
-/** In words: "30 days", "1000 lines", "30 days, 10 MB", "for ever". */
+/** Formats retention limits for display, such as "30 days", "30 days, 10 MB" or "for ever". */
 export function retentionText({ ageMs, count, bytes }: Retention): string {
   const limits: string[] = [];
   const age = AGES.find(([ms]) => ageMs % ms === 0);

@@ -1,4 +1,4 @@
-/** Rooms. A conversation of up to eight people is a room that nobody else can see. */
+/** Rooms. A conversation (a direct message among up to eight people) is stored as a room that only its participants can see. */
 import { count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import { Digest } from './digest';
 import type { Editable } from './editable';
@@ -9,20 +9,20 @@ import type { Person } from './people';
 import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
 
 /**
- * What can be turned on in a room. `invite-only`: only people who were invited can join, and others see neither the room nor what
- * is said there. `free-topic`: everybody in it may set the topic, not only operators. `moderated`: only operators and speakers
- * may post. `archived`: nobody may post, and the room is not listed. `auto-join`: new members start in it.
+ * The options that can be turned on in a room. `invite-only`: only invited people can join, and others see neither the room nor
+ * its messages. `free-topic`: every member may set the topic, not only moderators. `moderated`: only moderators and speakers may
+ * post. `archived`: nobody may post, and the room is not listed. `auto-join`: new members start in the room.
  */
 export const ROOM_RULES = ['invite-only', 'free-topic', 'moderated', 'archived', 'auto-join'] as const;
 export const RoomRule = oneOf(ROOM_RULES);
 export type RoomRule = Of<typeof RoomRule>;
-/** How many rooms may have the rule `auto-join`. */
+/** How many rooms may have the option `auto-join`. */
 export const MAX_AUTO_JOINED = 16;
 
 /** When a person last posted in a room (legacy-slow-mode.ts). */
 const RecentPost = record({
   key: PersonKey,
-  /** On the log's steady clock. */
+  /** On the log's monotonic clock. */
   time: count,
 });
 export type RecentPost = Of<typeof RecentPost>;
@@ -31,65 +31,65 @@ const FormerName = record({
   name: text,
   /** The position of the last event with this name. */
   until: count,
-  /** Whether it still leads to the room. */
+  /** Whether the former name still resolves to the room. */
   isHeld: flag,
 });
 /** How many earlier names a room keeps. */
 export const MAX_FORMER_NAMES = 8;
 
 const facts = {
-  /** Never changes, as the history finds lines by it. It is made of the first name, or of the people of a conversation. */
+  /** The room's permanent ID, under which the history stores its messages. Derived from its first name, or a conversation's people. */
   key: text,
-  /** As the person who created the room wrote it. */
+  /** The display name, with the capitalization that the user typed. */
   name: text,
   topic: text,
-  /** The number of lines so far, which is the index of the last one. */
+  /** The number of messages so far, which is the index of the last one. */
   lines: count,
   /** The position of the last event; 0: there was none. */
   lastPosition: count,
-  /** The time of the last event on the log's steady clock. */
+  /** The time of the last event, on the log's monotonic clock. */
   lastTime: count,
   /** The bytes of all events so far, as retention counts them. */
   bytes: count,
   retention: Retention,
-  /** Everything up to here is deleted. */
+  /** The retention floor: all events up to this mark are deleted. */
   floor: Mark,
   isDeleted: flag,
   /** Always 0, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
   pauseMs: count,
-  /** The rules that are on, in the order of `ROOM_RULES`. */
+  /** The room options that are turned on, in the order in which they are declared above. */
   rules: listOf(RoomRule, ROOM_RULES.length),
-  /** Against whose share it counts (`shareOf`); '' for nobody's. */
+  /** The account whose quota of created rooms this room counts against (`shareOf`); '' for none. */
   founder: text,
-  /** The log's last position when it was made. Events up to there are those of an earlier room with this name. */
+  /** The log's last position when the room was created. Events up to that position belong to an earlier room with the same key. */
   since: count,
 };
 
 /** The fields of a room that are not long lists. */
 export const RoomFacts = record(facts);
 
-/** A room as a snapshot has it. Its members follow from the people. */
+/** A room as stored in a snapshot. Its members are rebuilt from the people's room lists. */
 export const StoredRoom = record({
   ...facts,
-  // These lists are replaced, never changed in place: whoever has one may keep it.
-  /** Where the floor can move to, ascending. */
+  // These lists are replaced, never mutated, so it is safe to keep a reference to one.
+  /** The retention marks: checkpoints up to which the history can be deleted, in ascending order. */
   marks: listOf(Mark),
   /** Always empty, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
   recentPosts: listOf(RecentPost),
-  /** Who may change and moderate the room. */
+  /** The room's moderators. */
   operators: listOf(PersonKey),
-  /** Who may not post here. */
+  /** The people who are muted in this room. */
   quiet: listOf(PersonKey),
-  /** Who may post while the room is moderated, besides its operators. */
+  /** The people who may post while the room is moderated, in addition to its moderators. */
   speakers: listOf(PersonKey),
   /** Who was invited while the room is invite-only, and has not joined since. */
   invited: listOf(PersonKey),
-  /** The earliest first. */
+  /** The room's former names, oldest first. */
   formerNames: listOf(FormerName, MAX_FORMER_NAMES),
 });
 
 export interface Room extends Of<typeof StoredRoom> {
-  /** In the order of joining; nobody in a conversation. Replaced, never changed in place. */
+  /** The members in the order of joining; empty for a conversation. The list is replaced, never mutated. */
   readonly members: readonly PersonKey[];
 }
 
@@ -99,15 +99,15 @@ export type EditableRoom = Editable<Room>;
 /** The length of a person's key. */
 const KEY_CHARS = 43;
 
-/** The most UTF-16 units in the key of a room. Folding makes up to three letters of one, and a key that was taken gets `#` and a position. */
+/** The maximum UTF-16 units of a room key. Case folding can triple a letter, and a key that is taken gets `#` and a position appended. */
 export function maxRoomKeyUnits({ nameChars }: ChatLimits): number {
   return Math.max(3 * 2 * nameChars + 17, 1 + MAX_IN_CONVERSATION * KEY_CHARS);
 }
 
-/** A room without people and lines ends after this time, in which its last members' devices can read that they left. */
+/** A room without members and messages is removed after this delay, which lets its last members' devices read their leave events. */
 const ABANDONED_MS = 10 * 60 * 1000;
 
-/** @param founder becomes its operator, unless it is a conversation */
+/** @param founder becomes the room's moderator, unless it is a conversation */
 export function newRoom(key: string, name: string, log: { readonly position: number }, founder?: Person): Room {
   return {
     key,
@@ -135,7 +135,7 @@ export function newRoom(key: string, name: string, log: { readonly position: num
   };
 }
 
-/** Whose share a new room counts against. Rooms outlive guests, so all guests have one share of them together. */
+/** The account whose quota a new room counts against. Rooms outlive anonymous users, so all of these share one quota. */
 export function shareOf({ key, role }: Person, room: string): string {
   return role === 'guest' && !isConversation(room) ? 'guests' : key;
 }
@@ -172,22 +172,23 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
 }
 
 /**
- * Whether a room is due to end. One that has had a line never is: the history finds lines by the room's key and their index.
- * Only a conversation with a forgotten person ends all the same, as its key is never used again (forgetting.ts).
- * @param steady now, on the log's steady clock
+ * Whether an empty room is due for removal. A room that ever had a message is never removed, because the history addresses
+ * messages by room key and index. The exception is a conversation with a forgotten person, whose key is never reused
+ * (forgetting.ts).
+ * @param steady now, on the log's monotonic clock
  */
 export function isAbandoned({ lines, members, rules, lastTime }: Room, steady: number): boolean {
   return lines === 0 && members.length === 0 && !rules.includes('auto-join') && lastTime < steady - ABANDONED_MS;
 }
 
-/** The folded names that lead to a room. */
+/** The case-folded names, current and former, that resolve to a room. */
 export function namesOf({ key, name, formerNames, isDeleted }: Of<typeof StoredRoom>): readonly string[] {
   if (isConversation(key) || key === AUDIT_ROOM) return [];
   const held = formerNames.filter(({ isHeld }) => isHeld).map((former) => fold(former.name));
   return isDeleted ? held : [fold(name), ...held];
 }
 
-/** What a room was called at a position. So a client that catches up sees the same events as one that was there. */
+/** A room's name at a log position. With it, a client that catches up sees the same events as one that was connected. */
 export function nameAt({ name, formerNames }: Room, position: number): string {
   for (const former of formerNames) if (position <= former.until) return former.name;
   return name;
@@ -199,25 +200,25 @@ export function conversationKey(...people: readonly PersonKey[]): string {
   return `@${all.join('').repeat(all.length === 1 ? 2 : 1)}`;
 }
 
-/** Names a conversation for all of its people: 52 bits of a hash of its key. */
+/** A conversation's numeric ID, the same for all participants: 52 bits of a hash of its key. */
 export function conversationNumber(key: string): number {
   return Number.parseInt(new Digest().text(key).hex().slice(-13), 16);
 }
 
-/** The people of a conversation. Somebody who writes to themselves is there twice. */
+/** The participants of a conversation. In a conversation with oneself, the person appears twice. */
 export function conversationOf(key: string): readonly PersonKey[] {
   return Array.from({ length: (key.length - 1) / KEY_CHARS }, (_, at) =>
     key.slice(1 + at * KEY_CHARS, 1 + (at + 1) * KEY_CHARS),
   );
 }
 
-/** With whom somebody has a conversation. */
+/** The other participants of a conversation; in a conversation with oneself, the person. */
 export function partnersIn(key: string, person: PersonKey): readonly PersonKey[] {
   const others = conversationOf(key).filter((one) => one !== person);
   return others.length > 0 ? others : [person];
 }
 
-/** Who gets what is said in a room or conversation. */
+/** The people who receive the events of a room or conversation. */
 export function listenersOf({ key, members }: Room): readonly PersonKey[] {
   return isConversation(key) ? [...new Set(conversationOf(key))] : members;
 }

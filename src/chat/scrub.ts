@@ -1,4 +1,4 @@
-/** Removes from events what an erasure has deleted (ADR 37). */
+/** Strips erased content from events (ADR 37). */
 import type { Erasure } from './erasure';
 import { changeLines, type EventRun, sliceRun } from './events';
 import { isPostedLine, LINES, outlivesTarget, WITH_ERASED_TEXT } from './kinds';
@@ -7,9 +7,9 @@ import { Texts } from './text';
 const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as const;
 
 /**
- * What is left of a run. A deleted line keeps its place, without its text. Its edits and reactions go.
- * @param room its key, if the run has that of an index
- * @returns the run itself, alone, if nothing changes
+ * Applies an erasure to a run of events. A deleted message becomes a tombstone without text. Its edits and reactions are dropped.
+ * @param room the room's key; needed if the run comes from an index of the history, and so has that index's key
+ * @returns a list with just the original run if nothing changes
  */
 export function scrub(erasure: Erasure, run: EventRun, room = run.room): readonly EventRun[] {
   if (!erasure.concerns(room)) return [run];
@@ -17,7 +17,7 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room): readonl
   const floor = erasure.floorOf(room) ?? { position: 0, index: 0 };
   const isOfErased = position <= erasure.erasedThrough(author);
   if (!LINES.has(run.kind)) {
-    // Events from an index have the index 0.
+    // Events read from an index of the history have `index` 0, which must not count as below the floor.
     const isBelow = position <= floor.position || (index < floor.index && (index > 0 || target === 0));
     const losesTarget = target > 0 && (isOfErased || target <= floor.index || erasure.hasLine(room, target));
     if (isBelow || (losesTarget && !outlivesTarget(run.kind))) return [];
@@ -31,7 +31,7 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room): readonl
   return changeLines(kept, (line) => (isOfErased || erasure.hasLine(room, line) ? BLANK : undefined));
 }
 
-/** What readers get of these runs. */
+/** These runs as readers may see them, with all erased content removed. */
 export function withoutErased(runs: readonly EventRun[], erasures: readonly Erasure[]): readonly EventRun[] {
   return erasures.reduce((left, one) => (one.isEmpty ? left : left.flatMap((run) => scrub(one, run))), runs);
 }

@@ -1,4 +1,4 @@
-/** What somebody looks for, and how they type it. */
+/** Search queries and their syntax. */
 import { toDate } from '../lib/format';
 import { count, flag, text, textTo, type ValuesOf } from '../lib/schema';
 import { termsOf } from './search-words';
@@ -10,13 +10,13 @@ const MAX_WORDS = 32;
 export const QUERY_FIELDS = {
   /** Words and phrases (search-words.ts). */
   text: textTo(MAX_QUERY_UNITS),
-  /** '' for all that the person may read. */
+  /** The room to search; '' for all rooms that the person may read. */
   room: text,
-  /** Whether only the rooms count that the person is in. */
+  /** Whether to search only the rooms that the person has joined. */
   onlyJoined: flag,
   /** The nick of the author; '' for anybody. */
   from: text,
-  /** Milliseconds since the epoch: at or after the one, and before the other; 0 for no limit. */
+  /** The time range in milliseconds since the epoch: `since` inclusive, `until` exclusive; 0 for no limit. */
   since: count,
   until: count,
   hasFile: flag,
@@ -29,13 +29,13 @@ export const ANYTHING: Query = {
   ...{ since: 0, until: 0, hasFile: false, hasLink: false },
 };
 
-/** A phrase, which stays as it is, or a filter. */
+/** Matches a filter such as `from:bob`. It also matches quoted phrases, so that filters inside them are left alone. */
 const FILTER = /["“”„][^"“”„]*["“”„]?|(?<!\S)(from|in|before|after|has):(\S*)/gi;
 
 /**
- * Reads words, "phrases" and filters. Days begin at midnight in the time zone of this process.
- * @param given what counts unless a filter says otherwise
- * @returns a text: what is wrong with it
+ * Parses words, "phrases" and filters. Days begin at midnight in the time zone of this process.
+ * @param given the defaults, which filters override
+ * @returns the query, or an error message
  */
 export function parseQuery(typed: string, given: Query): Query | string {
   if (typed.length > MAX_QUERY_UNITS || !typed.isWellFormed())
@@ -52,7 +52,7 @@ export function parseQuery(typed: string, given: Query): Query | string {
   return problems[0] ?? refuseQuery({ ...query, text }) ?? { ...query, text };
 }
 
-/** Says why nothing can be searched for this; undefined: it can. */
+/** Returns an error message if the query is empty or too long, otherwise undefined. */
 export function refuseQuery({ text, room, from, since, until, hasFile, hasLink }: Query): string | undefined {
   const { length } = termsOf(text).flatMap(({ words }) => words);
   if (length > MAX_WORDS) return `a search has at most ${MAX_WORDS} words`;

@@ -1,6 +1,6 @@
 /**
- * What a word is for the search, and where a text has what somebody looks for. The index and those who mark a match use the same
- * rules. A change of them needs a new `VERSION` in database.ts.
+ * Tokenization and matching for search. The index and the highlighting of matches use the same rules. Changing them requires a
+ * new `VERSION` in database.ts.
  */
 
 /** Scripts without spaces, and emoji. Each character of these is a word. */
@@ -11,26 +11,26 @@ const WORD = new RegExp(
 );
 const ASCII_WORD = /[a-z\d]+/gi;
 const NOT_ASCII = /[^\0-\x7f]/;
-/** Accents, and the vowels that Hebrew and Arabic mostly leave out. The marks of other scripts tell words apart, and stay. */
+/** Marks that search ignores: accents, and the optional vowels of Hebrew and Arabic. In other scripts, marks distinguish words. */
 const ACCENTS =
   /[\u0300-\u036f]|[\u0591-\u05c7]|[\u064b-\u065f]|\u0670|\u0640|[\ufe00-\ufe0f]|[^\p{L}\p{N}\p{M}\p{Extended_Pictographic}]/gu;
-/** Letters that Unicode does not take apart. */
+/** Replacements for letters that Unicode normalization does not decompose. */
 const PLAINER: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ı: 'i', ς: 'σ' };
-/** Only so many UTF-16 units of a word count. */
+/** Words are truncated to this many UTF-16 units. */
 const MAX_WORD_UNITS = 64;
-/** How many matches of one line are marked. */
+/** The maximum number of matches highlighted in one message. */
 export const MAX_MATCHES = 32;
 
-/** Words that have to follow each other. `isPrefix`: the last one may go on. */
+/** A search term: words that must occur consecutively. With `isPrefix`, the last word matches as a prefix. */
 export interface Term {
   readonly words: readonly string[];
   readonly isPrefix: boolean;
 }
 
-/** From one offset in a text up to another, in UTF-16 units. */
+/** A half-open range of offsets in a text, in UTF-16 units. */
 export type Range = readonly [from: number, to: number];
 
-/** The words of a text, in small letters and without accents. */
+/** The words of a text, in lower case and without accents. */
 export function wordsOf(text: string): readonly string[] {
   if (NOT_ASCII.test(text)) return placedWords(text).map(({ word }) => word);
   return (text.toLowerCase().match(ASCII_WORD) ?? []).map((word) => word.slice(0, MAX_WORD_UNITS));
@@ -51,7 +51,7 @@ function folded(written: string): string {
   return plain.slice(0, MAX_WORD_UNITS).toWellFormed();
 }
 
-/** What stands in quotation marks has to be there as it is. Anything else may be the beginning of a word, if it has two letters. */
+/** Parses search input. A quoted phrase must match exactly. An unquoted word of two or more letters also matches as a prefix. */
 export function termsOf(typed: string): readonly Term[] {
   const terms = Array.from(typed.matchAll(/["“”„]([^"“”„]*)["“”„]?|[^\s"“”„]+/g), ([all, quoted]) => {
     const words = wordsOf(quoted ?? all);
@@ -60,7 +60,7 @@ export function termsOf(typed: string): readonly Term[] {
   return terms.filter(({ words }) => words.length > 0);
 }
 
-/** For each term, the first places where the text has it. */
+/** For each term, the ranges of its first matches in the text. */
 export function placesOf(terms: readonly Term[], text: string): readonly (readonly Range[])[] {
   const all = terms.length === 0 ? [] : placedWords(text);
   return terms.map(({ words, isPrefix }) => {
@@ -77,7 +77,7 @@ export function placesOf(terms: readonly Term[], text: string): readonly (readon
   });
 }
 
-/** What a line is found by: its text, and the name of its file. */
+/** The text that is indexed for a message: its body plus the name of its attached file. */
 export function searchedText(text: string, fileName: string | undefined): string {
   return fileName === undefined ? text : `${text} ${fileName}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Sessions. A session is one attached client of a person. It outlives reconnects, and remembers which of its commands are in
- * the log. (The session table of Ongaro's dissertation, Consensus: Bridging Theory and Practice, section 6.3.)
+ * A session is one client of a person. It survives reconnects, and records which of its commands are in the log. (This is the
+ * session table of Ongaro's dissertation, Consensus: Bridging Theory and Practice, section 6.3.)
  */
 import { count, flag, type Of, record, text } from '../lib/schema';
 import type { Editable } from './editable';
@@ -18,16 +18,16 @@ const facts = {
   device: PersonKey,
   /** The log's last position when the session was opened. */
   since: count,
-  /** The position up to which the client had read when it was last attached. */
+  /** The position up to which the client had read when it last connected. */
   read: count,
   server: count,
   attachment: text,
   online: flag,
-  /** The highest sequence that was applied. */
+  /** The highest sequence number that was applied. */
   lastSeq: count,
-  /** The time of its last command, or when it last came or went, on the log's steady clock. */
+  /** The time of the session's last command, connect or disconnect, on the log's monotonic clock. */
   lastActive: count,
-  /** How many lines it has posted. Its person gets them when it ends. */
+  /** How many messages the session has posted. They are added to the person's count when the session ends. */
   lines: count,
 };
 

@@ -21,7 +21,7 @@ const VERSION = 15;
 
 /** A chunk is full once it has about this many bytes. This keeps each step short; the reader takes chunks of any size. */
 const CHUNK_BYTES = 64 * 1024;
-/** What a value is taken to need, besides the characters of a text. */
+/** The estimated size of an encoded value, not counting the characters of a string. */
 const VALUE_BYTES = 8;
 
 /** The tables of all features. Newer ones come last, so that the older ones keep their places in a snapshot. */
@@ -30,7 +30,7 @@ export const TABLES = FEATURES.flatMap(({ tables }) => tables).sort(
 );
 const FORMATS = TABLES.map(({ format }) => format);
 
-/** All of the state that is no long list. */
+/** The head of a snapshot: all of the state except the long lists. */
 export const ChatFacts = record({
   birth: text,
   position: count,
@@ -38,7 +38,7 @@ export const ChatFacts = record({
   steady: count,
   chain: text,
   limits: PresentLimits,
-  /** In the order in which they began. */
+  /** The epochs, in the order in which they began. */
   epochs: listOf(Epoch),
   access: AccessRules,
   cluster: ClusterRecord,
@@ -64,7 +64,7 @@ export interface ChatImage {
   readonly lists: Lists;
 }
 
-/** A list of a snapshot. Those of the core are checked by `Consistency` itself. */
+/** The format of one list in a snapshot. `Consistency` itself checks the core's lists: people, sessions and rooms. */
 interface ListFormat extends Pick<TableFormat, 'name' | 'row' | 'since'> {
   check(row: unknown, snapshot: Consistency): void;
 }
@@ -76,7 +76,7 @@ export const LISTS: readonly ListFormat[] = [
   { name: 'rooms', row: StoredRoom, check: (row: Of<typeof StoredRoom>, snapshot) => snapshot.addRoom(row) },
   ...FORMATS,
 ];
-/** How many lists 0.2.0 has. Later ones are not counted in the head while they are empty, so both versions write the same bytes. */
+/** How many lists release 0.2.0 has. The head omits the counts of newer lists while they are empty, so both write the same bytes. */
 const FIRST_LISTS = LISTS.filter(({ since }) => since === undefined).length;
 
 /**
@@ -87,10 +87,10 @@ export type Chunk = readonly unknown[];
 const END = 'end';
 const Counts = listOf(count, LISTS.length);
 
-/** Turns an image into chunks. Nobody may change the objects of the image. */
+/** Serializes a state image into chunks, one at a time. The image's objects must not be modified meanwhile. */
 export class SnapshotWalk {
   private chunks = 0;
-  /** The index of the present list, and how many of its items are done. */
+  /** The index of the current list, and how many of its items have been written. */
   private list = 0;
   private done = 0;
   private ended = false;
@@ -99,7 +99,7 @@ export class SnapshotWalk {
 
   /**
    * The next chunk; undefined after the last one.
-   * @param items how many items it may have; it has at least one
+   * @param items the maximum number of items in the chunk; it has at least one
    */
   next(items: number): Chunk | undefined {
     if (this.ended) return undefined;
@@ -123,7 +123,7 @@ export class SnapshotWalk {
     return this.image.lists[name] ?? [];
   }
 
-  /** The next items of a list, all in one row. */
+  /** Encodes the next items of a list into one flat array. */
   private some(list: ListFormat, items: number): readonly unknown[] {
     const [all, schema] = [this.itemsOf(list), list.row];
     const row: unknown[] = [];
@@ -215,10 +215,10 @@ export class SnapshotReader {
 
 // ---- Consistency between the parts --------------------------------------------------------------------------------
 
-/** Gets the people, then the sessions, then the rooms. Its methods throw SchemaError. */
+/** Checks references within a snapshot. It must get the people first, then sessions, then rooms. Its methods throw SchemaError. */
 class Consistency implements SnapshotCheck {
   position = 0;
-  /** The keys that were seen, by what they name. */
+  /** The keys seen so far, by category, to detect duplicates. */
   private readonly seen = new Map<string, Set<string>>();
   /** Rooms that have a member and were not seen yet, each with the nick of one member. */
   private readonly awaited = new Map<string, string>();

@@ -1,6 +1,6 @@
 /**
- * The state that commands work on. This file has the rooms and conversations, on top of people and sessions (people-state.ts). Features
- * keep their own state in tables (table.ts), which the core does not know. The lines themselves are in src/store/history.
+ * The state that commands work on. This file adds rooms and conversations to people and sessions (people-state.ts). Features keep
+ * their own state in tables (table.ts), which are opaque to the core. The messages themselves are in src/store/history.
  */
 
 import { invariant } from '../lib/assert';
@@ -25,7 +25,7 @@ import {
 } from './rooms';
 import type { Table, TableFormat } from './table';
 
-/** What `nickOf` calls somebody who was forgotten. */
+/** Matches the placeholder that `nickOf` returns for a person who was forgotten (dropped from the state). */
 const FORGOTTEN = /^_[0-9a-f]{8}$/;
 
 /** The class of a table, as a feature lists it. */
@@ -39,18 +39,18 @@ export class ChatState extends PeopleState {
   private readonly tablesByClass: ReadonlyMap<TableClass, Table>;
 
   private readonly roomTable = new Map<string, EditableRoom>();
-  /** The keys of rooms by their folded names, present and earlier ones (`namesOf`). */
+  /** Room keys by case-folded name, both current and former names (`namesOf`). */
   private readonly nameTable = new Map<string, string>();
   /** The keys of the rooms that new people start in. */
   private readonly autoJoinTable = new Set<string>();
   /** The conversations of each person, in the order of creation. An index of `roomTable`. */
   private readonly conversationTable = new Map<PersonKey, string[]>();
-  /** The keys of conversations by their numbers. Two may have the same one. */
+  /** Conversation keys by conversation number. Numbers are hashes, so two conversations may share one. */
   private readonly numberedTable = new Map<number, Set<string>>();
-  /** How many of the rooms and conversations each person has founded. */
+  /** How many of the existing rooms and conversations each person has created. */
   private readonly foundedTable = new Map<PersonKey, number>();
 
-  /** By key, in the order of creation. */
+  /** All rooms and conversations by key, in the order of creation. */
   readonly roomsByKey: ReadonlyMap<string, Room> = this.roomTable;
 
   constructor(tables: readonly TableClass[]) {
@@ -68,7 +68,7 @@ export class ChatState extends PeopleState {
 
   // ---- Changes -------------------------------------------------------------------------------------------------------
 
-  /** The room, to be changed in this batch. Objects that `roomsByKey` gave before may be outdated afterwards. */
+  /** Returns the room for modification in this batch (copy-on-write). References taken from `roomsByKey` earlier may be stale. */
   editRoom(key: string): EditableRoom {
     let room = this.roomTable.get(key);
     invariant(room, 'a room that is not there is edited');
@@ -97,7 +97,7 @@ export class ChatState extends PeopleState {
     }
   }
 
-  /** Ends a room that has no members. */
+  /** Removes a room from the state. It must have no members. */
   removeRoom(key: string): void {
     const room = this.roomTable.get(key);
     invariant(room?.members.length === 0, 'a room is removed that is not there, or has members');
@@ -115,7 +115,7 @@ export class ChatState extends PeopleState {
     }
   }
 
-  /** Deletes all events of a room up to a mark. */
+  /** Deletes all events of a room up to `floor`, and queues them for erasure from disk. */
   moveFloor(room: EditableRoom, floor: Mark): void {
     this.unerased.addFloor({ room: room.key, from: room.floor, to: floor });
     for (const table of this.tables) table.onFloorMoved?.(room.key, floor);
@@ -123,7 +123,7 @@ export class ChatState extends PeopleState {
     room.marks = room.marks.filter(({ position }) => position > floor.position);
   }
 
-  /** The old name goes on leading to the room. The new one may be an earlier name of any room. */
+  /** The old name remains an alias of the room. The new name may be a former name of any room, which then loses that alias. */
   renameRoom(room: EditableRoom, name: string): void {
     this.releaseName(name);
     this.unindexRoom(room);
@@ -133,7 +133,7 @@ export class ChatState extends PeopleState {
     this.indexRoom(room);
   }
 
-  /** If this is an earlier name of a room, it no longer leads there. */
+  /** If `name` is a former name of a room, drops that alias so that the name can be reused. */
   releaseName(name: string): void {
     const holder = this.holderOfName(name);
     if (!holder || (fold(holder.name) === fold(name) && !holder.isDeleted)) return;
@@ -151,7 +151,7 @@ export class ChatState extends PeopleState {
     this.indexRoom(room);
   }
 
-  /** The room stays in the state, as the history knows its key. A private one keeps its names until they are taken on purpose. */
+  /** A deleted room stays in the state, because the history uses its key. A private room's names stay reserved until explicitly reused. */
   markDeleted(room: EditableRoom): void {
     this.unindexRoom(room);
     const names = [...room.formerNames, { name: room.name, until: this.position, isHeld: true }].slice(
@@ -175,7 +175,7 @@ export class ChatState extends PeopleState {
 
   // ---- Queries -------------------------------------------------------------------------------------------------------
 
-  /** How many of the rooms and conversations that there are a person has founded. */
+  /** How many of the existing rooms and conversations a person has created. */
   foundedBy(person: PersonKey): number {
     return this.foundedTable.get(person) ?? 0;
   }
@@ -185,7 +185,7 @@ export class ChatState extends PeopleState {
     return this.conversationTable.get(person) ?? [];
   }
 
-  /** All rooms and conversations that the person was or is in, each with the positions from and to. */
+  /** The person's current and past memberships in rooms and conversations, each as a range of event positions. */
   memberships(key: PersonKey): readonly Membership[] {
     const { rooms = [], past = [] } = this.people.get(key) ?? {};
     const present = Array.from(rooms, ([room, from]) => ({ room, from, to: ONGOING }));
@@ -193,15 +193,15 @@ export class ChatState extends PeopleState {
     return [...present, ...past, ...always];
   }
 
-  /** Nobody reads a room's events up to this position: they are deleted, or those of an earlier room with its name. */
+  /** The position up to which a room's events are unreadable: they are deleted, or belong to an earlier room with the same name. */
   floorOf(key: string): number {
     const room = this.roomsByKey.get(key);
     return room ? Math.max(room.floor.position, room.since) : 0;
   }
 
   /**
-   * The key of the conversation with whoever has these nicks (`bob,carol`), begun or not; undefined: nobody has one of them.
-   * `#` and a number names one of the person's own (`numberedName`).
+   * The key of the person's conversation with these nicks (`bob,carol`), whether or not it exists yet; undefined if a nick is
+   * unknown. `named` may also be `#` plus the number of one of the person's conversations (`numberedName`).
    */
   conversationWith(person: PersonKey, named: string): string | undefined {
     const number = numberIn(`@${named}`);
@@ -212,7 +212,7 @@ export class ChatState extends PeopleState {
     const nicks = nicksIn(`@${named}`);
     const others = nicks.flatMap((nick) => this.nicks.holderOf(nick) ?? []);
     if (others.length === nicks.length) return conversationKey(person, ...others);
-    // Only people who were forgotten have a name that is nobody's nick.
+    // The only valid names that are not nicks are the placeholders of forgotten people.
     const unknown = nicks.filter((nick) => FORGOTTEN.test(nick));
     if (others.length + unknown.length < nicks.length) return undefined;
     const name = conversationName(nicks, this.nickOf(person));
@@ -224,20 +224,20 @@ export class ChatState extends PeopleState {
     return this.conversations(person).find(isNamed);
   }
 
-  /** The room that has this name, or had it until it was renamed. */
+  /** The room with this current or former name, unless it was deleted. */
   roomNamed(name: string): Room | undefined {
     const room = this.holderOfName(name);
     return room?.isDeleted ? undefined : room;
   }
 
-  /** The same, or a private room that was deleted. */
+  /** Like `roomNamed`, but also finds a deleted private room that still reserves the name. */
   holderOfName(name: string): Room | undefined {
     // Most clients send a name that needs no normalization.
     const key = this.nameTable.get(name) ?? this.nameTable.get(fold(roomName(name, this.limits) ?? ''));
     return key === undefined ? undefined : this.roomTable.get(key);
   }
 
-  /** The rooms with this folded text in their name, or in an earlier one that still leads there; in any order. */
+  /** The rooms whose current name, or a former name that is still an alias, contains this case-folded text. Unordered. */
   roomsNamedWith(part: string): readonly Room[] {
     const found = new Set<Room>();
     for (const [name, key] of this.nameTable) if (name.includes(part)) found.add(this.roomTable.get(key) as Room);
@@ -249,14 +249,14 @@ export class ChatState extends PeopleState {
     return [...this.autoJoinTable].sort();
   }
 
-  /** The key of the room that a person calls `lobby`, `#lobby` or `@bob`; undefined: there is none. */
+  /** Resolves `lobby`, `#lobby` or `@bob`, as typed by this person, to a room key; undefined if there is no such room. */
   resolveRoom(person: PersonKey, name: string): string | undefined {
     if (name !== AUDIT_ROOM && !isConversation(name)) return this.roomNamed(name)?.key;
     const key = name === AUDIT_ROOM ? name : this.conversationWith(person, name.slice(1));
     return key !== undefined && this.roomsByKey.has(key) ? key : undefined;
   }
 
-  /** What a person calls a room, by its key: a conversation has the nicks of the others. @see nameOf */
+  /** The name under which a person sees the room with this key. A conversation is named after its other participants. @see nameOf */
   nameFor(person: PersonKey, key: string, position?: number): string {
     return isConversation(key)
       ? conversationName(partnersIn(key, person).map((one) => this.nickOf(one)))

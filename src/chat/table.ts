@@ -1,9 +1,9 @@
 /**
- * A table is the state that one feature keeps (ADR 50). It is a class, which the feature lists in `feature({ tables })` and finds with
- * `state.table(Locks)`. The core creates it, stores it in snapshots, and calls its hooks, without knowing what it holds.
+ * A table is the state of one feature (ADR 50). It is a class, which the feature lists in `feature({ tables })` and finds with
+ * `state.table(Locks)`. The core creates it, stores it in snapshots and runs its callbacks, without knowing its contents.
  *
- * A table reports each change with `state.note`, so that the digest covers it. It replaces a row instead of changing it, because a
- * snapshot that is still being written shares the rows.
+ * A table reports each change with `state.note`, so that the digest covers it. It replaces a row instead of mutating it, because
+ * a snapshot that is still being written shares the rows.
  */
 import type { Schema } from '../lib/schema';
 import type { PersonKey } from './ids';
@@ -11,7 +11,7 @@ import type { ChatLimits } from './limits';
 import type { Person } from './people';
 import type { Mark } from './retention';
 
-/** Rooms are named by their keys. For a hook that needs to emit events, see `Releasing` in application.ts. */
+/** The callbacks identify rooms by key. For a callback that needs to emit events, see `Releasing` in application.ts. */
 export interface Table<Row = unknown> {
   /** The rows for a snapshot, in a new list. Restoring them must give a table that behaves the same, including its order. */
   rows(): readonly Row[];
@@ -28,12 +28,12 @@ export interface Table<Row = unknown> {
   onPersonRemoved?(person: Person): void;
   /** The person is no longer in the state. */
   onPersonForgotten?(person: PersonKey): void;
-  /** All that the person with this number wrote was deleted. */
+  /** Everything written by the person with this number was deleted. */
   onPersonErased?(author: number): void;
   onLineDeleted?(room: string, index: number): void;
   /** All events of the room up to the floor were deleted. */
   onFloorMoved?(room: string, floor: Mark): void;
-  /** Somebody deleted the room. It stays in the state, and its floor was moved to its end before. */
+  /** A user deleted the room. It stays in the state; all its events were deleted before this call. */
   onRoomDeleted?(room: string): void;
   /** The room is no longer in the state, and another room may get its key. */
   onRoomRemoved?(room: string): void;
@@ -48,19 +48,19 @@ export interface TableFormat<Row = unknown> {
   readonly row: Schema<Row>;
   /** The protocol version that introduced the table. Only the tables of 0.2.0 have none. */
   readonly since?: number;
-  /** A value in the head of the snapshot. Only the layout of 0.2.0 needs this: older servers cannot read a longer head. */
+  /** The schema of an extra value in the snapshot header. Only for tables of 0.2.0: older servers cannot read a longer header. */
   readonly head?: Schema<unknown>;
-  /** Checks a row that was read. People and rooms were read before it. @throws SchemaError */
+  /** Validates a row read from a snapshot. People and rooms have been read by then. @throws SchemaError */
   check(row: Row, snapshot: SnapshotCheck): void;
-  /** The greatest length of each text and list that `row` does not limit, by its path: `locks.claims.why`. test/greedy checks them. */
+  /** The maximum length of each text and list that `row` does not bound, by path (`locks.claims.why`). test/greedy checks them. */
   bounds?(limits: ChatLimits): Readonly<Record<string, number>>;
 }
 
-/** What a snapshot has had so far, while it is read. */
+/** Lets a table validate its rows against the part of the snapshot that has been read so far. */
 export interface SnapshotCheck {
   isPerson(key: PersonKey): boolean;
-  /** How many lines a room has; 0 if it does not exist. */
+  /** How many messages a room has; 0 if it does not exist. */
   linesOf(room: string): number;
-  /** @param what completes `the snapshot has a … twice` @throws SchemaError if it was called with the same arguments before */
+  /** Checks uniqueness. @param what completes `the snapshot has a … twice` @throws SchemaError on a second call with the same arguments */
   once(what: string, key: string): void;
 }

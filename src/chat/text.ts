@@ -1,6 +1,6 @@
 /**
- * Texts that people write: which are valid, and how many of them are stored together as bytes. All servers must
- * judge a text alike, so nothing here depends on a locale or on the version of Node.
+ * Validation of user-written text, and compact storage of many texts as bytes. All servers must validate a text identically, so
+ * nothing here depends on the locale or the Node version.
  */
 
 import { areUtf8 } from '#utf8';
@@ -12,11 +12,11 @@ import type { Refusal } from './refusals';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it looks for
 const CONTROL = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/;
 
-/** Matches most texts, faster than a search for control characters. */
+/** Fast path: matches printable ASCII, which covers most texts and is faster than searching for control characters. */
 const PLAIN = /^[\t\n\x20-\x7e]*$/;
 
 const ENCODER = new TextEncoder();
-/** Reused for measuring texts. Longer ones are rare. */
+/** A reusable buffer for measuring UTF-8 lengths. Texts that do not fit are rare. */
 const SCRATCH = new Uint8Array(16 * 1024);
 /** The most bytes that one UTF-16 unit takes in UTF-8. */
 const MOST_UNIT_BYTES = 3;
@@ -27,7 +27,7 @@ export function utf8Length(text: string): number {
   return ENCODER.encodeInto(text, SCRATCH).written;
 }
 
-/** Whether a text has more UTF-8 bytes than this. Only measures it if the number of its UTF-16 units does not tell. */
+/** Whether a text exceeds this many UTF-8 bytes. It is encoded only if its UTF-16 length does not decide the matter. */
 export function isLongerThan(text: string, bytes: number): boolean {
   return text.length > bytes || (MOST_UNIT_BYTES * text.length > bytes && utf8Length(text) > bytes);
 }
@@ -62,12 +62,12 @@ export function excerpt(text: string): string {
   return [...text.slice(0, 128)].slice(0, 64).join('');
 }
 
-/** The beginning of a text that has at most so many UTF-8 bytes, in whole characters. */
+/** Truncates a text to at most `bytes` UTF-8 bytes, at a character boundary. */
 export function shorten(text: string, bytes: number): string {
   return isLongerThan(text, bytes) ? text.slice(0, ENCODER.encodeInto(text, new Uint8Array(bytes)).read) : text;
 }
 
-/** A text of at most so many UTF-16 units. One that was longer ends with `…`. */
+/** Truncates a text to at most `units` UTF-16 units. A truncated text ends with `…`. */
 export function clipped(text: string, units: number): string {
   // Joining makes a copy. A slice would keep all of the text in memory.
   return text.length <= units ? text : [...text.slice(0, units - 1).toWellFormed(), '…'].join('');
@@ -87,9 +87,9 @@ const SPACES = 0x20202020;
 const ONES = 0x01010101;
 
 /**
- * One or more texts in a row, kept as UTF-8 in one array from the client to the disk and to the readers. Strings
- * are made only when somebody looks at one. Never changes. The array may be a view of the message that the texts came in, so
- * whoever keeps them keeps all of that message in memory.
+ * An immutable list of texts, kept as UTF-8 in one byte array all the way from the client to the disk and to readers. Strings are
+ * decoded only on demand. The array may be a view of the network message that the texts arrived in, so holding on to the texts
+ * keeps that whole message in memory.
  */
 export class Texts {
   /**
@@ -101,7 +101,7 @@ export class Texts {
     private readonly ends: readonly number[],
   ) {}
 
-  /** Unpaired surrogates become U+FFFD. */
+  /** Encodes strings as UTF-8. Unpaired surrogates become U+FFFD. */
   static of(texts: readonly string[]): Texts {
     const whole = texts.join('');
     const bytes = ENCODER.encode(whole);
@@ -193,9 +193,9 @@ export class Texts {
 }
 
 /**
- * How a row holds texts: as two values, the length of each in bytes, and all of them in UTF-8. Written by hand because every
- * post passes here.
- * @param most how many texts there may be
+ * The schema of `Texts`: two values in a row, the byte length of each text and the concatenated UTF-8. It is hand-written for
+ * speed, because every post passes through it.
+ * @param most the maximum number of texts
  */
 export function textsTo(most: number): Schema<Texts> {
   return custom('texts', {
@@ -229,7 +229,7 @@ function one(bytes: Uint8Array): Texts {
   return new Texts(bytes, [bytes.length]);
 }
 
-/** The same memory, for reading several bytes at once. */
+/** A `DataView` of the same memory, for reading several bytes at once. */
 export function dataViewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }

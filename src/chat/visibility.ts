@@ -1,6 +1,6 @@
 /**
- * Who may read what. Every read path asks `mayRead`: history, search, queries, live delivery, replay, push and files. Threads, the
- * inbox, event streams, consumers and IRC are built on those.
+ * Read permissions. Every read path calls `mayRead`: history, search, queries, live delivery, replay, push and files. Threads,
+ * the inbox, event streams, consumers and IRC are built on those.
  */
 import type { PersonKey } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
@@ -43,7 +43,7 @@ export function mayOwnerRead(state: ChatState, { inviter }: Person, { key, rules
   return state.people.get(inviter)?.rooms.has(key) ?? false;
 }
 
-/** The ranges of events after a position that a person's clients have to get: they were in the room, and it still keeps them. */
+/** The ranges of events after a position that a person's clients must catch up on: the person was in the room, and it retains them. */
 export function missedRanges(state: ChatState, person: PersonKey, after: number): readonly Membership[] {
   return state.memberships(person).flatMap(({ room: key, from, to }) => {
     const room = state.roomsByKey.get(key);

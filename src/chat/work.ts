@@ -1,35 +1,35 @@
 /**
- * The work of a round. A few bytes of a command can cause many events: a new nick is one in each room of its person. So work
- * is measured by what comes out, in the bytes that it may take in a delivery. It follows from the log alone.
+ * Limits the work done in one round. A small command can cause many events: a nick change causes one in each of the person's
+ * rooms. So work is measured by output, as the bytes needed to deliver it. It is derived from the log alone.
  *
- * A round takes commands until its budget is spent. The others are deferred, and their server proposes them again.
+ * A round accepts commands until its budget is spent. The rest are deferred, and their server proposes them again.
  */
 
 import type { EventRun } from './events';
 import type { PersonKey } from './ids';
 
-/** What a run takes besides its names and texts. */
+/** The fixed cost of a run of events, in addition to its names and texts. */
 const RUN_BYTES = 64;
 /** The most bytes that one UTF-16 unit of a name takes. */
 const UNIT_BYTES = 3;
-/** What an event with a target takes more: the history keeps it a second time. */
+/** The extra cost of an event that refers to an earlier message, because the history stores it twice. */
 const TARGET_BYTES = 256;
-/** What a command counts that causes no event. */
+/** The cost of a command that causes no event. */
 const OUTCOME_BYTES = 64;
-/** So many bytes cost a person's rate as much as one command. */
+/** This many bytes of work count as one command against a person's rate limit. */
 export const COMMAND_BYTES = 2048;
-/** What looking at one entry of a table counts. */
+/** The cost of scanning one table entry. */
 const SCAN_BYTES = 16;
-/** So many people's fan-out fits into one round. */
+/** One person's fan-out may use at most 1 / `SHARES` of a round's budget. */
 const SHARES = 64;
 
 export class Work {
-  /** Of the round so far, bytes. */
+  /** The work of the round so far, in bytes. */
   total = 0;
-  /** Each payer's fan-out: the work of all events of a command but the first. Their rate pays for it afterwards. */
+  /** Fan-out by budget owner: the work of each command's events after the first. It is charged to their rate limit afterwards. */
   readonly fanOut = new Map<PersonKey, number>();
 
-  /** @param budget bytes @param payerOf whose share of the round an account uses */
+  /** @param budget in bytes @param payerOf maps an account to the one whose budget it uses, such as a bot to its owner */
   constructor(
     private readonly budget: number,
     private readonly payerOf: (account: PersonKey) => PersonKey,
@@ -39,7 +39,7 @@ export class Work {
     return this.total >= this.budget;
   }
 
-  /** Whether the round has room for one more command of this person. */
+  /** Whether the round's work budget allows one more command of this person. */
   admits(person: PersonKey): boolean {
     if (this.isSpent) return false;
     return this.fanOut.size === 0 || SHARES * (this.fanOut.get(this.payerOf(person)) ?? 0) < this.budget;
@@ -49,24 +49,24 @@ export class Work {
     this.total += workOf(run);
   }
 
-  /** Counts commands that caused no event: they were refused, were repeated, or changed something quietly. */
+  /** Counts commands that caused no event: refused ones, duplicates, and silent state changes. */
   addOutcomes(count: number): void {
     this.total += OUTCOME_BYTES * count;
   }
 
-  /** Notes what one command of a person caused. @param runs of the round @param first the index of the command's first run */
+  /** Charges a person for one command's fan-out. @param runs all runs of the round @param first the index of the command's first run */
   charge(person: PersonKey, runs: readonly EventRun[], first: number): void {
     if (runs.length <= first + 1) return;
     const bytes = runs.slice(first + 1).reduce((sum, run) => sum + workOf(run), 0);
     this.owe(person, bytes);
   }
 
-  /** Notes so many more commands that were inside of one. */
+  /** Charges a person for additional commands that were wrapped inside one command. */
   chargeCommands(person: PersonKey, count: number): void {
     if (count > 0) this.owe(person, COMMAND_BYTES * count);
   }
 
-  /** Notes that a command had to look at so many entries of a table. */
+  /** Charges a person for a command that scanned this many table entries. */
   chargeScan(person: PersonKey, entries: number): void {
     if (entries > 0) this.owe(person, SCAN_BYTES * entries);
   }
