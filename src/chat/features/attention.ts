@@ -1,4 +1,4 @@
-/** What calls for a person: the level of each room, what they have not read, and whether those whom they mention will read it. */
+/** Notification levels per room, unread counts, and whether mentioned people will see a message. */
 import { count, flag, oneOf, text } from '../../lib/schema';
 import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../checks';
 import { command, feature, listed, query, type Result } from '../feature';
@@ -11,7 +11,7 @@ import type { ChatState } from '../state';
 import { withReason } from '../text';
 import { listOwnRooms } from './read-markers';
 
-/** Nobody else sees it. */
+/** Sets the sender's notification level for a room. The level is private, so no event is emitted. */
 const setLevel = command('level', { room: text, level: Level }, (request, { room: name, level }): Result => {
   const { application, state, person } = request;
   const room = roomOrConversation(state, person, name);
@@ -26,7 +26,7 @@ const setLevel = command('level', { room: text, level: Level }, (request, { room
   application.work.addOutcomes(person.levels.length);
 });
 
-/** Without those of rooms that the person has left. */
+/** The person's notification levels, without those for rooms that they have left. */
 function levelsOf({ roomsByKey }: ChatState, { levels, rooms }: Person): Person['levels'] {
   return levels.filter(({ room }) => (isConversation(room) ? roomsByKey : rooms).has(room));
 }
@@ -37,7 +37,7 @@ export function levelRows(state: ChatState, key: string): readonly { readonly ro
   return (person ? levelsOf(state, person) : []).map(({ room, level }) => ({ room: state.nameFor(key, room), level }));
 }
 
-/** The rooms and conversations that do not have the usual level. After a change, a server answers without being asked. */
+/** Lists the sender's notification levels that differ from the default. After a change, the server sends the result unprompted. */
 const levels = query(
   'levels',
   { room: text, level: Level },
@@ -51,7 +51,7 @@ const levels = query(
   },
 );
 
-/** The rooms of the person, and their conversations with unread lines, unless they are muted. `read`: the last line read. */
+/** Lists the sender's rooms, and their conversations with unread messages, except muted ones. `read`: the last index read. */
 const unread = query(
   'unread',
   { name: text, lines: count, read: count },
@@ -69,7 +69,7 @@ const unread = query(
   },
 );
 
-/** Those of some people who will not read a line now. The name is a room and their nicks: `lobby bob carol`. */
+/** Returns which of the given people are not in the room, away or offline. `name` is a room followed by nicks: `lobby bob carol`. */
 const absent = query(
   'absent',
   { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },

@@ -1,4 +1,4 @@
-/** Who is here, and who is away. That is no event of a room: servers tell it as news (server/clients/presence-updates.ts). */
+/** Online and away status. Changes are not room events: servers send them as presence updates (server/clients/presence-updates.ts). */
 
 import { firstOf } from '../../lib/first-of';
 import { count, listOf, text } from '../../lib/schema';
@@ -12,7 +12,7 @@ import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 import { PERSON_ROW, personRow, personWords } from './membership';
 
-/** With an empty text the person is back. */
+/** Sets the away text. An empty text clears the away status. */
 const setAway = command('away', { text }, ({ application, state, person }, { text }): Result => {
   const refusal = refuseNote(text, state.limits) ?? (text === '' ? undefined : refuseMuted(state, person.key));
   if (refusal) return refusal;
@@ -20,10 +20,10 @@ const setAway = command('away', { text }, ({ application, state, person }, { tex
   person.away = text;
 });
 
-/** Who is here, in the order of their first session. The name is a mask: `*` stands for any characters, and `?` for one. */
+/** Lists who is online, in the order of account creation. `name` is an optional glob pattern for nicks, with `*` and `?`. */
 const people = query('people', PERSON_ROW, {
   answer: ({ state, name, limit }) => {
-    // Each step of the match costs as much as the mask is long.
+    // Truncate the pattern, because the cost of matching grows with its length.
     const mask = fold(name.slice(0, MAX_NAME_UNITS));
     return [...state.people.values()]
       .filter(
@@ -36,7 +36,7 @@ const people = query('people', PERSON_ROW, {
   words: (rows) => listed('who is here', rows.map(personWords)),
 });
 
-/** One row about the owner of a nick. `sessions`: how many are online. Rooms that the asker may not read are left out. */
+/** Returns one row about the person with this nick. `sessions`: how many are online. Rooms that the sender may not read are omitted. */
 const whois = query(
   'whois',
   { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), operatorOf: listOf(text) },
@@ -76,8 +76,8 @@ const whois = query(
 );
 
 /**
- * Everybody whose nick has this text, in the order of their nicks; the nick itself comes first. Guests and bots get only those who are
- * here. Operators also get those who have not joined yet, or were removed.
+ * Lists everybody whose nick contains `name`, sorted by nick, with an exact match first. Anonymous users and bots see only people
+ * who are online. Admins also see people who have not joined yet or were removed.
  */
 const directory = query(
   'directory',

@@ -1,6 +1,6 @@
 /**
- * Bots and webhooks (ADR 43). Both are people with a token, which is their only device. Their owner is their `inviter`. A bot reads
- * only the rooms that it was let into. A hook only posts into its one room, and reads nothing.
+ * Bots and webhooks (ADR 43). Both are stored as people whose only device is a token, and whose `inviter` is their owner. A bot
+ * reads only the rooms that it was added to. A webhook only posts into its one room, and reads nothing.
  */
 import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
@@ -31,14 +31,14 @@ import { refuseBotName, refuseOneMore } from './invitations';
 import { anyRoom, type Done, operatorCommand } from './moderation';
 import { lockOut, remove } from './people';
 
-/** How many earlier tokens of a bot the state remembers. */
+/** How many revoked tokens of a bot the state remembers. */
 const KEPT_TOKENS = 16;
-/** How many rooms of a bot its row names. With all of them, a list could be too long for a message. */
+/** The maximum number of rooms named in a bot's query row. With all of them, the result could exceed the size of a network message. */
 const NAMED_ROOMS = 8;
 
 /**
- * `code`: the hash of its token. `room`: where it starts; a bot needs none. With `renew`, one that exists gets this token in place of its own.
- * The name of one that was removed can be used again by its owner.
+ * Creates a bot or webhook. `code`: the hash of its token. `room`: its first room, optional for a bot. With `renew`, replaces the
+ * token of an existing one. An owner may reuse the name of a bot or webhook that was removed.
  */
 function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
   const fields = { nick: text, room: withDefault(text, ''), renew: withDefault(flag, false), code: text };
@@ -53,7 +53,8 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
       refuseOwner(state, owner) ??
       (renew ? refuseRenewal(own, role, nick) : refuseNew(request, own, nick)) ??
       (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseMissingRoom(owner, name)) : undefined) ??
-      // An import keeps the keys of people, and counts rounds anew.
+      // Refuse if the generated key is taken. That can happen after an import, which keeps person keys but restarts round
+      // numbers.
       refuseCode(state, !own && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
     if (own?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);
@@ -66,7 +67,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
   });
 }
 
-/** Whoever has the token can act as the bot, so whoever makes the token becomes its owner. */
+/** Replaces a bot's token. The sender of the command becomes the owner, because they know the token and can act as the bot. */
 function giveToken({ application, state, person: owner, author }: Request, bot: EditablePerson, code: string): void {
   const hadToken = bot.devices.length > 0;
   if (hadToken && bot.inviter !== owner.key)
@@ -80,7 +81,7 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
   state.trimRevoked(bot, KEPT_TOKENS);
   state.setInviter(bot, owner.key);
   state.addDevice(bot, { key: unusedPasswordKey(code), name: 'token', since: application.time, lastUse: 0 });
-  // An owner who was removed and recovered may not be back in all rooms.
+  // The owner may have been removed and recovered, and so may no longer be in all of the bot's private rooms.
   removeStrayBots(application, bot.rooms.keys());
   if (!hadToken && !state.isLegacy) forgetHiddenPast(state, bot);
 }
@@ -90,8 +91,8 @@ function secretOf({ role }: Person): string {
 }
 
 /**
- * An admin becomes its owner, and its URL or token stays the same. A webhook's URL that ended with its owner's devices works again.
- * A bot's token does not: its former owner could read with it what was said since.
+ * Makes an admin the owner of a bot or webhook, keeping its token or URL. A webhook URL that was revoked with its owner's devices
+ * works again. A revoked bot token does not, because the former owner could use it to read what was said since.
  */
 const takeOver = operatorCommand('take-over-bot', { nick: text }, ({ application, state, person }, { nick }): Done => {
   const found = findBot(state, nick);
@@ -110,7 +111,7 @@ const takeOver = operatorCommand('take-over-bot', { nick: text }, ({ application
   return `took over the ${kindOfBot(bot)} ${bot.nick}`;
 });
 
-/** With `own`, a bot or webhook has the rates and quotas of one person for itself. Without, it shares those of its owner. */
+/** With `own`, a bot or webhook gets its own rate limits and quotas, equal to a person's. Otherwise it shares its owner's. */
 const setBudget = operatorCommand(
   'set-bot-budget',
   { nick: text, own: withDefault(flag, true) },
@@ -128,7 +129,7 @@ function findBot(state: ChatState, nick: string): Person | Refusal {
   return { code: 'no-such-person', message: `there is no bot or webhook ${excerpt(nick)}; /bot and /hook list them` };
 }
 
-/** Its token stops working, and it leaves its rooms. Its lines stay. */
+/** Removes a bot or webhook: its token is revoked and it leaves its rooms. Its messages stay. */
 const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Result => {
   const { application, state, person, author } = request;
   const found = state.people.get(state.nicks.holderOf(nick) ?? '');
@@ -170,8 +171,8 @@ function notYours(what: string, nick: string): Refusal {
 }
 
 /**
- * `rooms`: its first ones that the asker may read; `moreRooms`: how many others it is in. `hasToken` is false after its owner was removed
- * or recovered. One from another chat has no `owner`. `lastUse`: when it last came or went; 0: never.
+ * `rooms`: the bot's first rooms that the sender may read; `moreRooms`: how many others it is in. `hasToken` is false after its
+ * owner was removed or recovered. An imported bot has no `owner`. `lastUse`: when it last connected or disconnected; 0 if never.
  */
 const BOT_ROW = {
   name: text,
@@ -205,7 +206,7 @@ function formatUse({ hasToken, online, lastUse }: BotRow, dateOf: DateOf): strin
 
 const byAge = (a: Person, b: Person) => a.number - b.number;
 
-/** One's own; for operators, all. */
+/** Declares a query that lists the sender's own bots or webhooks. Admins get everybody's. */
 function list<const What extends string>(what: What, role: 'bot' | 'hook') {
   return query(what, BOT_ROW, {
     answer: (asking) => {

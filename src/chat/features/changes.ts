@@ -1,4 +1,4 @@
-/** What happens to a line after it was posted: it is answered, edited or deleted (ADR 37). */
+/** Replies to, edits of and deletions of a posted message (ADR 37). */
 
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
@@ -14,17 +14,17 @@ import type { Room } from '../rooms';
 import { excerpt, refuseText } from '../text';
 import { mayRead } from '../visibility';
 
-/** Of how many replies a line knows: the latest. */
+/** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
 
-/** `index`: of the line. */
+/** Replaces the text of the sender's own message at `index`. */
 const edit = command('edit', { room: text, index: count, text }, (request, { room: name, index, text }): Result => {
   const { application, state, person } = request;
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
   const found = checkedLine(request, room, name, index);
   if ('code' in found) {
-    // The log has this text now, which is mostly much like the one that was deleted.
+    // The refused edit has put text into the log that probably resembles the deleted message, so another erasure is needed.
     if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
     return found;
   }
@@ -36,7 +36,7 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
   );
 });
 
-/** Whoever can read a line of their own can delete it: also if they are muted, or have left its room. */
+/** Deletes a message. Authors may delete any of their messages that they can read, even if they are muted or have left the room. */
 const deleteLine = command('delete', { room: text, index: count }, (request, { room: name, index }): Result => {
   const { state, person } = request;
   const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
@@ -56,7 +56,7 @@ const deleteLine = command('delete', { room: text, index: count }, (request, { r
   return request.emit(room, { kind: 'delete', target: found.index });
 });
 
-/** Whether one more line of this person's may wait for the next erasure. */
+/** Whether the limits on deleted messages that await erasure from disk allow this person one more deletion. */
 function hasRoomToDelete({ application, state, person }: Request): boolean {
   const { unerased, people } = state;
   const usedBy = (account: PersonKey) => unerased.countOf(people.get(account)?.number ?? 0);
@@ -74,7 +74,7 @@ function hasRoomToDelete({ application, state, person }: Request): boolean {
   );
 }
 
-/** The line that a command names, as the server of its session has found it. */
+/** The message that a command names, as the session's server looked it up before proposing the command. */
 function checkedLine({ state, checked }: Request, room: Room, name: string, index: number): CheckedLine | Refusal {
   if (index === 0) return { code: 'no-such-line', message: 'name the line by its index, from 1 on' };
   const kept = lineIn(room, name, index);
@@ -92,10 +92,10 @@ function notYours({ index }: CheckedLine, what: string): Refusal {
 
 type Deleted = { readonly deleted?: true };
 type Edited = { readonly edited?: boolean };
-/** The indexes of the lines that answer it. */
+/** The indexes of the replies to a message. */
 type Answered = { readonly replies?: readonly number[] };
 
-/** What is left of a line that was deleted. */
+/** The field values that turn a message into a tombstone when it is deleted. */
 export const DELETED = {
   text: '',
   deleted: true,
@@ -117,9 +117,9 @@ export const changes = feature({
       onTarget: (_: Deleted): Deleted => DELETED,
       outlivesTarget: true,
     }),
-    // Stands in the history for a line that was deleted. Never in the log.
+    // The tombstone that replaces a deleted message in the history. Never in the log.
     line('deleted', 'posted', {}),
-    // Stands in the history's index for a line that answers another one. Never in the log.
+    // The entry that links a reply to its parent message in the history's index. Never in the log.
     event('reply', {
       details: { line: count },
       words: ({ nick, target }) => `${nick} replied to line ${target}`,

@@ -1,10 +1,10 @@
-/** Consumers: how far a program has handled what it reads. `advance` moves one, together with its answers (exactly-once.ts). */
+/** Consumers: named cursors that record how far a program has processed events. `advance` moves one (exactly-once.ts). */
 import { count, text } from '../../lib/schema';
 import { setConsumers, UsedKeys } from '../exactly-once';
 import { command, feature, listed, query, type Result } from '../feature';
 import { ConsumerName, MAX_CONSUMERS } from '../people';
 
-/** It begins at the end of the log. One that exists stays where it is. */
+/** Creates a consumer at the end of the log. If it already exists, its position is unchanged. */
 const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
   const { consumers } = person;
   if (consumers.some((one) => one.name === name)) return undefined;
@@ -22,7 +22,7 @@ const removeConsumer = command('remove-consumer', { name: ConsumerName }, ({ sta
   return undefined;
 });
 
-/** One's own, or the one with that name. `position`: of the last event that it has handled. */
+/** Lists the sender's consumers, or only the one named. `position`: that of the last event that the consumer has handled. */
 const list = query(
   'consumers',
   { name: text, position: count },

@@ -1,4 +1,4 @@
-/** The devices, IRC passwords and tokens of a person. A new one joins with a code, when it opens its first session (apply-open.ts). */
+/** A person's devices, IRC passwords and tokens. A new one registers with a code when it opens its first session (apply-open.ts). */
 import { count, flag, text, type ValuesOf } from '../../lib/schema';
 import { refuseCode } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
@@ -7,12 +7,12 @@ import { Name, PersonKey } from '../ids';
 import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people';
 import type { ChatState } from '../state';
 
-/** How much of its key names a device, at least. */
+/** The minimum length of a key prefix that selects a device. */
 const LEAST_KEY = 4;
-/** How long a code lets a new device in. */
+/** How long a one-time code for adding a device is valid. */
 const CODE_MS = 10 * 60 * 1000;
 
-/** Lets one more device in, for some minutes. `code`: a hash of the code that this device has to know; '' takes it back. */
+/** Allows one more device to join for `CODE_MS`. `code`: the hash of the one-time code that the device must present; '' cancels it. */
 const invite = command('invite', { code: text }, ({ application, state, person }, { code }): Result => {
   if (code === '') return void state.endCode(person);
   const refusal = refuseDevice(person) ?? refuseCode(state, code);
@@ -20,7 +20,7 @@ const invite = command('invite', { code: text }, ({ application, state, person }
   return refusal;
 });
 
-/** Adds a password for IRC or a token for HTTP, of which `code` is the hash. It is a code that waits for its first use as long as it takes. */
+/** Adds an IRC password or an HTTP token, whose hash is `code`. It works like a device code that does not expire before first use. */
 function addSecret<const Type extends string>(type: Type, usualName: string) {
   return command(type, { name: Name, code: text }, ({ application, state, person }, { name, code }): Result => {
     const refusal = refuseDevice(person, person.code === '' ? 0 : 1) ?? refuseCode(state, code);
@@ -42,7 +42,7 @@ const remove = command('remove', { device: text }, ({ application, state, person
     return { code: 'last-device', message: 'this is your only device: add another one first' };
   }
   state.revokeDevices(person, [key]);
-  // Whoever had the device may have made them.
+  // Cancel the person's outstanding links and codes: whoever had the removed device may have created them.
   endLinksOf(application, person.key);
   const message = `${person.nick} has removed this device; /devices add lets it in again`;
   for (const { id, device } of state.sessionsOf(person.key)) {
@@ -50,11 +50,11 @@ const remove = command('remove', { device: text }, ({ application, state, person
   }
 });
 
-/** `since`: when it was added. `lastUse`: when it last came or went; 0: never. */
+/** `since`: when the device was added. `lastUse`: when it last connected or disconnected; 0 if never. */
 export const DEVICE_ROW = { name: text, key: PersonKey, since: count, lastUse: count, online: flag };
 type DeviceRow = ValuesOf<typeof DEVICE_ROW>;
 
-/** In the order in which they were added. */
+/** One row per device of the person, in the order in which they were added. */
 export function deviceRows(state: ChatState, { key, devices }: Person): readonly DeviceRow[] {
   const online = new Set(state.sessionsOf(key).flatMap((session) => (session.online ? [session.device] : [])));
   return devices.map((device) => ({ ...device, online: online.has(device.key) }));
@@ -64,7 +64,7 @@ export function useWords({ since, lastUse, online }: DeviceRow, dateOf: (time: n
   return `${online ? 'in use now' : lastUse === 0 ? 'never used' : `last used ${dateOf(lastUse)}`}, added ${dateOf(since)}`;
 }
 
-/** `current`: whether it is the device that asks. */
+/** Lists the sender's devices. `current` marks the device that sent the query. */
 const ownDevices = query(
   'devices',
   { ...DEVICE_ROW, current: flag },

@@ -1,4 +1,4 @@
-/** All features of the chat. Add new ones at the end: the place gives their commands, events and queries their numbers. */
+/** All features of the chat. Append new ones: the list index determines the wire numbers of their commands, events and queries. */
 
 import { attention } from './attention';
 import { away } from './away';

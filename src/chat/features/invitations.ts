@@ -1,6 +1,7 @@
 /**
- * Invitations. Whoever is invited is a person at once, with a nick but without a device. The link has the code with which their
- * first device joins, as any other device would (apply-open.ts). If none does in time, the person is forgotten (forgetting.ts).
+ * Invitations. An invitee gets an account at once, with a nick but no device. The invitation link contains the one-time code with
+ * which their first device joins, like any other device (apply-open.ts). If the link expires unused, the account is deleted
+ * (forgetting.ts).
  */
 
 import { firstOf } from '../../lib/first-of';
@@ -18,12 +19,12 @@ import type { Refusal } from '../refusals';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
 
-/** How long a link is valid. */
+/** How long an invitation link is valid. */
 export const LINK_MS = 7 * 24 * 3600 * 1000;
-/** A removed bot keeps its name for good. So a member's bots, with the removed ones, are limited to this many times `invitedPerPerson`. */
+/** A removed bot keeps its name forever, so a member's bots, including removed ones, are limited to this multiple of `invitedPerPerson`. */
 const BOT_NAMES_FACTOR = 4;
 
-/** Makes a person for whoever knows the code, of which this is the hash. For somebody who has not joined yet, it replaces the link. */
+/** Creates an account that the one-time code with hash `code` can claim. For an invitee who has not joined yet, replaces their link. */
 const invitePerson = command('invite-person', { nick: text, code: text }, (request, { nick, code }): Result => {
   const { application, state, person: inviter, author } = request;
   const known = state.people.get(state.nicks.holderOf(nick) ?? '');
@@ -33,21 +34,21 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
     (known
       ? refuseAgain(state, inviter, known)
       : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??
-    // An import keeps the keys of people, and counts rounds anew.
+    // Refuse if the generated key is taken. That can happen after an import, which keeps person keys but restarts round numbers.
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
   const until = application.steady + LINK_MS;
   const person = known
     ? state.editPerson(key)
     : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), until });
-  // Somebody who was imported has lines, and is never forgotten.
+  // An imported person has messages and must never be forgotten, so their `until` stays 0.
   if (person.until > 0) person.until = until;
   state.setInviter(person, inviter.key);
   state.setCode(person, code, until, inviter.key);
   application.audit(author, `invited ${person.nick}`);
 });
 
-/** Takes a link back. If it made the person, the nick is free again. */
+/** Revokes an invitation link. If the account was created by that invitation, it is deleted and its nick becomes free. */
 const uninvite = command('uninvite', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
   const invited = state.people.get(state.nicks.holderOf(nick) ?? '');
   if (
@@ -66,7 +67,7 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
   endLink(application, state.editPerson(invited.key));
 });
 
-/** The links for others that one has made and that still work, the latest first; for operators, those of everybody. `by`: a nick. */
+/** Lists the sender's unexpired invitation links for other people, newest first; admins get everybody's. `by`: the creator's nick. */
 const openLinks = query(
   'invitations',
   { name: text, by: text, until: count },
@@ -102,7 +103,7 @@ function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undef
   return { code: 'not-operator', message: `a ${role} cannot invite people` };
 }
 
-/** Whoever makes a link can use it. So a member gets a new one only for a plain member whom their own link has made. */
+/** The creator of a link can use it to take the account. So a non-admin may renew a link only for a plain member whom they invited. */
 function refuseAgain(
   state: ChatState,
   inviter: Person,
@@ -118,7 +119,7 @@ function refuseAgain(
   return { code: 'nick-in-use', message: `${nick} belongs to somebody else${advice}` };
 }
 
-/** Refuses a member one more invitee or bot. Those who were removed or have a budget of their own do not count. Operators can always add one. */
+/** Enforces a member's limit of invitees and bots. Removed ones and those with their own budget do not count. Admins are exempt. */
 export function refuseOneMore({ application, state, person: { key } }: Request): Refusal | undefined {
   if (state.isOperator(key)) return undefined;
   if (state.isUnlimited(key)) return refuseNewPerson(state, false);
@@ -142,7 +143,7 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
   return refuseNewPerson(state, false) ?? refuseTreeShare(application, key, table);
 }
 
-/** Refuses a member a bot with a new name. */
+/** Refuses a bot with a new name if the member has already used up their limit of bot names. */
 export function refuseBotName(state: ChatState, { key }: Person): Refusal | undefined {
   const max = BOT_NAMES_FACTOR * state.limits.invitedPerPerson;
   if (state.botsOf(key).size < max || state.isOperator(key) || state.isUnlimited(key)) return undefined;

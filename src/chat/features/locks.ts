@@ -1,6 +1,7 @@
 /**
- * Locks that the room can see (ADR 45). The order of the log picks the holder, and the others wait in line. A person's claim lasts until
- * it is given up. That of a program is a lease: the leader ends it when it was not renewed in time (server/leases.ts).
+ * Named locks that are announced in a room (ADR 45). Log order decides the holder, and other claims wait in a queue. A person's
+ * claim lasts until it is released. A program's claim is a lease, which the leader expires unless it is renewed in time
+ * (server/leases.ts).
  */
 import { addCount, addTo, removeFrom } from '../../lib/multimap';
 import {
@@ -34,12 +35,12 @@ import type { Table, TableFormat } from '../table';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
-/** How many claims a person and their bots may have together: in all, and to one lock. */
+/** How many claims a person and their bots may have together: in total, and on one lock. */
 export const MAX_CLAIMS = 100;
 export const SHARE_OF_QUEUE = 50;
-/** How many locks there may be. Operators can always take one more. */
+/** The maximum number of locks. Admins can always take one more. */
 export const MAX_LOCKS = 1000;
-/** How many rooms get an event about a claim, besides its own. */
+/** An event about a claim goes to the claim's own room, and to at most this many rooms of other claims on the lock. */
 const MAX_OTHER_ROOMS = 8;
 /** In `unlock`, this name means all locks. */
 const ALL = '*';
@@ -49,35 +50,35 @@ const ALL = '*';
 /** How many claims a lock has at most, that of its holder included. */
 export const MAX_QUEUE = 200;
 
-/** In lower case. All rooms share these names, as there is only one `staging`. */
+/** Lock names are lower case and global, not per room, because a resource such as `staging` exists only once. */
 export const LOCK_NAME = /^[a-z0-9][a-z0-9_.:/-]{0,63}$/;
 export const LockName = textLike(LOCK_NAME, "a lock's name");
-/** Tells the claims of one person apart. A program makes one up; that of a person is ''. */
+/** Distinguishes the claims of one account. A program generates its own ID; a claim made by hand has ''. */
 export const ClaimId = textLike(/^[\w-]{0,64}$/, 'up to 64 letters, digits, _ and -');
 
-/** Somebody holds a lock, or waits for it. */
+/** A claim on a lock: its person either holds the lock or waits for it. */
 export const Claim = record({
   person: PersonKey,
-  /** Whose share it counts against (`payerOf`). */
+  /** The account whose quota the claim counts against (`payerOf`). */
   owner: PersonKey,
   id: ClaimId,
-  /** The key of the room in which it was asked for; '' after that room has ended. */
+  /** The key of the room in which the lock was requested; '' after that room was deleted or removed. */
   room: text,
   why: text,
-  /** The log's time when it began to wait, or to hold. */
+  /** When the claim began to wait or, once granted, to hold the lock; by the log's wall-clock time. */
   since: count,
-  /** Greater than that of every earlier holder; 0 while it waits. */
+  /** The fencing token, greater than that of every earlier holder; 0 while the claim waits. */
   fence: count,
-  /** It ends if it is not renewed for this long; 0: it does not end by itself. */
+  /** The claim expires if it is not renewed for this long; 0 if it never expires. */
   leaseMs: count,
-  /** The round in which it was last asked for or renewed. */
+  /** The round in which the claim was made or last renewed. */
   round: count,
-  /** Somebody else has ended it. Its program may still run, so it stays until its lease is over, and cannot be renewed. */
+  /** Whether the claim was revoked. Its program may still be running, so it stays until its lease expires, but cannot be renewed. */
   isRevoked: flag,
 });
 export type Claim = Of<typeof Claim>;
 
-/** The first claim holds it. A lock and its claims are replaced, never changed in place. */
+/** A lock with its queue. The first claim is the holder. Locks and claims are replaced, never mutated. */
 export const Lock = record({ name: LockName, claims: listOf(Claim, MAX_QUEUE) });
 export type Lock = Of<typeof Lock>;
 
@@ -95,7 +96,7 @@ export class Locks implements Table<Lock>, Releasing {
 
   private readonly table = new Map<string, Lock>();
   readonly byName: ReadonlyMap<string, Lock> = this.table;
-  /** The names of the locks in which a person or their bots, or a room, have a claim. */
+  /** Indexes of lock names: by the person or bot owner who has a claim, and by the room of a claim. */
   private readonly byPerson = new Map<PersonKey, Set<string>>();
   private readonly byRoom = new Map<string, Set<string>>();
 
@@ -109,7 +110,7 @@ export class Locks implements Table<Lock>, Releasing {
     for (const lock of locks) this.put(lock);
   }
 
-  /** Adds or replaces a lock. One without claims ends. */
+  /** Adds or replaces a lock. A lock without claims is removed. */
   set(lock: Lock): void {
     const { name, claims } = lock;
     const before = new Set(this.table.get(name)?.claims);
@@ -122,7 +123,7 @@ export class Locks implements Table<Lock>, Releasing {
     endClaimsOf(application, accounts);
   }
 
-  /** Claims outlive their room. Their reasons do not, and another room may get its key. */
+  /** Claims outlive their room, but lose their reason and their room key, which another room may reuse. */
   onRoomRemoved(room: string): void {
     for (const { name, claims } of this.ofRoom(room))
       this.set({ name, claims: claims.map((one) => (one.room === room ? { ...one, room: '', why: '' } : one)) });
@@ -140,12 +141,12 @@ export class Locks implements Table<Lock>, Releasing {
     else this.table.delete(name);
   }
 
-  /** Those with a claim of this person, or of one of their bots. */
+  /** The locks on which this person, or one of their bots, has a claim. */
   ofPerson(key: PersonKey): readonly Lock[] {
     return this.named(this.byPerson.get(key));
   }
 
-  /** How many locks this account holds itself. */
+  /** How many locks this account holds, not counting those of its bots. */
   heldBy(key: PersonKey): number {
     return [...(this.byPerson.get(key) ?? [])].filter((name) => this.table.get(name)?.claims[0]?.person === key).length;
   }
@@ -173,8 +174,9 @@ export class Locks implements Table<Lock>, Releasing {
 const WHICH = { name: text, claim: withDefault(ClaimId, '') };
 
 /**
- * Takes a lock, or waits in line for it; with `wait: false` it is refused instead. `text`: why. Without `room`, it is shown where the
- * lock is already, or else in the person's first room. A lease needs a `claim` of its own. Asking again with the same one renews it.
+ * Acquires a lock or queues for it; with `wait: false` it is refused instead of queued. `text`: the reason. `room` defaults to
+ * the holder's room, or else the person's first room. A lease needs a unique `claim` ID; repeating the command with that ID
+ * renews it.
  */
 const lock = command(
   'lock',
@@ -220,9 +222,9 @@ const renew = command('renew', WHICH, ({ application, state, person }, { name: a
 });
 
 /**
- * Gives up a lock, or the place in its line. With `nick` it ends that person's first claim, for those who may; with the name `*`, all claims of
- * that person and their bots. Without `nick` and a claim of one's own, it means the holder, but only while nobody waits: otherwise the
- * second of two operators would take the lock from the next in line.
+ * Releases a lock, or leaves its queue. With `nick`, it revokes that person's first claim, if permitted; with the name `*`, all
+ * claims of that person and their bots. If the sender gives no `nick` and has no claim, it revokes the holder's, but only while
+ * nobody waits: otherwise, when two moderators unlock at once, the second would revoke the next holder.
  */
 const unlock = command(
   'unlock',
@@ -248,7 +250,7 @@ const unlock = command(
   },
 );
 
-/** @param id of the claim; '' for any */
+/** Revokes a person's first claim on a lock. @param id the claim ID to match; '' for any */
 function endFirst(request: Request, found: Lock, { key, nick }: Person, id: string): Result {
   const claim = found.claims.find((one) => one.person === key && (id === '' || one.id === id));
   if (claim) return end(request, found, claim);
@@ -272,11 +274,11 @@ function endAll(request: Request, { key, nick }: Person): Result {
   return { code: 'no-claim', message: `${nick} has no claim that you may end` };
 }
 
-/** The entry of the log that ends a lease, unless it was renewed after this round. */
+/** The log entry that expires a lease. It has no effect if the lease was renewed after `round`. */
 export const Expire = typed('expire', { lock: LockName, person: PersonKey, claim: ClaimId, round: count });
 export type Expire = Of<typeof Expire>;
 
-/** Ends a lease that has run out, unless it was renewed meanwhile. If the round is full, the leader proposes this again. */
+/** Expires a lease, unless it was renewed meanwhile. If the round's work budget is spent, the leader proposes the entry again. */
 export function applyExpire(application: Application, { lock: name, person, claim: id, round }: Expire): void {
   if (application.work.isSpent) return;
   const found = lockNamed(application.state, name);
@@ -289,7 +291,7 @@ export function endClaimsOf(application: Application, accounts: ReadonlySet<Pers
   revokeAll(application, [...accounts], ({ person }) => accounts.has(person), '');
 }
 
-/** Ends claims in the locks of some people. @returns how many */
+/** Revokes the matching claims on all locks that these people have claimed. @returns how many claims matched */
 function revokeAll(
   application: Application,
   keys: readonly PersonKey[],
@@ -298,7 +300,7 @@ function revokeAll(
 ): number {
   const { state } = application;
   const locks = new Set(keys.flatMap((key) => state.table(Locks).ofPerson(key)));
-  // From the end of each line, so that none of them gets the lock on its way out.
+  // Revoke from the back of each queue, so that no claim is granted the lock just before it is revoked.
   const meant = [...locks].flatMap(({ name, claims }) =>
     claims
       .filter(isMeant)
@@ -327,12 +329,12 @@ function usualRoom(state: ChatState, { rooms }: Person, holder: Claim | undefine
   return key === undefined ? undefined : state.editRoom(key);
 }
 
-/** @param by the nick of whoever does it; '' if the claim's person is removed from the chat */
+/** @param by the nick of the person who revokes the claim; '' if it ends because its person is removed from the chat */
 function revoke(application: Application, { name, claims }: Lock, claim: Claim, by: string): undefined {
   if (claim.leaseMs === 0 || claim.fence === 0) return drop(application, { name, claims }, claim, 'ended', by);
   if (claim.isRevoked) return undefined;
   tell(application, { name, claims }, claim, { kind: 'unlocked', lock: name, how: 'stopping', by });
-  // Its person may be erased before the lease is over.
+  // Clear the reason now, because the claim's person may be erased before the lease expires.
   const revoked = { ...claim, why: '', isRevoked: true };
   application.state.table(Locks).set({ name, claims: claims.map((one) => (one === claim ? revoked : one)) });
 }
@@ -349,7 +351,7 @@ function drop(
   settle(application, { name, claims: claims.filter((one) => one !== claim) });
 }
 
-/** Stores a lock. If nobody holds it, the first in line gets it. */
+/** Stores a lock. If nobody holds it, it is granted to the first claim in the queue. */
 function settle(application: Application, { name, claims: [first, ...others] }: Lock): void {
   const { state, time: since } = application;
   if (!first) return state.table(Locks).set({ name, claims: [] });
@@ -360,8 +362,8 @@ function settle(application: Application, { name, claims: [first, ...others] }: 
 }
 
 /**
- * The room of the claim gets the event, with its reason. The rooms of the other claims get it only if its person could post there: otherwise
- * anybody could write into them, by taking and giving up a place in line.
+ * Announces a change of a claim. The claim's own room gets the event with the reason. The rooms of other claims get it only if
+ * the claim's person may post there: otherwise anybody could write into them by joining and leaving the queue.
  */
 function tell(application: Application, { claims }: Lock, about: Claim, happening: Happening): void {
   const { state } = application;
@@ -384,7 +386,7 @@ function held(state: ChatState, name: string, { person }: Claim): Refusal {
   return { code: 'locked', message: `${state.nickOf(person)} holds ${name}` };
 }
 
-/** The sender would time its work by the wrong length. */
+/** Refuses to renew a claim with a different lease duration, because the sender would time its work by the wrong duration. */
 function otherLease(name: string, { leaseMs }: Claim): Refusal {
   return {
     code: 'other-lease',
@@ -392,7 +394,7 @@ function otherLease(name: string, { leaseMs }: Claim): Refusal {
   };
 }
 
-/** Without a claim of its own, two copies of a program would both hold the lock, and its person's /unlock would not wait for it. */
+/** A lease needs a claim ID. Otherwise two copies of a program would both hold the lock, and its person's /unlock would free it at once. */
 function refuseLease(id: string, leaseMs: number): Result {
   if (leaseMs === 0) return undefined;
   if (id === '') return { code: 'bad-text', message: 'a lease needs a claim; make up one that no other program has' };
@@ -439,7 +441,7 @@ function claimsBy(claims: readonly Claim[]): UsedBy {
   return (account) => counts.get(account) ?? 0;
 }
 
-/** A claim can be ended by its person, by the owner of that bot, and by operators of its room or of the cluster. */
+/** A claim can be revoked by its person, by that bot's owner, by moderators of the claim's room, and by admins. */
 function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
   const claimant = state.people.get(claim.person);
   if (claim.person === key || (claimant && isBot(claimant) && claimant.inviter === key) || state.isOperator(key))
@@ -448,7 +450,7 @@ function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
   return room !== undefined && !requireOwner(state, room, key, '');
 }
 
-/** A row for each claim, the holder first. `claim` is only told to its person, `room` and `text` to those who may read the room. */
+/** One row per claim, the holder first. `claim` is shown only to its person; `room` and `text` also to those who may read the room. */
 const CLAIM_ROW = {
   name: text,
   nick: text,
@@ -461,7 +463,7 @@ const CLAIM_ROW = {
   text,
 };
 
-/** The whole line of the lock with that name; or all that have a claim in a room that one may read. Operators get all. */
+/** Lists the queue of the named lock. Without a name, lists all locks with a claim in a room that the sender may read; admins get all. */
 const list = query('locks', CLAIM_ROW, {
   answer: ({ state, person, name, limit }) => {
     const isSeen = (claim: Claim) =>
@@ -517,7 +519,7 @@ export const locks = feature({
       words: ({ nick, lock, holder, text }) =>
         withReason(`${nick} waits for the lock ${lock}, which ${holder} holds`, text),
     }),
-    // `by`: the nick of whoever ended it; '' if nobody else did.
+    // `by`: the nick of the person who revoked the claim; '' if nobody did.
     event('unlocked', {
       details: { lock: text, how: oneOf(HOW), by: text },
       words: ({ nick, lock, how, by }) =>

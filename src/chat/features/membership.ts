@@ -28,12 +28,15 @@ import type { ChatState } from '../state';
 import { refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
-/** A room's list should show everybody who reads it. So many rows fit in a message, with the longest nicks and away texts. */
+/**
+ * A member list should show everybody who reads the room. This many rows fit in a network message, with the longest nicks and
+ * away texts.
+ */
 const MAX_MEMBER_ROWS = 7000;
 
 /**
- * `create`: whether to make the room if there is none. Without it the room is made, unless that is an earlier name of another one,
- * or that of a private one that was deleted.
+ * Joins a room. `create`: whether to create the room if it does not exist. If omitted, the room is created unless the name is a
+ * former name of another room, or belongs to a deleted private room.
  */
 const join = command('join', { room: text, create: optional(flag) }, (request, { room: asked, create }): Result => {
   const { application, state, person, author } = request;
@@ -86,7 +89,7 @@ const close = command('close', {}, ({ application, state, author }): Result => {
   return undefined;
 });
 
-/** A guest leaves for good, and their nick is free. For everybody else this is `close`. */
+/** An anonymous user leaves for good, which frees their nick. For everybody else this is the same as `close`. */
 const depart = command('depart', { text }, (request, { text }): Result => {
   const { application, state, person } = request;
   const refusal = refuseNote(text, state.limits);
@@ -95,16 +98,16 @@ const depart = command('depart', { text }, (request, { text }): Result => {
   forget(application, person, refuseMuted(state, person.key) ? '' : text);
 });
 
-/** Somebody in a list of people. `operator` is about the room, or about the cluster if the list is not that of a room. */
+/** One row of a list of people. `operator` means moderator in the list of a room, and admin in any other list. */
 export const PERSON_ROW = {
   name: text,
-  /** Their number. */
+  /** The person's number. */
   person: count,
   online: flag,
   /** The away text; '' if they are not away. */
   away: text,
   guest: flag,
-  /** A bot or a hook. */
+  /** Whether this is a bot or a webhook. */
   bot: flag,
   operator: flag,
   /** Whether they may post while the room is moderated. */
@@ -147,7 +150,7 @@ const names = query('names', PERSON_ROW, {
 
 const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
 
-/** Those of these rooms that the person may see. */
+/** Query rows for those of the given rooms that the sender may read. */
 function roomRows({ state, person, limit }: Asking, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
   return all
     .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && mayRead(state, person, key))
@@ -189,7 +192,7 @@ const rooms = query('rooms', ROOM_ROW, {
   },
 });
 
-/** The rooms whose names, or earlier names, have this text: the one with that very name, then the largest. Archived ones come last. */
+/** Lists rooms whose current or former name contains `name`: an exact match first, then by member count, and archived rooms last. */
 const roomDirectory = query(
   'room-directory',
   { ...ROOM_ROW, archived: flag },
@@ -220,7 +223,7 @@ export const membership = feature({
       words: ({ nick, guest, bot }) => `${nick} has joined${guest ? ' as a guest' : bot ? ' as a bot' : ''}`,
     }),
     event('leave', { words: hasLeft }),
-    // Somebody left all rooms: a guest for good, or somebody who was removed. One event in each room.
+    // `quit` is emitted in each room of a person who left the chat: an anonymous user who is gone, or a person who was removed.
     event('quit', { words: hasLeft }),
   ],
   queries: [names, rooms, archived, roomDirectory],

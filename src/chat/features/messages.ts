@@ -1,4 +1,4 @@
-/** What people say, in rooms and to each other. */
+/** Messages in rooms, and direct messages. */
 
 import { checked, count, countFrom, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import { type Application, roomOfKey } from '../application';
@@ -14,23 +14,23 @@ import type { EditableSession } from '../sessions';
 import type { ChatState } from '../state';
 import { excerpt, refuseText, textsTo } from '../text';
 
-/** How a line is meant: `action` is posted with `/me`; nobody, and no bot, answers a `notice` by itself. */
+/** The kinds of message. `action` is posted with `/me`. As in IRC, a `notice` must never trigger an automatic reply. */
 export const LINE_KINDS = ['message', 'action', 'notice'] as const;
 export const LineKind = oneOf(LINE_KINDS);
 export type LineKind = Of<typeof LineKind>;
 
-/** The tags of an IRC client, as it writes them. */
+/** The message tags that an IRC client sent, in their IRC encoding. */
 const tags = optional(textTo(MAX_TAGS_BYTES));
-/** The index of the line that it answers. That line may have been deleted. With `tags`, one that never was is ignored. */
+/** The index of the message replied to, which may have been deleted. If `tags` are set, a nonexistent index is ignored, not refused. */
 const target = optional(countFrom(1));
-/** `edited`: only from the history, which has the latest text in place of the first one. `bot`: a bot or a hook has posted it. */
+/** `edited`: set only when read from the history, which then returns the latest text. `bot`: posted by a bot or webhook. */
 const DETAILS = { tags, edited: optional(flag), bot: optional(flag) };
 
-/** A line for a room, as clients keep it. They send several in a row as one `Lines`. */
+/** The client-side form of a message to a room. On the wire, consecutive ones are batched into one command. */
 export const Say = typed('say', { room: text, text, kind: LineKind, tags, target });
 
 const LINES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: LineKind, tags, target };
-/** Counts as one command for each text. Each has an outcome of its own, so `applyLines` carries it out. */
+/** A batch of messages. Each text counts as one command with its own outcome, so the core applies it instead of a feature handler. */
 const Lines = checked(
   { ...typed('lines', LINES_FIELDS), type: 'lines', isPublic: false } as const,
   (sent) => (sent.tags ?? sent.target) === undefined || sent.texts.count === 1,
@@ -38,7 +38,7 @@ const Lines = checked(
 );
 export type Lines = Of<typeof Lines>;
 
-/** A message to one person, or to several: `bob,carol`. They need not be here. */
+/** A direct message to one person, or to several (`bob,carol`). The recipients need not be online. */
 const direct = command('direct', { nick: text, text, kind: LineKind, tags, target }, (request, sent): Result => {
   const { application, state, person } = request;
   const refusal =
@@ -53,7 +53,7 @@ const direct = command('direct', { nick: text, text, kind: LineKind, tags, targe
   return request.emit(room, { ...sent, target: targetIn(room, sent) });
 });
 
-/** Tags without a line, for a room or for `@nick`. Only IRC clients get them. */
+/** Sends IRC tags without a message (TAGMSG) to a room or to `@nick`. Only IRC clients receive them. */
 const sendTags = command('tags', { room: text, text }, (request, { room: name, text }): Result => {
   const { application, state, person } = request;
   const isDirect = isConversation(name);
@@ -91,14 +91,14 @@ export const lines = feature({
     line('message', 'posted', { ...DETAILS, file: optional(Attachment) }),
     line('action', 'posted', DETAILS),
     line('notice', 'posted', DETAILS),
-    // Stands in the history for a line whose file was damaged, so that no other gets its index. Never in the log.
+    // A placeholder in the history for a message lost to disk corruption, so that its index is not reused. Never in the log.
     line('lost', 'written', {}),
     event('tags', { words: ({ nick, text }) => `${nick} marked a line: ${text}` }),
   ],
   queries: [conversations],
 });
 
-/** Says why a line cannot have these tags; undefined: it can. */
+/** Refuses IRC tags that are too long or are not valid text. */
 export function refuseTags(written: string | undefined, { textBytes }: Pick<ChatLimits, 'textBytes'>): Result {
   if (written === undefined) return undefined;
   return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'the text of the tags');
@@ -106,7 +106,7 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
 
 type Answering = Pick<Lines, 'tags' | 'target'>;
 
-/** An IRC client may name any id in its tags, and its line matters more than they do. */
+/** Refuses a reply to a nonexistent message, unless it has IRC tags: those may name any ID, which should not block the message. */
 export function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: Answering): Result {
   const { lines = 0 } = room ?? {};
   return target > lines && tags === undefined ? noSuchLine({ lines }, name, target) : undefined;
@@ -116,7 +116,7 @@ function targetIn({ lines }: Room, { target }: Answering): number | undefined {
   return target !== undefined && target <= lines ? target : undefined;
 }
 
-/** The key of the conversation with these people. It begins only if all would read it, and goes on while one of them would. */
+/** The key of the conversation with these people. Starting one needs all recipients to be able to read; continuing it needs only one. */
 export function conversationFor(state: ChatState, { key }: Person, named: string): string | Refusal {
   const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isHook(one);
   const nicks = nicksIn(`@${named}`);
@@ -129,7 +129,8 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
     };
   }
   const isGoingOn = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
-  // Its name would change without a word when they are forgotten, and their nick may go to a stranger.
+  // Groups exclude temporary people: when they are forgotten, the group's name would silently change and a stranger could take
+  // their nick.
   const passing =
     people.length > 2 &&
     people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'guest' || one.until > 0));
@@ -148,15 +149,15 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
   return { code: 'no-such-nick', message };
 }
 
-/** The result of `count` lines in a row: all added, or one refused. */
+/** The result for consecutive messages of a batch: either `count` were added, or a single one was refused. */
 export interface LinesResult {
   readonly count: number;
   readonly refusal?: Refusal | undefined;
 }
 
 /**
- * Adds lines to a room, with the same result as one by one. Accepted lines in a row become one run of events. The
- * first line is the command after the session's last one.
+ * Adds a batch of messages to a room, with the same result as adding them one by one. Consecutive accepted messages become one
+ * run of events. The first message has the session's next sequence number.
  */
 export function applyLines(application: Application, session: EditableSession, lines: Lines): readonly LinesResult[] {
   const { state } = application;
@@ -183,7 +184,7 @@ export function applyLines(application: Application, session: EditableSession, l
     (room
       ? (refuseTarget(room, lines.room, lines) ?? refuseInRoom(application, person.key, room))
       : notInRoom(lines.room));
-  // Fast path: most lines are valid, and then need no check one by one. Slow mode counts each line (legacy-slow-mode.ts).
+  // Fast path: most batches are valid as a whole. Slow mode must count each message separately (legacy-slow-mode.ts).
   if (room?.pauseMs === 0 && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];
   const refusals = texts.toStrings().map((text) => refuseText(text, state.limits) ?? refuse());
   const results: LinesResult[] = [];

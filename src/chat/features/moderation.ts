@@ -1,4 +1,4 @@
-/** How operators keep order. The audit room records what operators of the cluster do; only they can read it. */
+/** Moderation: kicking and muting. The audit room records the actions of admins, and only admins can read it. */
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { invitedTo, noSuchRoom, requireClusterOperator } from '../checks';
@@ -12,12 +12,12 @@ import type { ChatState } from '../state';
 import { excerpt, refuseNote, withReason } from '../text';
 import { BY, findIn } from './room-options';
 
-/** What was done, in words for the audit room; or why it was refused. */
+/** The result of an admin command: the text for the audit room, or the refusal. */
 export type Done = string | Refusal;
 
 export const reason = withDefault(text, '');
 
-/** A command that only operators may give. Its field `who` is a person's key or nick, and `text` the reason. */
+/** Declares an admin-only command that is recorded in the audit room. By convention `who` is a person's key or nick, `text` the reason. */
 export function operatorCommand<const Type extends string, const Described extends Fields>(
   type: Type,
   fields: Described,
@@ -42,7 +42,7 @@ const kickAnywhere = operatorCommand(
   },
 );
 
-/** Operators of a room may do it there, too. */
+/** Kicks a person from a room. Admins may do that in any room, moderators in their own. */
 const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
   const { state, person } = request;
   if (state.isOperator(person.key)) return kickAnywhere.apply(request, given);
@@ -67,7 +67,7 @@ function removeFrom({ application, state, author }: Request, room: EditableRoom,
   return `${isIn ? 'kicked' : 'uninvited'} ${person.nick} from #${room.name}`;
 }
 
-/** Stops somebody from posting anywhere, or takes that back. Every room that they are in is told. */
+/** Mutes or unmutes a person in the whole chat. Each of their rooms gets an event. */
 const mute = operatorCommand(
   'mute',
   { who: text, on: withDefault(flag, true), text: reason },
@@ -92,7 +92,7 @@ const mute = operatorCommand(
   },
 );
 
-/** Only clients of 0.2.0 send this. It keeps its place, which is its number in the log. */
+/** Only clients of 0.2.0 send this command. It must stay in the list, because the list index is its wire number in the log. */
 const legacySlow = internal(
   operatorCommand('slow', { room: text, ...PAUSE }, (request, { room: name, pauseMs }): Done => {
     const room = anyRoom(request.state, name);
@@ -100,7 +100,7 @@ const legacySlow = internal(
   }),
 );
 
-/** An event that ends with who did it, and why. */
+/** Declares an event whose sentence ends with who acted and their reason. */
 function doneBy<const Kind extends string>(kind: Kind, what: (nick: string) => string) {
   return event(kind, { details: BY, words: ({ nick, by, text }) => withReason(`${what(nick)} by ${by}`, text) });
 }
@@ -117,7 +117,7 @@ export const moderation = feature({
   ],
 });
 
-/** The room with this name, whether the operator is in it or not. */
+/** The room with this name, whether or not the sender is a member. For admin commands. */
 export function anyRoom(state: ChatState, name: string): EditableRoom | undefined {
   const room = state.roomNamed(name);
   return room && state.editRoom(room.key);

@@ -1,4 +1,4 @@
-/** Taking another nick. The old one is free at once. */
+/** Changing one's nick. The old nick becomes available immediately. */
 import { text } from '../../lib/schema';
 import { refusePosting } from '../checks';
 import { command, event, feature, type Result } from '../feature';

@@ -1,4 +1,4 @@
-/** What operators do about people: give a role, recover an account, remove or erase somebody, and see who is who (ADR 36). */
+/** Admin commands and queries for accounts: set a role, recover an account, remove or erase a person, and list people (ADR 36). */
 
 import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
@@ -46,11 +46,11 @@ import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
 import { type Done, operatorCommand, reason } from './moderation';
 
-/** How many rooms and conversations get an event when somebody is erased. */
+/** When a person is erased, at most this many rooms and conversations get an event about it. */
 const MAX_TOLD_ROOMS = 768;
 /** How many `quit` events the removal of an invitation tree adds at most. The other members leave their rooms without one. */
 const MAX_QUIT_EVENTS = 4096;
-/** How many nicks a request for confirmation names. */
+/** The maximum number of nicks listed in a confirmation prompt. */
 const MAX_NAMED = 8;
 
 const NOT_UPGRADED: Refusal = {
@@ -69,7 +69,7 @@ const setRole = operatorCommand(
     const refusal =
       refuseNonMember(found) ?? (role === 'operator' ? refusePromotion(state, found) : refuseLast(state, found));
     if (refusal) return refusal;
-    // They may have made a link to somebody else's account.
+    // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
     if (role === 'member' && found.role === 'operator') {
       endLinksOf(application, found.key);
       detachInvitees(state, found);
@@ -87,13 +87,13 @@ const setRole = operatorCommand(
   },
 );
 
-/** To be called when an admin loses the role. Otherwise all whom a founder has invited would become one invitation tree. */
+/** When an admin loses the role, makes each of their invitees the root of an invitation tree. Otherwise all would share one quota. */
 function detachInvitees(state: ChatState, admin: Person): void {
   if (!state.isLegacy)
     for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
 }
 
-/** All devices of somebody stop working, and a new one can join with the code, of which this is the hash. Undoes a removal, too. */
+/** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
 const recover = operatorCommand('recover', { nick: text, code: text }, (request, { nick, code }): Done => {
   const { application, state, person, author } = request;
   const found = findPerson(state, nick) ?? unknown(nick);
@@ -109,7 +109,7 @@ const recover = operatorCommand('recover', { nick: text, code: text }, (request,
   return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, by);
 });
 
-/** Their lines and their nick stay. A guest, and somebody who has not used their invitation, is forgotten. */
+/** Removes a person but keeps their messages and nick. An anonymous user, or an invitee who never joined, is forgotten entirely. */
 const removePerson = operatorCommand('remove-person', { who: text, text: reason }, (request, { who, text }): Done => {
   const { state } = request;
   const found = findPerson(state, who) ? findPresent(state, who) : unknown(who);
@@ -118,8 +118,9 @@ const removePerson = operatorCommand('remove-person', { who: text, text: reason 
 });
 
 /**
- * Removes somebody, everybody whom they invited, directly or through others, and all their bots and webhooks. Invitees who are
- * admins stay, with their own invitees. It also works if the person was removed before. Without `confirmed` it is refused, and says whom it would remove.
+ * Removes a person, everybody whom they invited directly or indirectly, and all their bots and webhooks. Invitees who are admins
+ * stay, with their own invitees. The person may already be removed. Without `confirmed`, it is refused with a list of who is
+ * affected.
  */
 const removeWithInvitees = operatorCommand(
   'remove-with-invitees',
@@ -152,7 +153,7 @@ function formatNames(nicks: readonly string[]): string {
   return [...nicks.slice(0, MAX_NAMED), ...(nicks.length > MAX_NAMED ? ['…'] : [])].join(', ');
 }
 
-/** Like `remove` for each of them, but with a bounded number of events, and one pass over each room. */
+/** Removes many people from the chat at once, with a bounded number of events and one pass over each room. */
 function removeAll(request: Request, people: readonly Person[], text: string): void {
   const { application, state, author } = request;
   const working = people.filter((one) => isBot(one) && one.devices.length > 0);
@@ -178,12 +179,12 @@ function removeAll(request: Request, people: readonly Person[], text: string): v
   );
   release(request, new Set(formerRooms.keys()));
   for (const [key, former] of formerRooms) {
-    // Somebody with an unused invitation is forgotten together with their inviter.
+    // An invitee who never joined may already have been forgotten when their inviter was removed earlier in this loop.
     if (state.people.has(key)) expel(request, state.editPerson(key), text, former);
   }
 }
 
-/** @returns what was done, in words */
+/** Removes a person from the chat. @returns the text for the audit room */
 export function remove(request: Request, person: EditablePerson, text: string): string {
   const { application, state, author } = request;
   if (isBot(person) && person.devices.length > 0 && person.inviter !== request.person.key)
@@ -214,11 +215,12 @@ function expel(
   state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);
   if (state.isLegacy || !isBot(person)) return;
-  // The files and rooms that it leaves behind must not burden an admin who took it over in order to remove it.
+  // Give the bot its own budget, so that its leftover files and rooms do not count against an admin who took it over to remove
+  // it.
   if (state.isOperator(person.inviter)) state.table(OwnBudgets).set(person.key, true);
 }
 
-/** Frees what these accounts have taken of the cluster's tables, such as claims to locks. */
+/** Frees the entries that these accounts hold in shared tables, such as claims to locks. */
 function release(request: Request, accounts: ReadonlySet<PersonKey>): void {
   const tables: readonly Releasing[] = request.state.tables;
   for (const table of tables) table.release?.(request, accounts);
@@ -228,14 +230,14 @@ function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms
   return Array.from(rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
 }
 
-/** To be called before `lockOut` ends the tokens of somebody's bots. @param what completes `its owner, cleo, …` */
+/** Announces that a person's bots stop. Call it before `lockOut` revokes their tokens. @param what completes `its owner, cleo, …` */
 function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
   const why = (bot: Person) =>
     `its owner, ${nick}, ${what}. An admin can restore it with ${bot.role === 'hook' ? '/hook take-over' : '/bot renew'} ${bot.nick}`;
   announceStopped(application, by, workingBotsOf(application.state, key), why);
 }
 
-/** Removes somebody, and deletes all their lines, edits and reactions. Without `confirmed` it is refused, and says how many lines. */
+/** Removes a person and deletes all their messages, edits and reactions. Without `confirmed`, it is refused with the message count. */
 const erasePerson = operatorCommand(
   'erase-person',
   { who: text, confirmed: withDefault(flag, false) },
@@ -257,7 +259,7 @@ const erasePerson = operatorCommand(
         message: bots.length > 0 ? `${message}; these webhooks and bots would stop: ${formatNames(bots)}` : message,
       };
     }
-    // Whoever has their lines on a screen is told.
+    // Emit an event in the person's rooms, so that clients stop showing the person's messages.
     const rooms = new Set(state.memberships(key).map(({ room }) => room));
     for (const room of [...rooms].slice(0, MAX_TOLD_ROOMS).flatMap((one) => state.roomsByKey.get(one) ?? [])) {
       if (!room.isDeleted) application.addAbout(room, found, { kind: 'erased', person: number }, request.author.number);
@@ -272,16 +274,16 @@ const erasePerson = operatorCommand(
 
 const erased = event('erased', { details: { person: count }, words: ({ nick }) => `all lines of ${nick} were erased` });
 
-/** Whoever has the key of a server makes somebody an operator, and gives them a new code; or gets a token (host-admin.ts). */
+/** A request authorized by a server's key: make `nick` an admin with a new one-time code, or issue a host admin token (host-admin.ts). */
 export const Rescue = record({
   nick: Name,
   code: textLike(CODE_HASH, 'the hash of a code'),
-  /** Only while there is no operator, and nobody has come in with this nick. */
+  /** If set, the request succeeds only while the cluster has no admin and nobody has joined with this nick. */
   isFirst: optional(flag),
 });
 export type Rescue = Of<typeof Rescue>;
 
-/** Says why the key of a server cannot make this operator; undefined: it can. */
+/** Returns why a request made with a server's key is refused, or undefined if it is allowed. */
 export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue): Refusal | undefined {
   if (nick === HOST_ADMIN_NICK) return state.isLegacy ? NOT_UPGRADED : refuseCode(state, code);
   const found = findPerson(state, nick);
@@ -291,12 +293,12 @@ export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue):
   return (found ? refuseNonMember(found) : refuseNick(state, nick, '')) ?? refuseCode(state, code);
 }
 
-/** How many lines the audit room has. */
+/** How many messages the audit room has. */
 export function auditedLines({ roomsByKey }: ChatState): number {
   return roomsByKey.get(AUDIT_ROOM)?.lines ?? 0;
 }
 
-/** Like `recover`, and makes an operator of the person. If nobody has the nick, it makes the person, too. */
+/** Recovers an account like `recover`, and makes the person an admin. If nobody has the nick, the person is created first. */
 export function applyRescue(application: Application, rescue: Rescue, audited: number): void {
   const { state, round, steady } = application;
   if (audited !== auditedLines(state) || refuseRescue(state, rescue)) return;
@@ -313,7 +315,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   application.audit(author, `${done} as an operator`);
 }
 
-/** @param by undefined: whoever has the key of a server @returns what was done, in words */
+/** @param by the admin who does it; undefined if a server's key was used @returns the text for the audit room */
 function recoverPerson(
   application: Application,
   person: EditablePerson,
@@ -327,12 +329,12 @@ function recoverPerson(
   const message = `${who} has recovered the account of ${nick}, so this device no longer works; use the new link`;
   announceOwnerGone(application, author, person, 'had their account recovered');
   lockOut(application, person, { code: 'device-removed', message });
-  // A finder may have used up the number.
+  // Whoever found a lost device may have used up the lifetime limit of devices, so free half of it.
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
   state.setCode(person, code, steady + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;
   if (before === 'invited') {
-    // Its earlier inviter must not get a link to it again.
+    // Change the inviter, so that the previous one cannot create another link to this account.
     state.setInviter(person, by?.key ?? '');
     return `invited ${nick}`;
   }
@@ -341,7 +343,7 @@ function recoverPerson(
   for (const { room, wasPrivate } of person.formerRooms) {
     if (isPrivate(state, room) && !wasPrivate) continue;
     const found = state.roomsByKey.get(room);
-    // A room without lines may have ended since, and another one may have its key.
+    // An empty room may have been removed meanwhile, and a new room may have reused its key.
     if (found && !found.isDeleted && found.since < leftAt) application.enter(person, state.editRoom(room));
   }
   person.formerRooms = [];
@@ -352,7 +354,7 @@ function recoverPerson(
   return before === 'removed' ? `let ${nick} back in` : `recovered the account of ${nick}`;
 }
 
-/** Ends all that lets somebody in as this person, all links that they have made, and the tokens of their bots. */
+/** Ends the person's sessions, and revokes their devices, the links that they created, and the tokens of their bots. */
 export function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
   const { state } = application;
   for (const { id } of state.sessionsOf(person.key)) application.end(state.edit(id), refusal);
@@ -389,13 +391,13 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
 }
 
 function refuseLast(state: ChatState, { key, nick }: Person): Refusal | undefined {
-  // One without a device may be waiting for a link of this one, which would end now.
+  // An admin without a device cannot take over: they may be waiting on a link from this admin, which would now be cancelled.
   const canTakeOver = (other: string) => other !== key && state.people.get(other)?.devices.length !== 0;
   if (!state.isOperator(key) || [...state.operators].some(canTakeOver)) return undefined;
   return { code: 'last-operator', message: `${nick} is the last operator; give somebody else that role first` };
 }
 
-/** A member who has made somebody's link could use it, and be the operator. */
+/** Refuses to promote an invitee whose link a non-admin created, because that member could use the link and become admin. */
 function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person): Refusal | undefined {
   if (now === 'removed') return { code: 'no-such-person', message: `${nick} was removed; recover them first` };
   if (now === 'active' || codeBy === '' || state.isOperator(codeBy)) return undefined;
@@ -407,7 +409,7 @@ function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person)
 
 // ---- Who is who ---------------------------------------------------------------------------------------------------
 
-/** `inviter`: a nick; '' for nobody. `lastUse`: of any device; 0: never. `linkUntil`: when an open link or code ends; 0: none. */
+/** `inviter`: a nick; '' for nobody. `lastUse`: of any device; 0 if never. `linkUntil`: expiry of an unused link or code; 0 if none. */
 const ACCOUNT_ROW = {
   name: text,
   person: count,
@@ -443,13 +445,13 @@ function accountWords(row: AccountRow, dateOf: (time: number) => string): string
   return `${name}: ${parts.filter(Boolean).join(', ')}`;
 }
 
-/** The first operator may look before they have a nick. */
+/** Admins may query accounts. So may the device of the future first admin, before it has an account. */
 function maySee({ state, person, device }: Asking): boolean {
   return state.isOperator(person) || state.isFirstOperator(device);
 }
 const NOT_OPERATOR = 'only operators of the cluster may see that';
 
-/** Everybody in the order of their nicks, from after the one that is named. */
+/** Lists all accounts sorted by nick, one page at a time, starting after the nick in `name`. */
 const accounts = query('accounts', ACCOUNT_ROW, {
   answer: (asking) => {
     if (!maySee(asking)) return NOT_OPERATOR;
@@ -469,7 +471,7 @@ const accounts = query('accounts', ACCOUNT_ROW, {
   ],
 });
 
-/** One row about one person. `invited`: the nicks of those whom they invited. */
+/** Returns one row with the details of a person. `invited`: the nicks of the people whom they invited. */
 const account = query(
   'account',
   { ...ACCOUNT_ROW, formerNicks: listOf(text), invited: listOf(text), devices: listOf(record(DEVICE_ROW)) },

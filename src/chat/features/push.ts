@@ -1,6 +1,7 @@
 /**
- * Web Push (ADR 46): devices subscribe, and one gateway sends. The state has the subscriptions, the lines that call for each, when their
- * people were last active, and which gateway sends. It has no text of a line. Which lines call is worked out beside the log (server/push).
+ * Web Push (ADR 46): devices subscribe, and one gateway sends the pushes. The state holds the subscriptions, their pending
+ * notifications, each subscriber's last activity, and which gateway is the sender. It holds no message text. Which messages
+ * notify whom is computed outside the state machine (server/push).
  */
 import {
   count,
@@ -24,17 +25,17 @@ import type { Session } from '../sessions';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 
-/** The longest address of a push service. */
+/** The maximum length of a push service's endpoint URL. */
 const MAX_ENDPOINT_UNITS = 1024;
-/** How many nicks a subscription may ignore, and the longest of them. */
+/** How many nicks a subscription may ignore, and the maximum length of each. */
 export const MAX_IGNORED = 64;
 export const MAX_IGNORED_UNITS = 64;
-/** How many lines a subscription keeps that wait to be pushed, or to be taken off the screen. */
+/** How many notifications a subscription keeps that are waiting to be pushed, or to be dismissed from the device's screen. */
 export const MAX_CALLS = 32;
-/** How many subscriptions one `add-call` names. That bounds its work. */
+/** The maximum number of subscriptions that one command may add a notification to. This bounds the command's work. */
 export const MAX_CALLED = 256;
 
-/** Where the pushes of a subscription go, and how they are encrypted and written. */
+/** A subscription's endpoint, encryption keys and payload format. */
 export const DESTINATION = {
   endpoint: textTo(MAX_ENDPOINT_UNITS),
   /** The keys of RFC 8291, in base64url. */
@@ -43,28 +44,28 @@ export const DESTINATION = {
   /** `irc-redact`: for an IRC client that understands REDACT. */
   form: oneOf(['page', 'irc', 'irc-redact']),
 };
-/** Nicks whose lines are not pushed. */
+/** Nicks whose messages are not pushed. */
 export const Ignored = listOf(textTo(MAX_IGNORED_UNITS), MAX_IGNORED);
 
-/** A line that calls for somebody. `room`: its key. */
+/** Identifies a message that notifies somebody. `room`: the room's key. */
 export const CALLED_LINE = { room: textTo(1024), index: count, position: count, time: count };
-/** With `isDeleted` the line no longer calls. `to`: the numbers of subscriptions. */
+/** A notification to add, or with `isDeleted` to withdraw because its message was deleted. `to`: the numbers of the subscriptions. */
 export const NEW_CALL = { ...CALLED_LINE, isDeleted: flag, to: listOf(count, MAX_CALLED) };
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
-/** How many subscriptions a person may have. One more ends the oldest. */
+/** How many subscriptions a person may have. A further one evicts the oldest. */
 export const MAX_SUBSCRIPTIONS_OF_ONE = 8;
-/** … and all people together, except for operators. */
+/** The maximum number of subscriptions in the cluster. Admins may exceed it. */
 export const MAX_SUBSCRIPTIONS = 10_000;
-/** How many calls of one room a subscription keeps: the latest. */
+/** How many notifications from one room a subscription keeps, the newest ones. */
 export const MAX_CALLS_OF_ROOM = 8;
-/** Somebody is active for this long after they have touched a device. */
+/** A person counts as active for this long after interacting with a device. */
 export const ACTIVE_MS = 2 * 60_000;
-/** The pause after a push has failed. It doubles each time. */
+/** The initial backoff after a failed push. It doubles with each further failure. */
 const FIRST_RETRY_MS = 2000;
 export const MOST_RETRY_MS = 10 * 60_000;
-/** After so many failures in a row, which take a day, the calls are given up. */
+/** After this many consecutive failures, which take about a day, a subscription's pending notifications are dropped. */
 const MAX_FAILURES = 150;
 
 const ENDPOINT = /^https:\/\/[!-~]+$/;
@@ -79,26 +80,26 @@ const Subscription = record({
   device: PersonKey,
   ...DESTINATION,
   ignored: Ignored,
-  /** No line up to this position is added to its calls any more. So a new sender may look at lines again. */
+  /** Notifications up to this position are ignored as duplicates, so a new sending gateway can safely process messages again. */
   through: count,
-  /** In a row. */
+  /** The number of consecutive failed pushes. */
   failures: count,
-  /** By the log's time. */
+  /** When to retry a failed push, by the log's wall-clock time. */
   retryAt: count,
-  /** In the order of the log. */
+  /** The pending notifications, in log order. */
   calls: listOf(Call, MAX_CALLS),
 });
 export type Subscription = Of<typeof Subscription>;
 
 export const Subscriber = record({
   person: PersonKey,
-  /** Where and when they last touched a device, by the log's time. `on`: they have not put it away since. */
+  /** On which device and when (log time) the person was last active. `on`: false once they have put that device away. */
   active: record({ session: text, device: text, at: count, on: flag }),
   subscriptions: listOf(Subscription, MAX_SUBSCRIPTIONS_OF_ONE),
 });
 export type Subscriber = Of<typeof Subscriber>;
 
-/** `vapid`: the public key with which it signs. All calls of the lines up to `position` were added. */
+/** The gateway that sends pushes. `vapid`: its public signing key. Notifications were added for all messages up to `position`. */
 export const PushSender = record({ session: text, vapid: text, position: count });
 export type PushSender = Of<typeof PushSender>;
 
@@ -123,11 +124,11 @@ export class Pushes implements Table<Subscriber> {
     }),
   };
 
-  /** For whom a push may have become due in the last round. It is not part of the state. */
+  /** The people for whom a push may have become due in the last round. Not part of the replicated state. */
   readonly touched = new Set<PersonKey>();
   /** Subscribers are replaced, never changed in place. */
   private readonly table = new Map<PersonKey, Subscriber>();
-  /** Whose each subscription is, by its number. */
+  /** The owner of each subscription, by subscription number. */
   private readonly owners = new Map<number, PersonKey>();
   readonly byPerson: ReadonlyMap<PersonKey, Subscriber> = this.table;
 
@@ -181,7 +182,7 @@ export class Pushes implements Table<Subscriber> {
     if (this.table.has(person)) this.touched.add(person);
   }
 
-  /** A page has one subscription. IRC clients that share a password have one each. */
+  /** Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. */
   subscribe({ state, person, author }: Request, wanted: ValuesOf<typeof WANTED>): Result {
     const { endpoint, p256dh, auth, form, ignored, vapid } = wanted;
     if (person.role === 'guest' || isBot(person)) return { code: 'not-allowed', message: 'only members get pushes' };
@@ -202,27 +203,27 @@ export class Pushes implements Table<Subscriber> {
     this.set({ person: person.key, active, subscriptions: [...others, subscription] });
   }
 
-  /** Ends some subscriptions of a person. */
+  /** Removes the person's subscriptions for which `isEnded` returns true. */
   end(person: PersonKey, isEnded: (subscription: Subscription) => boolean): void {
     const known = this.of(person);
     if (known) this.set({ ...known, subscriptions: known.subscriptions.filter((one) => !isEnded(one)) });
   }
 
-  /** Putting a device away counts only while the person is active there. A screen that goes dark later has been seen by nobody. */
+  /** Records activity. "Put away" is ignored unless the person is still active on that session: a later screen timeout is no activity. */
   setActive({ id: session, person, device }: Session, on: boolean, at: number): void {
     const known = this.of(person);
     const wasHere = known?.active.on && known.active.session === session && at - known.active.at < ACTIVE_MS;
     if (known && (on || wasHere)) this.set({ ...known, active: { session, device, at, on } });
   }
 
-  /** Push services take nothing that is signed with another key than the one for which they made an endpoint. */
+  /** A new VAPID key ends all subscriptions, because a push service accepts only the key for which it created the endpoint. */
   setSender(sender: PushSender): void {
     if (sender.vapid !== this.sender.vapid) for (const person of [...this.table.keys()]) this.end(person, () => true);
     this.sender = sender;
     this.state.note(`sender ${sender.session} ${sender.position}`);
   }
 
-  /** @param change returns undefined to end the subscription. It is not called if that has ended already */
+  /** @param change returns the updated subscription, or undefined to remove it. Not called if the subscription no longer exists */
   change(number: number, change: (subscription: Subscription) => Subscription | undefined): void {
     const known = this.of(this.owners.get(number) ?? '');
     if (!known) return;
@@ -249,7 +250,7 @@ export class Pushes implements Table<Subscriber> {
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-/** `vapid`: the public key for which the push service has made the endpoint. */
+/** A subscription request. `vapid`: the public key for which the push service created the endpoint. */
 const WANTED = { ...DESTINATION, vapid: textTo(87), ignored: Ignored };
 const subscribe = command(
   'subscribe',
@@ -262,20 +263,20 @@ const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, (
   return undefined;
 });
 
-/** The session of a sender belongs to no person. */
+/** Refuses the push sender's commands when a person sends them. The real sender's session has no person (`applySenderCommand`). */
 const ofPerson = (): Result => ({ code: 'not-allowed', message: 'only a door sends pushes' });
 
-/** The session is the sender from now on, unless another one is. All calls of the lines up to `position` were added. */
+/** Makes this session the push sender, unless another one is. It reports that notifications were added up to `position`. */
 const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, ofPerson);
 const addCall = command('add-call', NEW_CALL, ofPerson);
-/** What became of a push. `shown`: the position of its line, or 0. `ended`: the positions of the calls that it has ended. */
+/** Reports a push's result. `shown`: the position of the message shown, or 0. `ended`: the positions of notifications now finished. */
 const pushed = command(
   'pushed',
   { subscription: count, result: oneOf(['done', 'failed', 'gone']), shown: count, ended: listOf(count, MAX_CALLS) },
   ofPerson,
 );
 
-/** Somebody who gets pushes has touched the device of this session, or has put it away. */
+/** A log entry: a push subscriber interacted with this session's device (`on`), or put it away. */
 export const Active = typed('active', { session: SessionId, on: flag });
 export type Active = Of<typeof Active>;
 
@@ -285,7 +286,7 @@ export function applyActive({ state, work, time }: Application, { session: id, o
   if (session) state.table(Pushes).setActive(session, on, time);
 }
 
-/** One row, if a gateway has ever been the sender. `subscribed`: whether the device that asks is. */
+/** Returns the VAPID key, or no row if no gateway has ever sent pushes. `subscribed`: whether the querying device is subscribed. */
 const ownPush = query(
   'push',
   { vapid: text, subscribed: flag },
@@ -314,13 +315,13 @@ export function isSenderCommand(command: { readonly type: string }): command is 
   return command.type === 'send-pushes' || command.type === 'add-call' || command.type === 'pushed';
 }
 
-/** Whether a session is that of a gateway which has proved that it may send. */
+/** Whether the session belongs to a gateway that has proved that it may send pushes. */
 export function maySend({ sessions, people, access }: ChatState, id: SessionId): boolean {
   const session = sessions.get(id);
   return session !== undefined && session.device === access.doorKey && !people.has(session.person);
 }
 
-/** The session that sends; '' if there is none, or if its gateway is gone. */
+/** The session of the gateway that currently sends pushes; '' if there is none, or if it is offline. */
 export function presentSender(state: ChatState): SessionId {
   const { session } = state.table(Pushes).sender;
   return state.sessions.get(session)?.online && maySend(state, session) ? session : '';
@@ -347,7 +348,7 @@ function withCall(subscription: Subscription, added: Of<typeof addCall>): Subscr
   if (isDeleted)
     return { ...subscription, calls: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)) };
   if (position <= through) return subscription;
-  // A busy room must not push out the calls of others, and what is on the screen gives way to what is not there yet.
+  // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
   const ofRoom = before.filter((one) => one.room === room);
   const crowd = ofRoom.length >= MAX_CALLS_OF_ROOM ? ofRoom : before.length >= MAX_CALLS ? before : [];
   const dropped = crowd.find(({ isShown }) => isShown) ?? crowd[0];

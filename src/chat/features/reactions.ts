@@ -1,20 +1,20 @@
-/** Reactions: an emoji, or a short word, below a line. */
+/** Reactions: an emoji or a short word below a message. */
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
 import { lineIn, notInRoom, refuseInRoom, roomOrConversation } from '../checks';
 import { command, event, feature, type Happened, type Result } from '../feature';
 import { refuseText } from '../text';
 
-/** Enough for the longest emoji, and for the names that Slack's workspaces give their own. */
+/** The maximum length of a reaction. It fits the longest emoji, and the names of custom emoji from Slack. */
 export const MAX_EMOJI_UNITS = 64;
-/** How many reactions one person has on one line. One more replaces one of them. */
+/** How many reactions one person may have on one message. A further one replaces one of them. */
 const MAX_OF_PERSON = 8;
-/** How many different ones are shown below a line, and how many people are named for each. */
+/** How many different reactions are shown below a message, and how many people are named for each. */
 const MAX_SHOWN = 24;
 const MAX_NAMED = 10;
 
 export interface Reaction {
   readonly emoji: string;
-  /** In the order in which they reacted, with the nick that they had then. */
+  /** The people who reacted, in that order, each with the nick that they had then. */
   readonly by: readonly Who[];
 }
 type Who = Pick<Happened, 'nick' | 'author'>;
@@ -22,7 +22,7 @@ type Reacted = { readonly reactions?: readonly Reaction[] };
 
 const REACTION = { emoji: textTo(MAX_EMOJI_UNITS), on: withDefault(flag, true) };
 
-/** `index`: of the line. With `on: false` the reaction is taken back. */
+/** Adds a reaction to the message at `index`. With `on: false` it removes the reaction. */
 const react = command(
   'react',
   { room: text, index: count, ...REACTION },
@@ -78,12 +78,12 @@ function without(all: readonly Reaction[], emoji: string, who: Who): readonly Re
   });
 }
 
-/** Authors of an import may have no number. */
+/** Falls back to the nick, because imported authors may have no person number. */
 function isSamePerson(one: Who, other: Who): boolean {
   return (one.author ?? one.nick) === (other.author ?? other.nick);
 }
 
-/** Keyboards differ in whether they add the selector that asks for colour. */
+/** Ignores the variation selector U+FE0F, which only some keyboards add. */
 function isSameEmoji(one: string, other: string): boolean {
   return one.replaceAll('\ufe0f', '') === other.replaceAll('\ufe0f', '');
 }

@@ -1,4 +1,4 @@
-/** How far a person has read. All their devices share that, and others do not see it. */
+/** Read markers: how far a person has read in each room. They are shared by the person's devices, and hidden from other people. */
 
 import { count, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 import { BOTS_FACTOR, botsInBudget, payerOf, totalOf } from '../budgets';
@@ -13,21 +13,21 @@ import type { Table, TableFormat } from '../table';
 import { mayRead } from '../visibility';
 import { Pushes } from './push';
 
-/** How many conversations with unread lines are listed: the latest ones. */
+/** At most this many conversations with unread messages are listed, the newest ones. */
 const MAX_UNREAD = 256;
 
 /** How far a person has read in one room. */
 export const ReadMarker = record({
   /** The room's key. */
   room: text,
-  /** The index of the last line read. */
+  /** The index of the last message read. */
   index: count,
 });
 export type ReadMarker = Of<typeof ReadMarker>;
 
-/** The most markers of one person. Beyond that, the one changed least recently is dropped. */
+/** The maximum number of read markers per person. Beyond that, the least recently changed marker is evicted. */
 export const MAX_MARKERS_OF_ONE = 256;
-/** The most markers of all people by the rules of 0.2.0. */
+/** The maximum number of read markers in the cluster, under the rules of release 0.2.0. */
 export const LEGACY_MAX_MARKERS = 200_000;
 
 /** How far one person has read in each room. */
@@ -48,7 +48,7 @@ export class ReadMarkers implements Table<MarkersOf> {
     bounds: (limits) => ({ 'markers.markers': MAX_MARKERS_OF_ONE, 'markers.markers.room': maxRoomKeyUnits(limits) }),
   };
 
-  /** People and their rooms, each sorted by when they were last changed. The lists are replaced, never changed in place. */
+  /** The markers of each person. People and markers are both ordered by last change. The lists are replaced, never mutated. */
   private readonly byKey = new Map<PersonKey, readonly ReadMarker[]>();
   private count = 0;
 
@@ -91,14 +91,14 @@ export class ReadMarkers implements Table<MarkersOf> {
     this.put(key, []);
   }
 
-  /** Only a conversation can be removed while it has lines, and so markers. */
+  /** Only conversations need clean-up here: any other room that has messages, and so read markers, is never removed. */
   onRoomRemoved(room: string): void {
     if (!isConversation(room)) return;
     const isKept = (marker: ReadMarker) => marker.room !== room;
     for (const key of conversationOf(room)) this.put(key, this.of(key).filter(isKept));
   }
 
-  /** By the rules of 0.2.0, a full table takes a marker from whoever has read least recently. */
+  /** Under the rules of release 0.2.0, a full table evicts the oldest marker of the person who read least recently. */
   private evictOldest(): void {
     const [key = ''] = this.byKey.keys();
     this.put(key, this.of(key).slice(1));
@@ -111,7 +111,7 @@ export class ReadMarkers implements Table<MarkersOf> {
   }
 }
 
-/** Moves a marker forward. It stays where it is if the person has read farther on another device. */
+/** Moves a read marker forward. It has no effect if the person has already read farther on another device. */
 const read = command('read', { room: text, index: count }, ({ state, person }, { room: name, index }): Result => {
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
@@ -119,7 +119,7 @@ const read = command('read', { room: text, index: count }, ({ state, person }, {
   state.table(ReadMarkers).advance(person.key, { room: room.key, index }, maxMarkersOf(state, person.key));
 });
 
-/** Once the bots of a budget have too many markers together, a new one replaces the oldest of the same bot. */
+/** An account's limit of read markers. Once bots that share a budget have too many in total, a new marker evicts the bot's own oldest. */
 function maxMarkersOf(state: ChatState, key: PersonKey): number {
   const countOf = (account: PersonKey) => state.table(ReadMarkers).of(account).length;
   const isFull =
@@ -127,7 +127,7 @@ function maxMarkersOf(state: ChatState, key: PersonKey): number {
   return isFull ? Math.max(1, countOf(key)) : MAX_MARKERS_OF_ONE;
 }
 
-/** The index of the last line read in each room, in the order in which the rooms were last read. */
+/** Returns the index of the last message read in each room, in the order in which the rooms were last read. */
 const markers = query(
   'markers',
   { room: text, index: count },
@@ -148,15 +148,15 @@ const markers = query(
 
 export const readMarkers = feature({ commands: [internal(read)], queries: [markers], tables: [ReadMarkers] });
 
-/** A room as its reader finds it. */
+/** A room with one person's read state. */
 export interface OwnRoom {
   readonly name: string;
   readonly lines: number;
-  /** The index of the last line that the person has read; 0: none. */
+  /** The index of the last message that the person has read; 0 for none. */
   readonly read: number;
 }
 
-/** The rooms that a person is in, and their conversations with lines that they have not read. */
+/** The rooms that a person is in, plus their conversations that have unread messages. */
 export function listOwnRooms(state: ChatState, key: PersonKey): readonly OwnRoom[] {
   const read = new Map(
     state

@@ -1,4 +1,4 @@
-/** Setting how much of a room is kept. ../retention.ts says when lines are deleted. */
+/** The command that sets a room's retention limits. ../retention.ts decides when messages are deleted. */
 import { count, flag, text } from '../../lib/schema';
 import { notInRoom, refuseInRoom, refuseMuted, requireOperator, requireOwner, roomOf } from '../checks';
 import { command, event, feature, internal, type Result } from '../feature';
@@ -6,10 +6,10 @@ import type { Refusal } from '../refusals';
 import { forecast, keepsLess, type Retention, retentionText } from '../retention';
 import type { EditableRoom } from '../rooms';
 
-/** 0: no such limit. */
+/** The retention limits of a room; 0 means no limit. */
 const LIMITS = { ageMs: count, count, bytes: count };
 
-/** If lines would be deleted, it is refused without `confirmed`, and the refusal says how many. */
+/** Sets a room's retention. If that would delete messages, it is refused without `confirmed`, and the refusal says how many. */
 const retain = command(
   'retain',
   { room: text, ...LIMITS, confirmed: flag },
@@ -39,7 +39,7 @@ const retained = event('retain', {
 
 export const retention = feature({ commands: [internal(retain)], events: [retained] });
 
-/** Refuses a retention that lines of the room are beyond already, and says how many; undefined: none is. */
+/** Refuses retention limits that existing messages already exceed, and says how many would be deleted; undefined if none would. */
 function refuseDeletion(room: EditableRoom, limits: Retention, steady: number): Refusal | undefined {
   const { floor, lines, name } = room;
   const { through, later } = forecast(room, limits, steady);

@@ -1,4 +1,4 @@
-/** Renaming and deleting a room, and what somebody may have meant by a name. Archiving is a rule (room-options.ts). */
+/** Renaming and deleting rooms, and suggestions for a mistyped room name. Archiving is a room option (room-options.ts). */
 
 import { counted } from '../../lib/format';
 import { flag, text, withDefault } from '../../lib/schema';
@@ -16,7 +16,7 @@ import { mayRead } from '../visibility';
 
 const MAX_SUGGESTED = 3;
 
-/** The old name leads to the room until another one takes it. So links, and posts that are on their way, still arrive. */
+/** Renames a room. The old name stays an alias until another room takes it, so that links and in-flight posts still work. */
 const rename = command('rename-room', { room: text, name: text }, (request, { room: named, name: asked }): Result => {
   const { application, state, author } = request;
   const room = ownRoom(request, named, 'rename it');
@@ -36,7 +36,7 @@ const rename = command('rename-room', { room: text, name: text }, (request, { ro
   application.audit(author, `renamed #${before} to #${name}`);
 });
 
-/** If it has lines, it is refused without `confirmed`, and the refusal says how many. */
+/** Deletes a room. If it has messages, the command is refused without `confirmed`, and the refusal says how many. */
 const deleteRoom = command(
   'delete-room',
   { room: text, confirmed: withDefault(flag, false) },
@@ -48,7 +48,7 @@ const deleteRoom = command(
     const what = `#${room.name} with ${counted(kept, 'line')}`;
     if (kept > 0 && !asked.confirmed)
       return { code: 'deletes-lines', message: `this would delete ${what} for everybody` };
-    // Only the news of it can still be read.
+    // Delete the whole history first, so that only the `room-deleted` event remains readable.
     state.moveFloor(room, endOf(room));
     request.emit(room, { kind: 'room-deleted' });
     for (const key of room.members) {
@@ -62,14 +62,14 @@ const deleteRoom = command(
   },
 );
 
-/** The room that a command names, if whoever gives it may do such things there. */
+/** The room that a command names, if the sender is in it and may rename or delete it. */
 function ownRoom({ state, person }: Request, name: string, what: string): EditableRoom | Refusal {
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
   return refuseMuted(state, person.key) ?? requireKeeper(state, room, person.key, what) ?? room;
 }
 
-/** People (`@carol`) and rooms whose names are like this one, for somebody who has asked for a room that does not exist. */
+/** Suggests people (`@carol`) and rooms with a similar name, for a user who asked for a room that does not exist. */
 const similar = query(
   'similar',
   { name: text },
@@ -98,7 +98,7 @@ const similar = query(
   },
 );
 
-/** Whether one name begins the other, or differs from it by one letter, or by two that are swapped. */
+/** Whether one name is a prefix of the other, or they differ by one letter or by one swap of adjacent letters. */
 function isLike(asked: string, name: string): boolean {
   let same = 0;
   while (same < asked.length && asked[same] === name[same]) same += 1;
@@ -111,7 +111,7 @@ function isLike(asked: string, name: string): boolean {
 export const roomLife = feature({
   commands: [rename, deleteRoom],
   events: [
-    // It is the last event with the old name. Its text is the new one.
+    // `renamed` is the last event under the old name. Its text is the new name.
     event('renamed', { words: ({ nick, text }) => `${nick} renamed this room to #${text}` }),
     event('room-deleted', { words: ({ nick }) => `${nick} deleted this room` }),
   ],

@@ -1,8 +1,8 @@
 /**
- * Who may do what in a room. Whoever creates a room is its operator, and can name others. They set the topic and how much is
- * kept, remove people, and mute them there. A room whose operators are all gone has none: then everybody in it may do what
- * can be undone. Its operators
- * can also make the room invite-only. Then only its members read it. An invitation lets somebody join once, and read nothing before.
+ * Permissions in a room. The creator of a room is its moderator, and can appoint others. Moderators set the topic and retention,
+ * and kick and mute people. If all moderators are gone, every member may take the actions that can be undone. Moderators can also
+ * make the room invite-only, so that only its members read it. An invitation lets a person join once, and gives no read access
+ * before that.
  */
 
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
@@ -35,19 +35,19 @@ import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type R
 import type { ChatState } from '../state';
 import { PERSON_ROW, personRow, personWords } from './membership';
 
-/** How many operators a room has at most, and how many people it mutes. */
+/** The maximum length of each of a room's lists: moderators, muted people and speakers. */
 const MAX_LISTED = 64;
 /** How many invitations into an invite-only room can be open at a time. */
 const MAX_INVITED = 500;
-/** Finding out whether a bot may post takes as long as looking at so many entries of a table. */
+/** The cost of checking whether a bot may post, expressed as a number of scanned table entries. */
 const VOICE_CHECK_ENTRIES = 8;
 const on = withDefault(flag, true);
-/** The nick of the operator who did it. */
+/** The event detail `by`: the nick of the moderator or admin who acted. */
 export const BY = { by: text };
 
 /**
- * The list of a room that each command changes. `name`: as refusals call it. `what` completes `only operators of #lobby may …`.
- * `kinds`: the events of adding and of removing.
+ * For each command, the room's list that it changes. `name`: the list's name in refusals. `what`: the action, which completes the
+ * refusal's `… may`. `kinds`: the events for adding and for removing a person.
  */
 const LISTS = {
   appoint: { list: 'operators', name: 'operators', what: 'name others', kinds: ['operator', 'no-operator'] },
@@ -55,7 +55,7 @@ const LISTS = {
   'let-speak': { list: 'speakers', name: 'speakers', what: 'do that', kinds: ['speaker', 'no-speaker'] },
 } as const;
 
-/** Makes somebody an operator of a room, mutes them there, or lets them post while it is moderated; or takes that back. */
+/** Declares a command that adds a person to a room's moderators, muted people or speakers, or with `on: false` removes them. */
 function changeList<Type extends keyof typeof LISTS>(type: Type) {
   const { list, name, what, kinds } = LISTS[type];
   return command(type, { room: text, who: text, on }, (request, change): Result => {
@@ -81,7 +81,7 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
   });
 }
 
-/** Turns a rule of a room on or off. Invitations end with the rule that made them necessary. */
+/** Turns a room option on or off. Changing `invite-only` clears the room's open invitations. */
 const setRule = command('set-rule', { room: text, rule: RoomRule, on }, (request, { room: name, rule, on }): Result => {
   const { application, state, person } = request;
   const room = roomOf(state, person, name);
@@ -98,7 +98,7 @@ const setRule = command('set-rule', { room: text, rule: RoomRule, on }, (request
   if (rule === 'invite-only') removeStrayBots(application, [room.key]);
 });
 
-/** `watchForMuting` for one room. The sender's rate pays for the number of accounts. */
+/** `watchForMuting` for one room. The work of checking the accounts is charged to the sender's rate limit. */
 function watchRoom(
   { application, state, person, author }: Request,
   room: Room,
@@ -115,7 +115,7 @@ function refuseRule(state: ChatState, room: Room, key: PersonKey, rule: RoomRule
   return (rule === 'archived' ? requireKeeper : requireOperator)(state, room, key, 'do that');
 }
 
-/** Any member can invite somebody. So new people start only in rooms that everybody could join. */
+/** An auto-join room must not be private or archived: any member can invite new people, who would then be in that room. */
 function refuseAutoJoin(state: ChatState, room: Room, rules: readonly RoomRule[]): Result {
   if (!rules.includes('auto-join')) return undefined;
   if (rules.includes('invite-only') || rules.includes('archived')) {
@@ -128,7 +128,7 @@ function refuseAutoJoin(state: ChatState, room: Room, rules: readonly RoomRule[]
   };
 }
 
-/** Invites somebody into a room. They read it in their conversation with whoever invites them. A bot is in the room at once. */
+/** Invites a person into a room, with a direct message from the inviter. A bot is added to the room immediately instead. */
 const askIn = command('ask-in', { room: text, nick: text }, (request, { room: name, nick }): Result => {
   const { application, state, person } = request;
   const room = roomOf(state, person, name);
@@ -156,7 +156,7 @@ const askIn = command('ask-in', { room: text, nick: text }, (request, { room: na
   return request.emit(roomOfKey(state, conversation, conversation, person), { kind: 'invitation', text: room.name });
 });
 
-/** Puts a bot into a room, where a person would only be invited. */
+/** Adds a bot to a room directly. Unlike a person, a bot gets no invitation to accept. */
 function letBotIn({ application, state, person }: Request, bot: Person, room: Room): Result {
   if (bot.role === 'hook' && bot.rooms.size > 0)
     return { code: 'not-allowed', message: `${bot.nick} is a hook, and has only one room` };
@@ -175,7 +175,7 @@ function letBotIn({ application, state, person }: Request, bot: Person, room: Ro
   return refuseBotMembership(state, bot.key) ?? application.enter(state.editPerson(bot.key), state.editRoom(room.key));
 }
 
-/** The rules of a room that are on. */
+/** Lists the options that are turned on in a room. */
 const rules = query(
   'rules',
   { name: RoomRule },
@@ -189,7 +189,7 @@ const rules = query(
   },
 );
 
-/** Who may join an invite-only room, and is not in it. */
+/** Lists the people who may join an invite-only room and are not in it yet. */
 const invited = query('invited', PERSON_ROW, {
   answer: (asking) => {
     const [{ state }, room] = [asking, readableRoom(asking)];
@@ -200,8 +200,8 @@ const invited = query('invited', PERSON_ROW, {
 });
 
 /**
- * One row about a room. `lines`: how many it keeps. `muted`: the nicks of those who are muted there. The last three say what the asker
- * may do there: what its operators may; name operators and keep less; rename, archive and delete it.
+ * Returns one row with a room's settings, the number of messages that it keeps, and the nicks muted in it. The last three fields
+ * say whether the sender may: moderate the room; appoint moderators and shorten retention; rename, archive and delete the room.
  */
 const settings = query(
   'settings',
@@ -243,7 +243,7 @@ const settings = query(
   },
 );
 
-/** What somebody did who turned a rule on, and off. */
+/** For each room option, the text of the event for turning it on and for turning it off. */
 const RULE_WORDS: Readonly<Record<RoomRule, readonly [on: string, off: string]>> = {
   'invite-only': [
     'made this room private: only people who are invited can join and see it',
@@ -267,13 +267,13 @@ export const roomRules = feature({
     event('no-speaker', { details: BY, words: ({ nick, by }) => `${by} took voice from ${nick}` }),
     event('rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][0]}` }),
     event('no-rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][1]}` }),
-    // Its text names the room.
+    // The text of an `invitation` is the name of the room.
     line('invitation', 'posted', {}),
   ],
   queries: [rules, invited, settings],
 });
 
-/** The room and the person that a command names, if whoever gives it is an operator there. */
+/** Resolves the room and the person that a command names. Refuses unless the sender may moderate that room. */
 export function findIn(
   { state, person }: Request,
   { room: name, who }: { readonly room: string; readonly who: string },

@@ -1,7 +1,7 @@
 /**
- * Sending a file (ADR 39): `upload` takes its share of the quotas, the pieces follow as entries of their own, and `share` posts
- * its line. So nobody sees a file before a majority has all of it. The table `Files` records whose each file is, how much of it has
- * arrived, and which line has it. The bytes are in the history.
+ * File uploads (ADR 39). `upload` reserves quota, the chunks follow as separate log entries, and `share` posts the file's
+ * message. So nobody sees a file before a majority of servers has all of it. The table `Files` records each file's owner, how
+ * much of it has arrived, and which message it is attached to. The bytes are in the history.
  */
 
 import { formatBytes } from '../../lib/format';
@@ -36,7 +36,7 @@ import type { Table, TableFormat } from '../table';
 import { refuseText } from '../text';
 import { conversationFor, refuseTarget } from './messages';
 
-/** A file without a line is dropped this long after its last piece. */
+/** An upload that was never posted is dropped this long after its last chunk. */
 export const UPLOAD_MS = 3_600_000;
 export const NO_UPLOAD: Refusal = {
   code: 'no-such-file',
@@ -45,40 +45,40 @@ export const NO_UPLOAD: Refusal = {
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
-/** What a file takes of a quota at least. So the quotas also bound the number of files. */
+/** The minimum quota charged per file, so that the quotas also bound the number of files. */
 export const LEAST_BYTES = 128 * 1024;
 
 export const StoredFile = record({
   id: FileId,
-  /** Never used again. It names the file in the history. */
+  /** A numeric ID that identifies the file in the history, and is never reused. */
   number: count,
-  /** The number of whoever sent it. */
+  /** The person number of the uploader. */
   author: count,
-  /** The key of the account that sent it, or `guests`. It counts against that account's budget. */
+  /** The account whose quota the file counts against: the uploader's key, or a constant shared by all anonymous users. */
   share: text,
   bytes: count,
-  /** Of a small picture of it, which is one more piece after the others; 0: there is none. */
+  /** The size of the thumbnail, which is stored as one extra chunk after the content; 0 if there is none. */
   previewBytes: count,
   pieceBytes: countFrom(1),
-  /** How many pieces have come. */
+  /** How many chunks have arrived. */
   pieces: count,
   type: text,
-  /** Its pieces have positions above this one. */
+  /** All chunks of the file have log positions above this one. */
   after: count,
-  /** The key of the room with its line, and the index of that line; '' and 0 until it has one. */
+  /** The room key and index of the message that the file is attached to; '' and 0 until it is posted. */
   room: text,
   line: count,
-  /** When it is dropped unless it has a line, on the log's steady clock. */
+  /** When the file is dropped if it has not been posted, on the log's monotonic clock. */
   until: count,
 });
 export type StoredFile = Of<typeof StoredFile>;
 
-/** How many pieces a file has without its preview. */
+/** How many chunks a file has, not counting its preview. */
 export function contentPieces({ bytes, pieceBytes }: Pick<StoredFile, 'bytes' | 'pieceBytes'>): number {
   return Math.ceil(bytes / pieceBytes);
 }
 
-/** The length of a piece; 0: the file has none with this index. @param index from 1 */
+/** The length of a chunk in bytes; 0 if the file has no such chunk. @param index starts at 1 */
 export function lengthOfPiece(file: Pick<StoredFile, 'bytes' | 'previewBytes' | 'pieceBytes'>, index: number): number {
   const { bytes, previewBytes, pieceBytes } = file;
   if (index > contentPieces(file)) return index === contentPieces(file) + 1 ? previewBytes : 0;
@@ -89,12 +89,15 @@ export function isWhole(file: StoredFile): boolean {
   return lengthOfPiece(file, file.pieces + 1) === 0;
 }
 
-/** What a file takes of a quota, bytes. */
+/** The bytes that a file counts against a quota. */
 export function chargeOf({ bytes, previewBytes }: Pick<StoredFile, 'bytes' | 'previewBytes'>): number {
   return Math.max(LEAST_BYTES, bytes + previewBytes);
 }
 
-/** A file is replaced, never changed in place, so a snapshot can share it. Lists are by age, also in a restored state. */
+/**
+ * The metadata of all files. Rows are replaced, never mutated, so snapshots can share them. Lists are oldest first, also after a
+ * restore.
+ */
 export class Files implements Table<StoredFile>, Releasing {
   static readonly format: TableFormat<StoredFile> = {
     name: 'files',
@@ -106,10 +109,10 @@ export class Files implements Table<StoredFile>, Releasing {
     bounds: (limits) => ({ 'files.share': 43, 'files.type': 32, 'files.room': maxRoomKeyUnits(limits) }),
   };
 
-  /** What all files take of the cluster's quota, bytes. */
+  /** The bytes that all files count against the cluster's quota. */
   used = 0;
   private readonly byId = new Map<string, StoredFile>();
-  /** By the key of the room; '' has those without a line. */
+  /** Files by room key. Files that have not been posted are under ''. */
   private readonly byRoom = new Map<string, Map<number, StoredFile>>();
   private readonly usedByShare = new Map<string, number>();
 
@@ -135,7 +138,7 @@ export class Files implements Table<StoredFile>, Releasing {
     return this.byRoom.get(room)?.get(line);
   }
 
-  /** @param room '' for those without a line */
+  /** @param room a room key; '' for the files that have not been posted */
   inRoom(room: string, isMeant: (file: StoredFile) => boolean = () => true): readonly StoredFile[] {
     return [...(this.byRoom.get(room)?.values() ?? [])].filter(isMeant).sort((a, b) => a.number - b.number);
   }
@@ -158,7 +161,7 @@ export class Files implements Table<StoredFile>, Releasing {
     this.charge(file.share, chargeOf(file));
   }
 
-  /** Nobody gets these files any more, and the next erasure takes their pieces. */
+  /** Deletes these files: they can no longer be downloaded, and the next erasure removes their chunks from disk. */
   drop(files: readonly StoredFile[]): void {
     for (const file of files) {
       this.byId.delete(file.id);
@@ -200,7 +203,7 @@ export class Files implements Table<StoredFile>, Releasing {
     this.drop(this.overdue(steady));
   }
 
-  /** The files that have waited too long for their line. */
+  /** The uploads that timed out without being posted. */
   private overdue(steady: number): readonly StoredFile[] {
     return this.inRoom('', ({ until }) => until < steady);
   }
@@ -220,14 +223,14 @@ export class Files implements Table<StoredFile>, Releasing {
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-/** `room`: where the file will be posted; '' if that is not known yet. A preview that is larger than a piece is left out. */
+/** Begins an upload. `room`: where the file will be posted; '' if not known yet. A preview larger than one chunk is omitted. */
 const upload = command(
   'upload',
   { secret: FileId, room: text, bytes: count, previewBytes: count },
   (request, { secret, room, bytes, previewBytes }): Result => {
     const { application, state, person } = request;
     const id = idOfSecret(secret);
-    // The next session repeats a command if it finds no event of it.
+    // Be idempotent: this command emits no event, so a client that had to open a new session sends it again.
     if (state.table(Files).get(id)) return undefined;
     const size = { bytes, previewBytes: previewBytes <= state.limits.filePieceBytes ? previewBytes : 0 };
     const where = room === '' ? refuseMuted(state, person.key) : destinationOf(request, room);
@@ -245,7 +248,10 @@ const cancelUpload = command('cancel-upload', { file: FileId }, ({ state, person
   return undefined;
 });
 
-/** `text`: '' for the name. `isLink`: the text has the link of the file, and is also posted if that is no upload of this person. */
+/**
+ * Posts an uploaded file. An empty `text` defaults to the file name. `isLink`: the text contains the file's URL, and is posted
+ * without an attachment if the file is not a finished upload of the sender.
+ */
 const share = command(
   'share',
   {
@@ -281,12 +287,12 @@ const share = command(
 
 export const uploads = feature({
   commands: [internal(upload), internal(cancelUpload), internal(share)],
-  // Stands in the history for a piece of a file. No client gets it as an event.
+  // The event kind under which the history stores a file chunk. It is never delivered to clients as an event.
   events: [{ ...line('piece', 'written', {}), isBinary: true }],
   tables: [Files],
 });
 
-/** Adds a file that has no pieces yet. @param sender undefined: it is imported, and its sender is no person */
+/** Adds a file that has no chunks yet. @param sender undefined for an imported file whose sender has no account */
 export function beginFile(
   { state, steady }: Application,
   file: Pick<StoredFile, 'id' | 'bytes' | 'previewBytes' | 'pieceBytes'>,
@@ -297,15 +303,15 @@ export function beginFile(
   state.table(Files).set({ ...file, ...whose, ...empty });
 }
 
-/** A piece of a file, with its index from 1. Its server has checked who sends it. */
+/** The log entry for one chunk of a file; `index` starts at 1. The proposing server has already checked the sender. */
 export const Piece = typed('piece', { file: FileId, number: count, index: count, bytes });
 export type Piece = Of<typeof Piece>;
 
-/** Only the next piece of a file counts. So one that comes twice, or too early, changes nothing. */
+/** Accepts only the next expected chunk of a file, so a duplicate or out-of-order chunk is ignored. */
 export function applyPiece(application: Application, { file: id, number, index, bytes }: Omit<Piece, 'type'>): void {
   const { state, steady } = application;
   const file = state.table(Files).get(id);
-  // The file may be erased already, and the log has these bytes of it again.
+  // The file may have been erased, and this late chunk has put its bytes into the log again, so another erasure is needed.
   if (file?.number !== number) state.unerased.hasCopies = true;
   else if (index === file.pieces + 1 && bytes.length > 0 && bytes.length === lengthOfPiece(file, index)) {
     state
@@ -315,7 +321,7 @@ export function applyPiece(application: Application, { file: id, number, index, 
   }
 }
 
-/** A file of this person that has no line yet. */
+/** The file with this ID, if this person uploaded it and has not posted it yet. */
 export function uploadOf(state: ChatState, { number }: Person, id: string): StoredFile | undefined {
   const file = state.table(Files).get(id);
   return file?.author === number && file.room === '' ? file : undefined;
@@ -328,12 +334,12 @@ export function attachmentOf(
   return { id, name: safeName(name), bytes, type, width, height, hasPreview: previewBytes > 0 || undefined };
 }
 
-/** Anybody can be many guests, so all of them have one quota together. */
+/** The account whose file quota applies. One user can create many anonymous users, so all of these share one quota. */
 function shareOf(person: Person | undefined): string {
   return !person || person.role === 'guest' ? 'guests' : person.key;
 }
 
-/** The key of the room or conversation, if the person may post there. A conversation need not have begun. */
+/** The key of the room or conversation, if the person may post there. The conversation need not exist yet. */
 function destinationOf({ application, state, person }: Request, name: string): string | Refusal {
   const muted = refuseMuted(state, person.key);
   if (muted) return muted;
