@@ -84,8 +84,7 @@ export function refuseRoom(application: Application, key: string, founder: Perso
     const message = `${who} have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }
-  // One user can create many anonymous users, so these get only half the capacity. Admins are exempt, so they can always reach
-  // people.
+  // One user can create many anonymous users, so these get only half the capacity. Admins must always be able to reach people.
   const most = founder.role === 'guest' ? Math.floor(limits.rooms / 2) : limits.rooms;
   if (roomsByKey.size >= most && !state.isOperator(founder.key))
     return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };

@@ -93,8 +93,7 @@ export class ChatMachine extends ChatState {
     this.edition += 1;
     this.edited = { people: [], sessions: [], rooms: [], notes: [] };
     for (const table of this.tables) table.onRoundStart?.();
-    // Ignore a small step back in time, caused by clock skew between leaders. A larger one means that wrong clocks were
-    // corrected.
+    // Ignore a small step back in time, caused by clock skew between leaders. A larger one is the correction of wrong clocks.
     this.time = batch.time < this.time - LEADERS_DIFFER_MS ? batch.time : Math.max(this.time, batch.time);
     this.steady = Math.max(this.steady, batch.steady);
     const application = this.newApplication(round, this.time, this.steady);

@@ -53,8 +53,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
       refuseOwner(state, owner) ??
       (renew ? refuseRenewal(own, role, nick) : refuseNew(request, own, nick)) ??
       (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseMissingRoom(owner, name)) : undefined) ??
-      // Refuse if the generated key is taken. That can happen after an import, which keeps person keys but restarts round
-      // numbers.
+      // The generated key may be taken after an import, which keeps person keys but restarts round numbers. Then refuse.
       refuseCode(state, !own && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
     if (own?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);

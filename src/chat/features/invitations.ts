@@ -34,7 +34,7 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
     (known
       ? refuseAgain(state, inviter, known)
       : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??
-    // Refuse if the generated key is taken. That can happen after an import, which keeps person keys but restarts round numbers.
+    // The generated key may be taken after an import, which keeps person keys but restarts round numbers. Then refuse.
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
   const until = application.steady + LINK_MS;

@@ -28,10 +28,7 @@ import type { ChatState } from '../state';
 import { refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
-/**
- * A member list should show everybody who reads the room. This many rows fit in a network message, with the longest nicks and
- * away texts.
- */
+/** Member lists should be complete, so this is as many rows as fit in a network message with the longest nicks and away texts. */
 const MAX_MEMBER_ROWS = 7000;
 
 /**

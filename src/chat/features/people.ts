@@ -215,8 +215,7 @@ function expel(
   state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);
   if (state.isLegacy || !isBot(person)) return;
-  // Give the bot its own budget, so that its leftover files and rooms do not count against an admin who took it over to remove
-  // it.
+  // Give the bot its own budget, so that its leftover files and rooms do not count against the admin who owns it now.
   if (state.isOperator(person.inviter)) state.table(OwnBudgets).set(person.key, true);
 }
 

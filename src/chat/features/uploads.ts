@@ -94,10 +94,7 @@ export function chargeOf({ bytes, previewBytes }: Pick<StoredFile, 'bytes' | 'pr
   return Math.max(LEAST_BYTES, bytes + previewBytes);
 }
 
-/**
- * The metadata of all files. Rows are replaced, never mutated, so snapshots can share them. Lists are oldest first, also after a
- * restore.
- */
+/** The metadata of all files. Rows are immutable, so snapshots can share them. Lists are oldest first, also after a restore. */
 export class Files implements Table<StoredFile>, Releasing {
   static readonly format: TableFormat<StoredFile> = {
     name: 'files',
