@@ -1,6 +1,6 @@
 /**
- * Applies each committed round on this server: the state machine changes, the history gets the events, and the clients
- * attached here get what concerns them. Rounds come in order, each once, without gaps.
+ * Applies each committed round on this server: updates the state machine, appends the events to the history, and delivers them to
+ * the clients assigned here. Rounds arrive in order, each once, without gaps.
  */
 
 import { countOfAll, type Entry } from '../chat/commands';
@@ -40,7 +40,7 @@ export class Applier {
     public applied: number,
   ) {}
 
-  /** Continues with the chat of a snapshot that was taken at this round. */
+  /** Resumes applying at `round`, after the chat state was replaced by a snapshot taken at that round. */
   continueFrom(round: number): void {
     this.applied = round;
     this.parts.logClock.onApplied(this.parts.chat);
@@ -56,7 +56,7 @@ export class Applier {
     this.checkpoints.onApplied(round, value.length, result?.work.total ?? 0, result?.erasure);
   }
 
-  /** An upgrade may be taken back just when the log switches the new version on. This program would apply it wrongly. */
+  /** Stops the server if these entries enable a protocol version newer than it supports (it may just have been downgraded). */
   private stopIfTooOld(entries: readonly Entry[]): void {
     const { chat, options, send } = this.parts;
     const { speaks = PROTOCOL_VERSION } = options;
@@ -68,7 +68,7 @@ export class Applier {
     send({ type: 'stop', status: EXIT.config, reason });
   }
 
-  /** @param batch undefined: a no-op */
+  /** @param batch undefined if the round is a no-op */
   private apply(round: number, batch: DecodedBatch | Bad | undefined): Applied | undefined {
     invariant(round === this.applied, `round ${round} committed, ${this.applied} is the next to apply`);
     this.applied = round + 1;
@@ -118,13 +118,13 @@ export class Applier {
   }
 
   /**
-   * People pay for the fan-out of their commands, and for the commands that they sent to other servers. So their rate holds for the
-   * whole cluster. What was deferred is proposed again once they have paid.
+   * Charges each person's rate limit for the fan-out of their commands, and for commands submitted through other servers, so that
+   * the limit holds across the cluster. Deferred commands are proposed again once the rate limit allows it.
    */
   private pay({ entries, sizes }: DecodedBatch, { work, deferred }: Applied): void {
     const { chat, clients, rateLimiter, pending, options } = this.parts;
     for (const session of deferred) pending.defer(session);
-    // A server without clients may be catching up, and must not charge now for what is long past.
+    // A server without clients may be catching up, and must not charge rate limits now for old rounds.
     if (clients.size === 0) return;
     const nowMs = options.clock.monotonicMs();
     for (const [at, entry] of entries.entries()) {
@@ -167,7 +167,7 @@ export class Applier {
     });
   }
 
-  /** The session continues on another server, so its attachment here ends. */
+  /** The session was reopened on another server, so this server ends the client's assignment. */
   private onTakenOver(client: AttachedClient): void {
     this.parts.pending.forget(client.session);
     this.parts.clients.detach(client.attachment);
@@ -175,8 +175,8 @@ export class Applier {
   }
 
   /**
-   * Confirms commands, with one message for each client and round. A live client gets none for its own lines: it sees
-   * them arrive.
+   * Acknowledges commands, with one message per client and round. A live client gets no acknowledgement for its own posts,
+   * because their delivery confirms them.
    */
   private acknowledge({ outcomes, runs: events }: Applied): void {
     const now = this.parts.options.clock.monotonicMs();
@@ -196,8 +196,8 @@ export class Applier {
   }
 
   /**
-   * A client said that it knows the outcome of these commands. The log returns no outcome for them again, so stop
-   * waiting for one.
+   * Drops pending commands whose outcome the client has reported as received. The log never returns an outcome for them again, so
+   * they would otherwise stay pending.
    */
   private settle(entries: readonly Entry[]): void {
     const now = this.parts.options.clock.monotonicMs();
@@ -208,7 +208,7 @@ export class Applier {
     }
   }
 
-  /** Later commands of this session overtook earlier ones. Proposes all that are pending again, in order. */
+  /** Later commands of this session reached the log before earlier ones. Proposes all its pending commands again, in order. */
   private onGap({ session, expectedSeq }: Gap): void {
     const { pending, options } = this.parts;
     const now = options.clock.monotonicMs();
@@ -216,8 +216,8 @@ export class Applier {
   }
 
   /**
-   * A device that was put out gets nothing of this round, as what is said after that may be in it. That also holds if it had
-   * closed its session just before.
+   * Stops live delivery to a removed device before this round is delivered, because the round may contain messages posted after
+   * the removal. This also applies if the device had closed its session just before.
    */
   private cutOff({ session, refusal }: Closed): void {
     const client = this.parts.clients.ofSession(session);
@@ -229,10 +229,10 @@ export class Applier {
   private onClosed({ session, refusal }: Closed): void {
     this.parts.pending.forget(session);
     const client = this.parts.clients.ofSession(session);
-    // It may have been opened anew in the same round.
+    // The session may have been reopened in the same round.
     if (!client || client.opening || this.parts.chat.sessions.has(session)) return;
     this.toClient(client, { type: 'refused', session, nick: '', ...refusal });
-    // The client may open another session, and do nothing else.
+    // The client stays assigned, but can only open another session.
     this.parts.clients.release(client);
   }
 
@@ -241,7 +241,7 @@ export class Applier {
   }
 }
 
-/** The lines that each session posted. */
+/** Groups the posted messages by the session that posted them. */
 function linesBySession(runs: readonly EventRun[]): ReadonlyMap<SessionId, readonly EventRun[]> {
   const lines = new Map<SessionId, EventRun[]>();
   for (const run of runs) {
@@ -253,7 +253,7 @@ function linesBySession(runs: readonly EventRun[]): ReadonlyMap<SessionId, reado
   return lines;
 }
 
-/** How many of these commands are among the session's lines. The answers of a consumer are one command. */
+/** Counts the outcome's commands that appear among the session's posted messages. A consumer's replies count as one command. */
 function countPosted(lines: readonly EventRun[], { firstSeq, count }: Outcome): number {
   return lines.reduce((sum, { seq, texts }, at) => {
     if (at > 0 && lines[at - 1]?.seq === seq) return sum;

@@ -1,7 +1,7 @@
 /**
- * A server without its sockets, disk and clock: the Paxos replica, the chat's state machine, and the clients that it
- * serves. Methods bring in what happens. They return effects, to be carried out in order. `process.ts` runs this
- * object, and tests run it on a virtual network.
+ * A server without I/O: the Paxos replica, the chat's state machine, and the clients that it serves. Each method takes an input
+ * and returns effects, to be performed in order. `process.ts` connects this object to sockets, disk and clock, and tests run it
+ * on a virtual network.
  *
  *   peer message ─▶ Replica ─ commit ─▶ Applier ─▶ ChatMachine, History ─▶ acknowledgements, deliveries ─▶ clients
  *   client request ─▶ ClientRequests ─ propose ─▶ Replica
@@ -60,15 +60,15 @@ import { ownState, serverSummaries } from './reports/server-summaries';
 import { RoundError } from './round-error';
 import { Indexer } from './search/indexer';
 
-/** The answers by which a server gets what is committed. */
+/** The responses through which a lagging server receives committed data. */
 const CATCHING_UP: readonly MessageOfServer['type'][] = ['Values', 'LatestSnapshot', 'FilePiece'];
 
-/** What servers say to each other while nothing happens. */
+/** The messages that servers exchange even when idle. They do not count as activity. */
 const AT_REST: readonly MessageOfServer['type'][] = ['Heartbeat', 'Alive', 'Forward', 'Taken', 'StateDigest'];
-/** The time between two ticks while something happens, and at most between two heartbeats at rest. Milliseconds. */
+/** The tick interval while active, and the upper bound on the leader's tick interval while idle. Milliseconds. */
 const TICK_MS = 10;
 const REST_TICK_MS = 100;
-/** A server rests after nothing has happened for this long. */
+/** A server goes idle, and ticks less often, after this long without activity. */
 const REST_AFTER_MS = 1000;
 
 export class ServerCore {
@@ -97,13 +97,13 @@ export class ServerCore {
   private readonly logs: PeerLogs;
   private readonly founding: Founding;
   private readonly divergence: Divergence;
-  /** The latest message of each kind from each peer, while this server has not chosen a log. */
+  /** Messages held back until this server has chosen a log ID: the latest of each type from each peer. */
   private readonly held = new Map<string, { readonly from: number; readonly message: MessageOfServer }>();
   private out: ServerEffect[] = [];
   private agenda: Effect[] = [];
   private draining = false;
   private retryDueMs = 0;
-  /** Whether something has happened since the last tick, and when a tick last found that. */
+  /** Whether there has been activity since the last tick, and when a tick last saw activity. */
   private isStirred = true;
   private stirredMs = 0;
   private restMs = 0;
@@ -186,22 +186,19 @@ export class ServerCore {
     );
   }
 
-  /**
-   * Call this once, before anything else. Applies the rounds that are known to be committed, and asks the first
-   * questions.
-   */
+  /** Call this once, before anything else. Applies the rounds that are known to be committed, and sends the first requests to peers. */
   start(): readonly ServerEffect[] {
     this.carry(this.replica.start(this.nowMs()));
-    // The server stopped after it had stored a peer's snapshot, but before the replica continued from it.
+    // The server may have stopped after storing a peer's snapshot, but before the replica installed it.
     const { snapshot, missing } = this.stored;
     if (snapshot) this.carry(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster.change));
-    // What was applied again is not new.
+    // Posts replayed from the journal do not count in the metrics.
     this.counters.posts = 0;
     for (const file of missing) this.restoring.mend(file);
     return this.take();
   }
 
-  /** A message from a peer of this cluster. `question` is set if it came over REQ/REP and needs one answer. */
+  /** Handles a message from a peer. `question` is set if it is a request over REQ/REP, which needs exactly one reply. */
   onPeer(
     from: number,
     birth: string,
@@ -220,7 +217,7 @@ export class ServerCore {
     if (this.held.size > 0 && this.birth !== '') this.takeHeld();
     if (this.mayHear(from, message)) this.onAdmitted(from, message, question);
     else if (question !== undefined) {
-      // Without an answer the socket would wait, and the questions of all other peers with it.
+      // Reply anyway: until it has replied, the REP socket blocks the requests of all other peers.
       this.out.push({
         type: 'reply',
         to: from,
@@ -231,7 +228,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** A question of `synod backup`. */
+  /** Handles a request from `synod backup`. */
   onBackup(message: BackupQuestion, question: QuestionId): readonly ServerEffect[] {
     answerBackup(this.parts, this.replica, this.fileSender, message, question);
     return this.take();
@@ -246,20 +243,20 @@ export class ServerCore {
     return this.take();
   }
 
-  /** The other servers that this one is connected to, whether they vote or not. At first these are the founders. */
+  /** Sets the other servers that this one connects to, voting or not. Initially these are the cluster's founding servers. */
   setPeers(peers: readonly number[]): void {
     this.restoring.sources.set(peers);
     this.logs.setPeers(peers);
     this.divergence.setPeers(peers);
   }
 
-  /** An operator wants other members. */
+  /** Proposes a membership change that the operator requested with `synod members`. */
   proposeChange(change: Change): readonly ServerEffect[] {
     this.members.propose(change);
     return this.take();
   }
 
-  /** Whoever has the key of a server asks for this, again and again until `rescueReport` says that it is done. */
+  /** Proposes a rescue entry. The requester holds a server's key, and retries until `rescueReport` says that it is done. */
   proposeRescue(rescue: Rescue): readonly ServerEffect[] {
     const { chat, propose } = this.parts;
     if (!refuseRescue(chat, rescue)) propose([encodeEntry({ type: 'rescue', rescue, audited: auditedLines(chat) })]);
@@ -276,37 +273,37 @@ export class ServerCore {
     return this.members.report(this.restoring.permille);
   }
 
-  /** A write is durable. Carries out what waited for it. */
+  /** Call when a write is durable. Performs the Paxos effects that waited for it. */
   onDurable(then: readonly Effect[]): readonly ServerEffect[] {
     this.carry(then);
     return this.take();
   }
 
-  /** The result of a task that a `files` effect asked for. */
+  /** Takes the result of the task of a `files` effect. */
   onFiles(id: number, result: unknown): readonly ServerEffect[] {
     this.isStirred = true;
     this.files.onResult(id, result);
     return this.take();
   }
 
-  /** Such a task failed, because a file is missing or damaged. */
+  /** Reports that the task of a `files` effect failed, because a file is missing or damaged. */
   onDamagedFile(id: number, error: StorageError): readonly ServerEffect[] {
     this.files.onDamagedFile(id, error);
     return this.take();
   }
 
-  /** The result of a task that an `index` effect asked for. */
+  /** Takes the result of the task of an `index` effect. */
   onIndex(id: number, result: IndexResult): readonly ServerEffect[] {
     this.indexer.onResult(id, result);
     return this.take();
   }
 
-  /** What is free on the disk, as the system has just told it. */
+  /** Records the latest measurement of this server's free disk space. */
   onDiskSpace(freeBytes: number | undefined): void {
     this.uploads.onDisk(this.options.id, freeBytes);
   }
 
-  /** The connection to a balancer is back. @param balancer its place in the list, from 0 */
+  /** Call when the connection to a balancer is established again. @param balancer its index in the configuration, from 0 */
   onBalancerBack(balancer: number): readonly ServerEffect[] {
     this.balancers.onBack(balancer, this.nowMs());
     return this.take();
@@ -373,7 +370,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** At rest the leader sleeps until every second heartbeat, and a follower until one is late. So it stands for election as soon as ever. */
+  /** Sets the idle tick interval: the leader wakes every second heartbeat, a follower when one is overdue, so failover is no slower. */
   private maybeRest(nowMs: number): void {
     if (this.isStirred) this.stirredMs = nowMs;
     this.isStirred = false;
@@ -387,7 +384,7 @@ export class ServerCore {
     this.restMs = Math.max(0, Math.min(lateMs, 1.5 * REST_TICK_MS));
   }
 
-  /** A `wake` effect asked for this: commands can be proposed now. */
+  /** Call when the delay of a `wake` effect has passed, so that waiting commands are proposed. */
   wake(): readonly ServerEffect[] {
     this.carry(this.replica.tick(this.nowMs()));
     return this.take();
@@ -399,12 +396,12 @@ export class ServerCore {
     return this.take();
   }
 
-  /** The birth id of the log on this server; '' if there is none yet. Every envelope to a peer carries it. */
+  /** The log ID on this server; '' if there is none yet. Every envelope to a peer carries it. */
   get birth(): string {
     return this.logs.birth;
   }
 
-  /** Where the log on this server ends. Every envelope to a peer carries it. */
+  /** Where the log on this server ends. Every envelope to a peer carries it, so that forks can be detected. */
   get tip(): Tip | undefined {
     const { epochs, position } = this.parts.chat;
     return epochs.tipAt(position);
@@ -461,7 +458,7 @@ export class ServerCore {
     return this.options.clock.monotonicMs();
   }
 
-  /** Returns the effects so far. */
+  /** Proposes what is waiting, then returns and clears the accumulated effects. */
   private take(): readonly ServerEffect[] {
     this.uploads.settle();
     if (!this.checkpoints.isFarBehind) this.pending.proposeTo(this.replica, this.parts.propose, this.nowMs());
@@ -470,14 +467,14 @@ export class ServerCore {
     return effects;
   }
 
-  /** What came while this server did not know which log counts. Its peers need not be asked again. */
+  /** Processes the messages held back before this server chose a log ID, so that peers need not send them again. */
   private takeHeld(): void {
     const held = [...this.held.values()];
     this.held.clear();
     for (const { from, message } of held) if (this.mayHear(from, message)) this.onAdmitted(from, message);
   }
 
-  /** While a restored server waits for the birth, it takes only files and committed rounds. */
+  /** Whether to process a peer's message. A restored server that awaits its log ID accepts only files and committed rounds. */
   private mayHear(from: number, { type }: MessageOfServer): boolean {
     if (!this.founding.isWaiting)
       return this.logs.admits(from) || (type === 'RequestValue' && this.logs.isBehind(from));
@@ -517,14 +514,14 @@ export class ServerCore {
     this.out.push({ type: 'log', level: 'warn', text });
   }
 
-  /** Gets a damaged file from a peer, if it still counts. */
+  /** Fetches a damaged file from a peer, unless the file is no longer in use. */
   private mend(name: string): void {
     const file = this.checkpoints.find(name);
     if (file) this.restoring.mend(file);
     else this.files.onMended(name);
   }
 
-  /** Runs several times per `retryMs`, so that late commands are found soon. */
+  /** Runs several times per `retryMs`, so that overdue proposals are retried promptly. */
   private retry(): void {
     this.retryDueMs = this.nowMs() + this.options.limits.server.retryMs / 4;
     this.requests.retry();
@@ -600,7 +597,7 @@ export class ServerCore {
   /** Continues from a peer's snapshot, which replaces the chat's state here. */
   private onRestored(snapshot: Snapshot): void {
     const { round, chat } = snapshot;
-    // This server has all rounds before the snapshot, and lacks only files.
+    // This server already has all rounds before the snapshot, so it keeps its state and adopts only the files.
     if (this.replica.view().committed >= round) return this.checkpoints.adopt(snapshot);
     // The clients reconnect and send again whatever was not confirmed.
     this.pending.clear();

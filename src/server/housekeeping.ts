@@ -1,7 +1,6 @@
 /**
- * What a server does regularly, without being asked. It tells the log where that is wrong about who is here,
- * and tells its clients whether there is a majority. The leader also gives a new log its birth id, puts the
- * configured limits into the log, and ends sessions that expired.
+ * A server's periodic tasks. It corrects the online status of sessions in the log, and notifies its clients when the majority is
+ * lost or regained. The leader also assigns a new log its log ID, proposes the configured limits, and ends expired sessions.
  */
 
 import { sameRules } from '../chat/access';
@@ -15,7 +14,7 @@ import type { Attachment } from '../protocol/wire/frames';
 import { address } from './clients/assigned';
 import type { ServerParts } from './parts';
 
-/** The most sessions that are put right at a time. */
+/** The maximum number of sessions whose online status is corrected in one pass. */
 const MOST_SESSIONS = 4000;
 
 const NO_MAJORITY = 'too few servers; what you post waits';
@@ -28,10 +27,10 @@ export class Housekeeping {
   /** The problem that the clients were told about; '' if there is none. */
   private told = '';
   private lostMajorityAtMs: number | undefined;
-  /** Sessions whose client disappeared, and when each is marked offline unless the client returns. */
+  /** Sessions whose client disconnected, by open ID, and when each is marked offline unless the client reconnects. */
   private readonly vanished = new Map<string, { readonly session: string; readonly dueMs: number }>();
 
-  /** Since when these attachments seem to be gone, though the log has their sessions as online. */
+  /** For each assignment that the log shows as online but that appears to be gone, since when it has appeared so. */
   private missed = new Map<string, number>();
 
   constructor(private readonly parts: ServerParts) {
@@ -46,7 +45,7 @@ export class Housekeeping {
     this.detachVanished(now);
   }
 
-  /** The first leader of a new cluster gives the log its birth id. If the log gets a second one, it is ignored. */
+  /** Call on a leader change. The first leader of a new cluster proposes the log ID; any later log ID entry is ignored. */
   onLeader(ballot: Ballot): void {
     const { options, chat, propose } = this.parts;
     this.leaderSinceMs = this.nowMs();
@@ -81,7 +80,7 @@ export class Housekeeping {
     propose([encodeEntry({ type: 'limits', limits })]);
   }
 
-  /** Without a majority a new client gets no session. Tells it why. */
+  /** Tells a newly assigned client about an ongoing outage, because it cannot open a session without a majority. */
   onAttached(attachment: Attachment): void {
     const client = this.parts.clients.get(attachment);
     if (!client || this.told === '') return;
@@ -96,9 +95,7 @@ export class Housekeeping {
     this.vanished.set(client.openId, { session: client.session, dueMs });
   }
 
-  /**
-   * Whether this server can serve clients: there is a leader, this server has caught up, and the log has a birth id.
-   */
+  /** Whether this server can serve clients: there is a leader, this server has caught up, and the log has a log ID. */
   serving(): boolean {
     const { majority, behind } = this.parts.view();
     const { servingLagRounds } = this.parts.options.limits.server;
@@ -113,8 +110,8 @@ export class Housekeeping {
       chat.sessions.get(id)?.online === false && chat.sessions.get(id)?.server === options.id;
     const sessions = clients.openSessions().filter(isWrong).slice(0, MOST_SESSIONS);
     if (sessions.length > 0) propose([encodeEntry({ type: 'touch', server: options.id, sessions })]);
-    // Before any session expires, all servers get the time to say which sessions are alive. They could not do that
-    // without a leader, or while no server was running.
+    // A leader waits before it expires sessions, so that all servers can first report which ones are alive. They could not do so
+    // while there was no leader, or while no server was running.
     const sinceMs = Math.max(this.leaderSinceMs, logClock.downtimeAddedAtMs);
     const leads = this.parts.view().role === 'leader' && now - sinceMs >= 2 * options.limits.server.touchMs;
     this.detachMissed(now, leads);
@@ -123,8 +120,8 @@ export class Housekeeping {
   }
 
   /**
-   * While nobody comes or goes, nothing is written to the log. So somebody has to notice the sessions of a process that is gone: the
-   * next process of that server does, or else the leader.
+   * Marks the sessions of a dead server process as offline. Sessions write no keepalives to the log, so they do not time out by
+   * themselves: the restarted server detects them, or else the leader does.
    */
   private detachMissed(now: number, leads: boolean): void {
     const { options, chat, clients, propose, view } = this.parts;

@@ -1,17 +1,17 @@
 /**
- * Ends leases that were not renewed (ADR 45). The leader times them on its own monotonic clock, from when it first sees a renewal.
- * Their holder counts from before it sent that renewal, so it gives up first, whatever happens to anybody's time of day.
+ * Expires lock leases that were not renewed (ADR 45). The leader times a lease on its monotonic clock, from when it first sees
+ * the renewal. The holder counts from before it sent the renewal, so it always gives up first, whatever the wall clocks do.
  */
 import { type Claim, Locks } from '../chat/features/locks';
 import { encodeEntry } from '../protocol/wire/batch';
 import type { ServerParts } from './parts';
 
 const LOOK_MS = 100;
-/** The most ends that are proposed at a time. The others wait for the next look. */
+/** The maximum number of expirations proposed per scan. The rest wait for the next scan. */
 const MOST_AT_ONCE = 256;
 
 export class Leases {
-  /** When the end of each is proposed. A renewal makes a new claim object. So does any other change, which only makes a lease longer. */
+  /** When to propose each claim's expiry. Any change of a claim creates a new object and restarts the timer, which only extends it. */
   private readonly dueMs = new WeakMap<Claim, number>();
   private lookDueMs = 0;
 

@@ -4,40 +4,40 @@ import type { PendingLimits } from './clients/pending';
 import type { RateLimits } from './clients/rate-limiter';
 
 export interface ServerLimits extends RateLimits, PendingLimits {
-  /** Time between two signs of life to the balancer, milliseconds. */
+  /** The interval between heartbeats to each balancer, milliseconds. */
   readonly beatMs: number;
-  /** Session openings checked in a second. Each has a signature to verify. */
+  /** Requests to open a session that are processed per second. Each needs a signature verification. */
   readonly opensPerSecond: number;
   /**
-   * Bytes that may wait for the disk, including what it is writing. With more than that the disk counts as stuck, and
-   * the server stops. As much again may wait to become volumes; then posts wait. With twice as much, the server takes no
-   * more rounds.
+   * Bytes that may wait for the disk, including the write in progress. Beyond that the disk counts as stuck, and the server
+   * stops. The same amount may wait to be written to segments before posts are held back. At twice that amount the server accepts
+   * no more rounds.
    */
   readonly waitingBytes: number;
-  /** Readings of the store that run or wait. More are refused. */
+  /** The maximum number of reads of the store that are running or queued. More are refused. */
   readonly readings: number;
-  /** Readings that run at the same time. Each keeps a page or more in memory. */
+  /** The maximum number of concurrent reads. Each keeps a page or more in memory. */
   readonly readingsAtOnce: number;
-  /** Questions of one session that run or wait. More are refused. Clients never have this many. */
+  /** The maximum number of running or queued queries per session. More are refused. Regular clients never reach it. */
   readonly questionsOfClient: number;
   /**
-   * Bytes that one person may get in answers, including what is read for them: per second, and at once. Then their
-   * questions wait.
+   * One person's rate limit for queries, as a rate and a burst, in bytes of responses plus bytes read to produce them. Queries
+   * over the limit are delayed.
    */
   readonly answerBytesPerSec: number;
   readonly answerBytesAtOnce: number;
-  /** The share of its time that this server may spend reading for peers that restore … */
+  /** The fraction of its time that this server may spend reading files for peers that are restoring. */
   readonly restoreShare: number;
-  /** … Time that it did not use counts for later, up to this much, because peers ask a little late. Milliseconds. */
+  /** How much unused time of `restoreShare` carries over, because a peer's next request always comes a little late. Milliseconds. */
   readonly restoreCreditMs: number;
-  /** While people post, the pause after each piece that a peer gets, milliseconds … */
+  /** While people are posting, the pause after each chunk sent to a restoring peer, milliseconds. */
   readonly restorePauseMs: number;
   /**
-   * … unless this many events were posted since the last piece. A peer that gets less than what is posted would never
-   * finish.
+   * `restorePauseMs` is skipped if more than this many events were posted since the last chunk. A peer that receives data more
+   * slowly than it is posted would never catch up.
    */
   readonly restorePauseEvents: number;
-  /** Bytes of a file that a peer gets at once, half of it while people post. Each piece takes a round trip. */
+  /** The size of a chunk sent to a restoring peer, halved while people are posting. Each chunk takes one round trip. */
   readonly pieceBytes: number;
   /** A command that is not committed after this long is proposed again, milliseconds. */
   readonly retryMs: number;
@@ -45,7 +45,7 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   readonly pageEvents: number;
   /** Bytes in one page; a single event may have more. */
   readonly pageBytes: number;
-  /** How often a server looks whether the log is right about who is here, milliseconds. Much shorter than `offlineAfterMs`. */
+  /** How often a server checks the online status of sessions in the log, milliseconds. Must be well below `offlineAfterMs`. */
   readonly touchMs: number;
   /** How long a client may be gone before its session is marked offline, milliseconds. */
   readonly detachGraceMs: number;
@@ -53,12 +53,12 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   readonly noMajorityAfterMs: number;
   /** A server that is more rounds than this behind the cluster takes no clients. */
   readonly servingLagRounds: number;
-  /** The least time between two erasures, milliseconds. Each takes a snapshot, and writes volumes again. */
+  /** The minimum time between two erasures, milliseconds. Each one takes a snapshot and rewrites segments. */
   readonly erasePauseMs: number;
-  /** No file is taken that would leave less than this on the disk of a server, bytes. The rest is for talk. */
+  /** Uploads are refused if they would leave fewer free bytes than this on any server's disk. The reserve is for messages. */
   readonly freeBytes: number;
-  /** A snapshot is taken, and a volume of history written, each time that this many bytes of values were applied … */
+  /** A snapshot and a history segment are written each time this many bytes of round values have been applied. */
   readonly snapshotBytes: number;
-  /** … where this many rounds count as much as those bytes. All servers need the same numbers, to write the same files. */
+  /** This many rounds, even empty ones, count as `snapshotBytes`. Both must be the same on all servers, to produce identical files. */
   readonly snapshotRounds: number;
 }

@@ -1,9 +1,9 @@
 /**
- * The log's time. The leader writes it into each batch, and all servers adopt it, so that a new leader continues from there.
+ * The log's clock. The leader stamps each batch, and all servers adopt the timestamps, so that a new leader continues from them.
  *
- * A batch has two times (`LogTime`). `time` is the median of the servers' clocks: one wrong clock changes nothing. `steady`
- * runs as fast as `time`, but does not jump when clocks are set. Only `time` knows how long no server ran. The leader adds this
- * downtime to `steady` after an hour, because the clocks may have been wrong at the start.
+ * A batch has two timestamps (`LogTime`). The wall time is the median of the servers' clocks, so one wrong clock has no effect.
+ * The monotonic time runs at the same rate, but does not jump when clocks are set. Only the wall time shows how long the whole
+ * cluster was down. The leader adds that downtime to the monotonic time after an hour, in case the clocks were wrong at startup.
  */
 import type { LogTime } from '../chat/commands';
 import { formatDuration } from '../lib/format';
@@ -12,37 +12,37 @@ import type { ServerCoreOptions } from './parts';
 
 /** How often the clocks are compared, milliseconds. */
 const COMPARE_MS = 1000;
-/** A peer's clock counts for this long after its last message, milliseconds. */
+/** A peer's clock is included in the median for this long after its last message, milliseconds. */
 const RECENT_MS = 60_000;
-/** If most clocks change by this much more or less than the time that passed, somebody set them. Milliseconds. */
+/** If the median clock deviates from the elapsed time by this much, the clocks are taken to have been set. Milliseconds. */
 const JUMP_MS = 1000;
-/** A clock that differs this much is reported, milliseconds. */
+/** A clock that is this far from the median is reported as wrong, milliseconds. */
 const WRONG_MS = 10_000;
-/** Downtime counts once the clocks have shown it for this long, milliseconds. */
+/** Cluster downtime is added to the log's monotonic time only after a leader has seen it persist for this long, milliseconds. */
 const CONFIRM_MS = 3_600_000;
 
-/** A clock that differs from most. */
+/** A server's clock that is far from the median. */
 interface WrongClock {
   readonly aheadMs: number;
-  /** Only after a second comparison, because a late message makes a right clock look wrong for a moment. */
+  /** Set only on the second comparison, because a delayed message makes a correct clock look wrong for a moment. */
   readonly isReported: boolean;
 }
 
 export class LogClock {
   private time = 0;
   private steady = 0;
-  /** When `time` and `steady` were last set. This and all times below are on the monotonic clock. */
+  /** When the two log times above were last set. This and all times below are on the local monotonic clock. */
   private atMs = 0;
   private compareDueMs = 0;
-  /** `time` is that of the last batch, and the clocks have not been compared since. */
+  /** Whether `time` was taken from the last batch, and the clocks have not been compared since. */
   private isFromLog = false;
   private leads = false;
   private leadsSinceMs = 0;
-  /** How long no server ran after the last batch; 0 once that was added to `steady`. */
+  /** How long the whole cluster was down after the last batch; 0 once that has been added to the log's monotonic time. */
   private downtimeMs = 0;
-  /** When downtime was last added to `steady`. */
+  /** When downtime was last added to the log's monotonic time. */
   downtimeAddedAtMs = Number.NEGATIVE_INFINITY;
-  /** By how much each peer's clock is ahead of the monotonic clock here. */
+  /** The offset of each peer's wall clock from the local monotonic clock, and when it was measured. */
   private readonly heard = new Map<number, { readonly offsetMs: number; readonly atMs: number }>();
   private readonly wrong = new Map<number, WrongClock>();
   /** How many servers vote. */
@@ -72,7 +72,7 @@ export class LogClock {
     return { time: Math.floor(this.time + passedMs), steady: Math.floor(this.steady + passedMs) };
   }
 
-  /** How far this server's clock is ahead of most others, milliseconds; negative: behind; 0: it is right. */
+  /** How far this server's clock is ahead of the median, milliseconds; negative if behind; 0 if within tolerance. */
   get ownAheadMs(): number {
     const own = this.wrong.get(this.options.id);
     return own?.isReported ? Math.round(own.aheadMs) : 0;
@@ -86,9 +86,10 @@ export class LogClock {
     this.heard.set(peer, { offsetMs: wallMs - this.nowMs, atMs: this.nowMs });
   }
 
-  /** A batch was applied. Followers adopt its times; the leader made them, unless an earlier leader did. */
+  /** Call after each applied batch. A follower adopts its timestamps. The leader keeps its own clock, which normally produced them. */
   onApplied({ time, steady }: LogTime): void {
-    // The log's steady clock would stand still until this one has caught up.
+    // If an earlier leader's batch is ahead, skip forward. Otherwise the log's monotonic time would stall until this clock caught
+    // up.
     if (this.leads) this.steady += Math.max(0, steady - this.now.steady);
     if (this.leads) return;
     this.isFromLog = true;
@@ -119,12 +120,12 @@ export class LogClock {
     return this.options.clock.monotonicMs();
   }
 
-  /** @returns how far most clocks jumped since the last comparison, milliseconds */
+  /** Sets the log's clock to the median of the servers' clocks. @returns how far the median jumped since the last call, milliseconds */
   private compareClocks(): number {
     const { nowMs } = this;
     this.compareDueMs = nowMs + COMPARE_MS;
     const clocks = this.clocks(nowMs);
-    // A server that hears few others cannot lead, and its own clock may be the wrong one.
+    // Without a majority of clocks the median is unreliable: the local clock may be the wrong one. Nor can this server lead.
     if (clocks.size < majorityOf(this.members)) return 0;
     const passedMs = nowMs - this.atMs;
     const expected = this.time + passedMs;
@@ -139,7 +140,7 @@ export class LogClock {
     return jumpMs;
   }
 
-  /** The present times on this server's clock and on those of peers that were heard recently. */
+  /** The current wall time of this server, and the estimated wall time of each peer that sent a message recently. */
   private clocks(nowMs: number): ReadonlyMap<number, number> {
     const clocks = new Map([[this.options.id, this.wallMs]]);
     for (const [peer, { offsetMs, atMs }] of this.heard) {
@@ -149,8 +150,8 @@ export class LogClock {
   }
 
   /**
-   * Adds the downtime to `steady`, unless the clocks that showed it are put back first. The downtime is how far the clocks are
-   * ahead of the last batch when they are first compared after it. If they jump later, somebody set them.
+   * Adds the cluster's downtime to the log's monotonic time, unless the clocks are set back first. The downtime is how far the
+   * clocks are ahead of the last batch at the first comparison after it. A later jump means that somebody set them.
    */
   private countDowntime(jumpMs: number): void {
     this.downtimeMs = Math.max(0, this.isFromLog ? jumpMs : this.downtimeMs + Math.min(0, jumpMs));
@@ -161,7 +162,7 @@ export class LogClock {
     this.downtimeAddedAtMs = this.nowMs;
   }
 
-  /** Reports a clock that is wrong, and again when it is right. */
+  /** Logs a warning when a server's clock goes wrong, and another when it is correct again. */
   private compareClock(server: number, aheadMs: number): void {
     const known = this.wrong.get(server);
     const whose = server === this.options.id ? 'this server' : `server ${server}`;
@@ -177,7 +178,7 @@ export class LogClock {
   }
 }
 
-/** The value in the middle; of two, the one that is closer to what was expected. */
+/** The median. With an even count, the one of the two middle values that is closer to `expected`. */
 function median(values: readonly number[], expected: number): number {
   const sorted = values.toSorted((one, other) => one - other);
   const below = sorted[Math.floor((sorted.length - 1) / 2)] as number;

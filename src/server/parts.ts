@@ -1,4 +1,4 @@
-/** What the parts of a server's core share: its options, its state, and the effects by which it acts on the world. */
+/** What the components of the server core share: its options, its state, and the effects through which it does I/O. */
 
 import type { AccessRules } from '../chat/access';
 import type { ChatLimits } from '../chat/limits';
@@ -29,11 +29,11 @@ import type { Counters } from './reports/metrics';
 export interface ServerCoreOptions {
   readonly id: number;
   readonly cluster: string;
-  /** The servers that the cluster began with, ascending. `view()` has the present members. */
+  /** The IDs of the cluster's founding servers, ascending. `view()` has the current members. */
   readonly servers: readonly number[];
-  /** See `ReplicaOptions`. */
+  /** The membership generation according to the configuration. See `ReplicaOptions`. */
   readonly generation?: number | undefined;
-  /** See `RunServerOptions`. */
+  /** The newest protocol version that this server supports. See `RunServerOptions`. */
   readonly speaks?: number | undefined;
   /** 16 random hexadecimal digits, new for each process. */
   readonly instance: string;
@@ -42,11 +42,11 @@ export interface ServerCoreOptions {
   readonly random: Random;
   /** Cryptographically random bytes. */
   readonly randomBytes: (count: number) => Uint8Array;
-  /** What the log calls each balancer. */
+  /** The name of each balancer, for log messages. */
   readonly balancers: readonly string[];
   /** The balancers' public key, in Z85; '' without encryption. It may change. */
   readonly balancerKey: () => string;
-  /** Who may do what. The leader puts this into the log. */
+  /** The configured access rules. They take effect when the leader proposes them to the log. */
   readonly access: AccessRules;
   /** The leader puts its chat limits into the log. All servers follow those in the log. */
   readonly limits: { readonly paxos: PaxosLimits; readonly chat: ChatLimits; readonly server: ServerLimits };
@@ -68,34 +68,34 @@ export interface ServerParts {
   readonly startedAtMs: number;
   /** Adds an effect to those that the core returns next. */
   readonly send: (effect: ServerEffect) => void;
-  /** Two snapshots are stored, so the log below this round is not needed any more. */
+  /** Truncates the Paxos log below this round, which must be covered by a stored snapshot. */
   readonly cut: (below: Round) => void;
-  /** A peer's snapshot and all files that it names are stored. The server continues from there. */
+  /** Installs a peer's snapshot. Call once the snapshot and all files that it lists are stored. */
   readonly restored: (snapshot: Snapshot) => void;
   /** Proposes commands to Paxos. They may be lost, so the caller has to propose them again until they are committed. */
   readonly propose: (commands: readonly Uint8Array[]) => void;
   readonly view: () => ReplicaView;
-  /** Whether this server takes no rounds for now (checkpoints.ts). */
+  /** Whether this server accepts no rounds for now, because its disk is too far behind (checkpoints.ts). */
   readonly isOverloaded: () => boolean;
-  /** Whether the posts of its clients have to wait for its disk. */
+  /** Whether this server holds back its clients' posts until its disk catches up. */
   readonly isFarBehind: () => boolean;
-  /** What is free on its disk, if that is known. */
+  /** This server's free disk space in bytes, if known. */
   readonly freeBytes: () => number | undefined;
   readonly state: () => ServerStatus['state'];
   /** The servers whose chat state differed at the last comparison. */
   readonly differing: () => readonly number[];
-  /** A server has erased all that was deleted up to this position, as far as is known here. */
+  /** The position up to which a server is known to have erased all deleted content. */
   readonly erasedOn: (server: number) => number;
-  /** The ballot of a committed round; undefined if its value was cut off. */
+  /** The ballot of a committed round; undefined if the log has been truncated past it. */
   readonly ballotOf: (round: Round) => Ballot | undefined;
 }
 
 export type ServerEffect =
   /** Write this. Once it is durable, pass `then` to `ServerCore.onDurable`. */
   | { readonly type: 'persist'; readonly write: DurableWrite; readonly then: readonly Effect[] }
-  /** Do this with the files of the store. Pass the result to `ServerCore.onFiles`. */
+  /** Run this task on the store's files. Pass the result to `ServerCore.onFiles`. */
   | { readonly type: 'files'; readonly id: number; readonly task: FileTask }
-  /** Give this to the index of the search. Pass the result to `ServerCore.onIndex`. */
+  /** Run this task on the search index. Pass the result to `ServerCore.onIndex`. */
   | { readonly type: 'index'; readonly id: number; readonly task: IndexTask }
   /** Call `Storage.raiseFormat`. */
   | { readonly type: 'raiseFormat' }
@@ -107,14 +107,14 @@ export type ServerEffect =
       readonly question: QuestionId;
       readonly message: Answer | RestoreMessage | Declined;
     }
-  /** One message for all of these clients, which each balancer gets only once. */
+  /** Send one message to all of these clients. Each balancer receives a single copy and fans it out. */
   | { readonly type: 'toClients'; readonly to: readonly Addressee[]; readonly message: ServerMessage }
-  /** A `detach` goes to the balancer of its attachment. Any other frame goes to `balancer`, or else to all. */
+  /** Send a frame. One that ends an assignment goes to that assignment's balancer; any other to `balancer`, or to all if unset. */
   | { readonly type: 'toBalancer'; readonly frame: ServerFrame; readonly balancer?: number }
   /** Call `ServerCore.wake` after this time. */
   | { readonly type: 'wake'; readonly afterMs: number }
   | { readonly type: 'log'; readonly level: 'info' | 'warn' | 'error'; readonly text: string }
-  /** The data on this server is not that of the cluster. Stop, and get it again. */
+  /** This server's data has diverged from the cluster's. Stop, so that it can be fetched again from the peers. */
   | { readonly type: 'damaged'; readonly reason: string }
   /** The server cannot continue. End the process with this status. */
   | { readonly type: 'stop'; readonly status: number; readonly reason: string };

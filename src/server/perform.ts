@@ -18,7 +18,7 @@ import type { ServerEffect } from './parts';
 import type { PeerQuestions } from './peers/peer-requests';
 
 const NO_PAYLOAD = new Uint8Array(0);
-/** The highest number of a question. The next one is 1 again. */
+/** The highest request number. After it the numbers wrap around to 1. */
 export const MAX_QUESTION = 2 ** 31;
 
 /** The sockets that effects need. */
@@ -39,10 +39,10 @@ export interface PerformOptions {
   readonly clientCodec: ClientCodec;
   readonly questionTimeoutMs: number;
   readonly log: Logger;
-  /** Gets the answers of peers, not decoded yet, with the number of the question that was asked. */
+  /** Called with each peer's encoded response and the number of the request that it answers. */
   readonly onAnswer: (from: number, payload: Uint8Array, question: number) => void;
   readonly questions: PeerQuestions;
-  /** The number of the first question. It is random, because answers to the previous process may still arrive. */
+  /** The first request number. It is random, because responses to the previous process may still arrive. */
   readonly firstQuestion: number;
   readonly onFiles: (id: number, result: unknown) => void;
   readonly onIndexTask: (id: number, task: IndexTask) => void;
@@ -53,12 +53,12 @@ export interface PerformOptions {
 }
 
 export class Performer {
-  /** The number of the last question. */
+  /** The number of the last request sent. */
   private question: number;
-  /** The latest question of each kind to each peer, if it is not answered yet. */
+  /** The latest unanswered request of each kind to each peer. */
   private readonly latest = new Map<string, { readonly message: PeerEnvelope['message']; readonly question: number }>();
 
-  /** What the present effects have for each balancer. It is sent together. */
+  /** The messages for each balancer from the current list of effects. They are sent as one batch. */
   private readonly toBalancers = new Map<number, Message[]>();
 
   constructor(private readonly options: PerformOptions) {
@@ -155,14 +155,14 @@ export class Performer {
     return peerCodec.encodePeer(envelope, core.members.version);
   }
 
-  /** If no answer comes, nothing happens. The core asks again if it needs to. */
+  /** Sends a request to a peer. A timeout is ignored here: the core retries if it needs to. */
   private async ask(to: number, message: PeerEnvelope['message']): Promise<void> {
     const question = this.numberOf(to, message);
     const requester = this.options.sockets.requesters.get(to);
     const { questionTimeoutMs } = this.options;
     const payload = this.encode(message, question);
     let answer = await requester?.ask(payload, questionTimeoutMs);
-    // The peer answers with nothing if it needs more time, so that others can ask. Ask again.
+    // An empty response means that the peer needs more time and has freed its socket for others. Retry once.
     if (answer?.length === 0) answer = await requester?.ask(payload, questionTimeoutMs);
     if (!answer?.length) return;
     const kind = kindOf(to, message);
@@ -170,7 +170,7 @@ export class Performer {
     this.options.onAnswer(to, answer, question);
   }
 
-  /** A repeated question keeps its number, because the peer may have the answer ready by now (peer-requests.ts). */
+  /** A retried request keeps its number, because the peer may have the response ready by now (peer-requests.ts). */
   private numberOf(to: number, message: PeerEnvelope['message']): number {
     const kind = kindOf(to, message);
     const latest = this.latest.get(kind);

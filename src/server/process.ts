@@ -32,7 +32,7 @@ import { isOfTools, ToolQuestions } from './reports/tool-requests';
 
 /** How often the free space on the disk is looked up, milliseconds. */
 const DISK_MS = 2000;
-/** How long queued messages may take to leave at a clean end, milliseconds. */
+/** How long a clean shutdown waits for queued messages to be sent, milliseconds. */
 const LINGER_MS = 200;
 /** A server that has to stop waits at most this long for its disk, milliseconds. */
 const END_MS = 3000;
@@ -43,15 +43,15 @@ export interface RunServerOptions {
   readonly config: ClusterConfig;
   readonly id: number;
   readonly storage: Storage;
-  /** It is closed with the server. */
+  /** The search index. Closing the server closes it too. */
   readonly index: SearchIndex;
-  /** What is free on the disk, bytes. Never rejects. */
+  /** Measures the free disk space in bytes. Never rejects. */
   readonly freeBytes?: () => Promise<number | undefined>;
   readonly transport: Transport;
   readonly machine: Machine;
   readonly random: Random;
   readonly log: Logger;
-  /** The newest version of the protocol that it speaks. By default that of this program; the simulator mixes two. */
+  /** The newest protocol version that the server supports. Defaults to this build's; the simulator overrides it to mix versions. */
   readonly speaks?: number;
   /** Examines this host for `synod doctor`. Never rejects. */
   readonly checkHost?: () => Promise<Checkup>;
@@ -61,7 +61,7 @@ export interface RunningServer {
   /** Resolves with the error that ended the server. It never resolves after `close`. */
   readonly failed: Promise<ExitError>;
   figures(): ServerFigures;
-  /** The configuration has other servers now. Connects to new ones and leaves the others; ends if this one is missing. */
+  /** Applies a changed server list: connects to new peers and disconnects from removed ones. Stops this server if it is not listed. */
   setServers(servers: readonly ServerConfig[]): void;
   /** Ends the server cleanly: tells the balancer, and finishes writing. */
   close(): Promise<void>;
@@ -96,7 +96,7 @@ class ServerProcess implements RunningServer {
   private performer: Performer | undefined;
   private commit: GroupCommit | undefined;
   private timers: readonly Cancel[] = [];
-  /** undefined until the server has started. */
+  /** The tick timer; undefined until the server has started. */
   private alarm: Alarm | undefined;
   private readonly sockets: Closable[] = [];
   private ended = false;
@@ -108,7 +108,7 @@ class ServerProcess implements RunningServer {
     this.self = self;
     this.peerCodec = createPeerCodec(config.cluster, options.speaks);
     this.clientCodec = createClientCodec(config.cluster);
-    // Half of the time that the peer waits, so that it can ask once more before it gives up.
+    // Half of the peer's request timeout, so that the peer can retry once before it gives up.
     this.questions = new PeerQuestions(options.machine.timers, config.limits.paxos.questionTimeoutMs / 2);
     this.failed = new Promise((resolve) => {
       this.fail = resolve;
@@ -235,7 +235,7 @@ class ServerProcess implements RunningServer {
     if (this.core) this.perform(this.core.onLink(peer, 'down'));
   }
 
-  /** Helps people to find a wrong address when they start a cluster for the first time. */
+  /** Logs the peers and balancers that were never reached, to help find a wrong address when a cluster is first set up. */
   private tellUnreached(): void {
     if (this.unreached.size === 0) return;
     const who = [...this.unreached].map(([name, address]) => `${name} at ${address}`).join(', ');
@@ -265,7 +265,7 @@ class ServerProcess implements RunningServer {
     this.toCore(envelope);
   }
 
-  /** Answers each question exactly once, even if only with nothing. The socket reads the next question after that. */
+  /** Handles a request on the REP socket. Each needs exactly one reply, even an empty one, before the socket reads the next. */
   private onQuestion(payload: Uint8Array, answer: (payload: Uint8Array) => void): void {
     const envelope = this.peerCodec.decodePeer(payload);
     if ('bad' in envelope) {
@@ -290,14 +290,14 @@ class ServerProcess implements RunningServer {
     if (!this.core || this.ended || isOfTools(message)) return;
     const servers = this.options.config.founders;
     if ('vector' in message && message.vector.length !== servers.length && senderGeneration(message) === 0) {
-      // With another number of servers the peer has another majority. A server without a data folder cannot notice that
-      // when it starts.
+      // A peer configured with a different number of servers would compute a different majority. A server without a data folder
+      // cannot detect that at startup.
       const why = `its configuration has ${message.vector.length} servers, ours ${servers.length}: give both the same one`;
       return this.onBadInput(`server ${from}`, why);
     }
     this.core.logClock.onHeard(from, wallMs);
     this.perform(this.core.onPeer(from, birth, message, question, tip));
-    // A follower at rest is awake now anyway. So its own timer only rings if a heartbeat is missing.
+    // Run an idle follower's tick now, while it is awake anyway. Its own timer then fires only if a heartbeat is missed.
     if (message.type === 'Heartbeat' && this.core.isResting && !this.ended) this.alarm?.ring();
   }
 
@@ -311,7 +311,7 @@ class ServerProcess implements RunningServer {
     return this.peerCodec.encodePeer({ from: this.self.id, birth, question, wallMs: logClock.wallMs, message });
   }
 
-  /** Nothing is queued while there is no connection: a balancer may stay away for days. `onBalancerBack` makes up for it. */
+  /** Connects to a balancer. It may be down for days, so frames are dropped while disconnected; `onBalancerBack` handles the loss. */
   private connectBalancer({ id, servers: address }: BalancerConfig, at: number): Dealer {
     const { config, transport } = this.options;
     const name = balancerName(id, config.balancers.length);
@@ -376,7 +376,7 @@ class ServerProcess implements RunningServer {
   }
 }
 
-/** Notes how long each write takes. */
+/** Wraps the storage to record the duration of each write in `syncs`. */
 function timed(storage: Storage, clock: Clock, syncs: Durations): Pick<Storage, 'write'> {
   return {
     async write(writes) {

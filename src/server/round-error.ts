@@ -1,6 +1,6 @@
 import { InvariantError } from '../lib/assert';
 
-/** A bug in applying a round. Every server meets it, and again at each start. So the message names the way out. */
+/** A bug in applying a round. It crashes every server, again after each restart, so the error message explains how to recover. */
 export class RoundError extends InvariantError {
   constructor(server: number, round: number, cause: unknown) {
     const what = `round ${round} cannot be applied (${cause instanceof Error ? `${cause.name}: ${cause.message}` : cause})`;

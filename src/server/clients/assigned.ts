@@ -1,12 +1,12 @@
-/** The clients that balancers attached to this server, by attachment, session and person. */
+/** The clients that balancers have assigned to this server, indexed by assignment, session and person. */
 import type { PersonKey, SessionId } from '../../chat/ids';
 import type { TokenBucket } from '../../lib/rate';
 import type { Addressee, Attachment } from '../../protocol/wire/frames';
 
-/** Each balancer numbers its attachments by itself, below this number. */
+/** Each balancer numbers its assignments independently, below this bound. */
 const PER_BALANCER = 2 ** 32;
 
-/** Within a server, the number of an attachment also says whose it is. @param balancer its place in the list, from 0 */
+/** Combines a balancer's index (from 0) and its assignment number into a number that is unique within this server. */
 export function attachmentOf(balancer: number, onWire: Attachment): Attachment {
   return balancer * PER_BALANCER + onWire;
 }
@@ -15,36 +15,36 @@ export function balancerOf(attachment: Attachment): number {
   return Math.floor(attachment / PER_BALANCER);
 }
 
-/** The number by which its balancer knows an attachment. */
+/** The assignment number as its balancer uses it, without the balancer's index. */
 export function onWire(attachment: Attachment): Attachment {
   return attachment % PER_BALANCER;
 }
 
 export interface AttachedClient {
   readonly attachment: Attachment;
-  /** What the client has to sign to open a session; undefined until it asks. */
+  /** The challenge that the client must sign to open a session; undefined until it requests one. */
   nonce: Uint8Array | undefined;
-  /** Limits how often it may try to open a session. */
+  /** Rate limit for the client's attempts to open a session. */
   opens: TokenBucket | undefined;
-  /** '' until it asks to open a session. */
+  /** '' until the client requests a session. */
   session: SessionId;
-  /** Whose session it is; '' until it is open. */
+  /** The owner of the session; '' until the session is open. */
   person: PersonKey;
-  /** The key of the device that has last opened a session here. */
+  /** The key of the device that last opened a session through this assignment. */
   device: PersonKey;
-  /** Identifies this attachment of the session in the log. */
+  /** Identifies this assignment of the session in the log. */
   openId: string;
   /** The encoded `open` command that is not committed yet, and when it was last proposed. */
   opening: { readonly bytes: Uint8Array; proposedAtMs: number } | undefined;
-  /** Whether it gets the events of its rooms as they are committed. */
+  /** Whether the client has caught up, and so receives the events of its rooms as they are committed. */
   live: boolean;
-  /** The folded nicks whose presence it has asked for. */
+  /** The case-folded nicks whose presence the client subscribes to. */
   watched: readonly string[];
-  /** The number of the last message sent to it. */
+  /** The sequence number of the last message sent to the client. */
   sent: number;
 }
 
-/** The address of the client's next message. Call this once for each message, because it counts them. */
+/** The address of the client's next message. Call exactly once per message: it increments the sequence number. */
 export function address(client: AttachedClient): Addressee {
   client.sent = (client.sent + 1) >>> 0;
   return { attachment: client.attachment, number: client.sent };
@@ -89,7 +89,7 @@ export class AttachedClients {
     return this.byPerson.get(person) ?? [];
   }
 
-  /** The client's session is open, and belongs to this person. */
+  /** Records that the client's session is open and belongs to `person`. */
   open(client: AttachedClient, person: PersonKey): void {
     if (client.person === person) return;
     this.close(client);
@@ -100,13 +100,13 @@ export class AttachedClients {
   }
 
   /**
-   * Connects the client with the session that it asks for.
-   * @returns the other client that had this session on this server until now, if any
+   * Binds the client to the session that it requests.
+   * @returns the other client that held this session on this server until now, if any
    */
   bind(client: AttachedClient, session: SessionId): AttachedClient | undefined {
     if (client.session !== '' && this.bySession.get(client.session) === client) this.bySession.delete(client.session);
     const previous = this.bySession.get(session);
-    // A repeated or late `open` changes nothing: the client ignores its answer and stays live.
+    // A duplicate or late `open` of the same session changes nothing: the client ignores the response and stays live.
     if (client.session !== session) this.close(client);
     client.session = session;
     this.bySession.set(session, client);
@@ -117,14 +117,14 @@ export class AttachedClients {
     return previous;
   }
 
-  /** The session could not be opened, or has ended. The client may ask for another one. */
+  /** Unbinds the client from a session that was refused or has ended. The client may then request another one. */
   release(client: AttachedClient): void {
     this.bySession.delete(client.session);
     this.close(client);
     client.session = '';
   }
 
-  /** Ends the attachment. */
+  /** Ends the assignment, and returns its client if there was one. */
   detach(attachment: Attachment): AttachedClient | undefined {
     const client = this.byAttachment.get(attachment);
     if (!client) return undefined;

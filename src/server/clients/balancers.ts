@@ -1,6 +1,6 @@
 /**
- * What a server knows of its balancers: it tells each that it is alive, and notices which of them has restarted, is gone or refuses it.
- * A balancer is named by its place in the configuration's list, from 0.
+ * A server's view of its balancers: sends each one heartbeats, and detects when one restarts, goes silent or refuses this server.
+ * A balancer is identified by its index in the configuration's list, from 0.
  */
 import { EXIT } from '../../lib/exit';
 import { type Attachment, OLDEST_VERSION, REFUSAL_WORDS, type RefuseReason } from '../../protocol/wire/frames';
@@ -8,22 +8,22 @@ import type { Housekeeping } from '../housekeeping';
 import type { ServerParts } from '../parts';
 import { type AttachedClient, address, balancerOf } from './assigned';
 
-/** A balancer answers each beat. After this many without an answer, this server probably does not get its clients' messages either. */
+/** A balancer replies to each heartbeat. After this many go unanswered, client traffic from it is probably being lost too. */
 const UNANSWERED_BEATS = 8;
-/** Clients that have not left a silent balancer after this long are gone with it, milliseconds. */
+/** When a balancer has been silent for this long, the clients still assigned through it are dropped. Milliseconds. */
 const ABANDONED_MS = 10_000;
 
 interface Balancer {
   readonly name: string;
-  /** '' until it answers. */
+  /** The ID of the balancer's process; '' until its first reply. */
   instance: string;
-  /** When it last answered; undefined if it never did. */
+  /** When the balancer last replied; undefined if it never has. */
   heardMs: number | undefined;
   beatDueMs: number;
-  /** What the last beat said. */
+  /** The state reported to the balancer in the last heartbeat. */
   told: { readonly serving: boolean; readonly clients: number };
   refuses: boolean;
-  /** The attachments that were ended because it is silent; undefined if it is not. */
+  /** The assignments that were dropped because the balancer went silent; undefined while it is not silent. */
   abandoned: readonly Attachment[] | undefined;
 }
 
@@ -47,13 +47,13 @@ export class Balancers {
 
   tick(nowMs: number): void {
     for (const [at, { beatDueMs, told }] of this.all.entries()) {
-      // A balancer should know at once whether this server can serve, and how many clients the other balancers gave it.
+      // Send a heartbeat early if this server's readiness has changed, or, with several balancers, its client count.
       const isRecounted = this.all.length > 1 && told.clients !== this.parts.clients.size;
       if (nowMs >= beatDueMs || isRecounted || told.serving !== this.takesClients(at, nowMs)) this.beat(at, nowMs);
     }
   }
 
-  /** A restarted balancer numbers its attachments anew, so its old ones are void. */
+  /** Handles a heartbeat reply. A restarted balancer numbers its assignments from scratch, so its old ones are dropped. */
   onBeat(at: number, instance: string, nowMs: number): void {
     const balancer = this.get(at);
     if (instance === balancer.instance) {
@@ -66,8 +66,8 @@ export class Balancers {
   }
 
   /**
-   * Messages may have been lost with the old connection. Sends each client one more: its number shows the client whether it
-   * missed any.
+   * Handles a reconnection to a balancer. Messages may have been lost with the old connection, so each client is sent an `alive`
+   * message, whose sequence number reveals any gap.
    */
   onBack(at: number, nowMs: number): void {
     this.beat(at, nowMs);
@@ -75,7 +75,7 @@ export class Balancers {
     if (to.length > 0) this.parts.send({ type: 'toClients', to, message: { type: 'alive' } });
   }
 
-  /** One balancer may have an old configuration, so the server stops only if all refuse it. But two with one id must never run. */
+  /** Stops the server if all balancers refuse it (a single one may have a stale configuration), or if any reports a duplicate ID. */
   onRefused(at: number, why: RefuseReason): void {
     const balancer = this.get(at);
     const isNews = !balancer.refuses;
@@ -89,14 +89,14 @@ export class Balancers {
     } else if (isNews) this.parts.send({ type: 'log', level: 'warn', text: reason });
   }
 
-  /** A newcomer may start, and even vote, before any balancer has read the new configuration. */
+  /** Whether this may be a newly added server. It can start, and even vote, before any balancer has the new configuration. */
   private mayBeEarly(): boolean {
     const { options, chat, view } = this.parts;
     const hasLeft = chat.cluster.used.includes(options.id) && !view().servers.includes(options.id);
     return !options.servers.includes(options.id) && !hasLeft;
   }
 
-  /** Only when some balancer has answered: while none does, clients have no way to come back. */
+  /** Drops the clients of silent balancers. Called only when another balancer replies, because clients need one to reconnect. */
   private abandonSilent(nowMs: number): void {
     for (const [at, balancer] of this.all.entries()) {
       if (balancer.abandoned || nowMs - (balancer.heardMs ?? nowMs) < ABANDONED_MS) continue;
@@ -138,7 +138,7 @@ export class Balancers {
     });
   }
 
-  /** Whether the balancer may leave clients on this server and add more. */
+  /** Whether this balancer may keep its clients on this server and assign more. */
   private takesClients(at: number, nowMs: number): boolean {
     const unheardMs = nowMs - (this.get(at).heardMs ?? this.parts.startedAtMs);
     return this.housekeeping.serving() && unheardMs < UNANSWERED_BEATS * this.parts.options.limits.server.beatMs;

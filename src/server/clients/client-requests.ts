@@ -1,6 +1,6 @@
 /**
- * Answers the requests of clients: to open a session, submit commands, read missed events, page back, search, list, and send and get files.
- * Requests are already decoded and well-formed. This file checks whether they are allowed.
+ * Handles client requests: open a session, submit commands, read missed events or older history, search, list, upload, download.
+ * Requests arrive decoded and well-formed. This file checks whether they are allowed.
  */
 
 import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
@@ -60,25 +60,25 @@ type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { re
 type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'piece' | 'pushes'>;
 type Done = (bytes: number) => void;
 
-/** The most bytes that a run of events takes in a message besides its texts, … */
+/** Upper bound on the encoded size of a run of events, excluding its texts. */
 const RUN_BYTES = 512;
-/** … and the length of each text. */
+/** Upper bound on the encoded size of the length prefix of one text. */
 const LENGTH_BYTES = 5;
-/** What a query pays for each item that it looks at. */
+/** Rate-limit cost, in bytes, of each item that a query scans. */
 const SCAN_BYTES = 64;
 
-/** The most lines in one answer to a search. */
+/** The maximum number of results in one search response. */
 const MAX_FOUND = 100;
-/** What a search pays for each millisecond of the index, and for how many at most. So one person gets half of its time. */
+/** Rate-limit cost of a search per millisecond of index time, charged up to `MAX_PAID_MS`. Limits one person to half of that time. */
 const INDEX_BYTES_PER_MS = 32 * 1024;
 const MAX_PAID_MS = 250;
-/** So many bytes of texts are looked through for one answer. Each costs as much as so many that are read, as that is slow. */
+/** Bytes of text matched per search response. Matching is slow, so each byte is charged as `MATCHING_COST` bytes read. */
 const MATCHED_BYTES = 32 * 1024;
 const MATCHING_COST = 64;
 const NO_FILE = 'there is no such file; it may have been deleted';
 
 /**
- * The most commands in one request. They are proposed together, so this limits by how many a session can exceed its
+ * The maximum number of commands in one request. They are proposed together, so this bounds how far a session can exceed its
  * `postBurst`.
  */
 export const MAX_SUBMITTED = 128;
@@ -101,7 +101,7 @@ export class ClientRequests {
   onRequest(attachment: Attachment, request: ClientRequest | { readonly bad: string }): void {
     const client = this.parts.clients.get(attachment);
     if (!client) {
-      // The balancer thinks that this client is attached here. Ending the attachment makes the client reconnect.
+      // The balancer routes a client here that this server has no record of. Ending the assignment makes the client reconnect.
       this.parts.send({ type: 'toBalancer', frame: { type: 'detach', attachment } });
       return;
     }
@@ -117,15 +117,13 @@ export class ClientRequests {
     else this.onOpened(client, request);
   }
 
-  /**
-   * Proposes again what may be lost with the last leader: first the openings, then each session's commands in order.
-   */
+  /** Proposes again what a leader change may have lost: first the session openings, then each session's commands in order. */
   proposeAgain(): void {
     this.openings.proposeAgain();
     this.parts.pending.allAgain();
   }
 
-  /** Proposes again what was proposed more than `retryMs` ago and is not in the log yet. */
+  /** Retries the proposals that are still not committed after `retryMs`. */
   retry(): void {
     this.openings.retry();
     this.parts.pending.overdueAgain(this.parts.options.limits.server.retryMs, this.nowMs());
@@ -136,14 +134,14 @@ export class ClientRequests {
     this.openings.tick();
   }
 
-  /** Tells the client that it posts too fast, and that its commands have to wait. */
+  /** Notifies the client that it is being rate limited, so its commands are delayed. */
   tellSlowed(session: SessionId): void {
     const { clients, options } = this.parts;
     const client = clients.ofSession(session);
     if (client) this.tell(client, { type: 'slowed', perSecond: options.limits.server.postsPerSecond });
   }
 
-  /** A client may ask this without a session, because no session can be opened while there is no majority. */
+  /** The cluster status query needs no session, because no session can be opened while there is no majority. */
   private onClusterAsked(client: AttachedClient, request: RequestOf<'cluster'>): void {
     const isTaken = this.parts.questions.ask(`attachment ${client.attachment}`, (done) => {
       if (this.parts.clients.get(client.attachment) === client) this.onCluster(client, request);
@@ -169,7 +167,7 @@ export class ClientRequests {
     if (request.type === 'active') return this.pushes.onActive(client, request.on);
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
-    // These may wait for the log or the index, and must not hold up the session's reading.
+    // Uploads and searches may wait for the log or the index, so they get their own queues and do not block the session's reads.
     const line = request.type === 'piece' || request.type === 'search' ? `${request.type} ${session}` : session;
     const isTaken = this.parts.questions.ask(line, start, payerFor(this.parts.chat, person));
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
@@ -180,7 +178,7 @@ export class ClientRequests {
     this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUESTIONS, message });
   }
 
-  /** @param done call this exactly once, with the size of the answer in bytes, even if there is no answer */
+  /** @param done must be called exactly once, with the size of the response in bytes, even if no response is sent */
   private onQuestion(client: AttachedClient, request: Question, done: Done): void {
     switch (request.type) {
       case 'read':
@@ -239,12 +237,12 @@ export class ClientRequests {
     const session = chat.sessions.get(client.session);
     const logged = session?.lastSeq ?? 0;
     if (session && firstSeq + count - 1 <= logged) {
-      // All of it is in the log. The client only lacks the outcomes.
+      // The whole group is already committed, so only its outcomes are sent again.
       for (const message of messagesOf(session.outcomes.of(firstSeq, count))) this.tell(client, message);
     } else pending.add(client.session, logged, firstSeq, count, entry);
   }
 
-  /** Sends what the person missed, page by page. After the last page the client is live. */
+  /** Sends one page of the events that the person missed. After the last page the client receives events live. */
   private onRead(client: AttachedClient, { after, watched = '' }: RequestOf<'read'>, done: Done): void {
     client.watched =
       watched === '' ? [] : watched.split(',', MAX_WATCHED).map((nick) => fold(nick.slice(0, MAX_NAME_UNITS)));
@@ -265,8 +263,8 @@ export class ClientRequests {
   }
 
   /**
-   * Reads something for a client.
-   * @param answer tells it to the client, and returns the approximate size of the answer, bytes
+   * Runs a read of the store for a client.
+   * @param answer sends the result to the client, and returns the approximate size of the response in bytes
    */
   private read<Result>(
     client: AttachedClient,
@@ -289,7 +287,7 @@ export class ClientRequests {
     if (!isStarted) done(0);
   }
 
-  /** Reads again if an erasure was done meanwhile, because `shown` no longer knows what that has erased. */
+  /** Repeats the read if an erasure finished during it, because `shown` can no longer filter out what that erasure removed. */
   private *afterErasures<Result>(reading: () => Work<Result>): Work<Result> {
     for (;;) {
       const { history } = this.parts;
@@ -299,21 +297,21 @@ export class ClientRequests {
     }
   }
 
-  /** Without what was deleted, and is not erased from the history yet. */
+  /** Filters out content that is deleted but not yet erased from the history files. */
   private shown(runs: readonly EventRun[]): readonly EventRun[] {
     const { chat, history } = this.parts;
     return withoutErased(runs, [...history.owed, chat.unerased]);
   }
 
-  /** @returns the approximate size of the answer, bytes */
+  /** Sends a page of missed events. @returns the approximate size of the response in bytes */
   private tellMissed(client: AttachedClient, after: number, missed: Missed): number {
     const { chat } = this.parts;
     const events = this.shown(missed.events.filter((event) => chat.keeps(event)).map(runOf));
     const runs = this.fitting(events);
-    // The next page has what does not fit in this one.
+    // If some events did not fit, the page ends at the last one that did, and the next page continues from there.
     const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
     const live = through >= chat.position;
-    // A live client stays live. If it reads something again, an event was lost or the request came twice or late.
+    // A live client stays live: it only reads again after a lost event, or the request is a duplicate or late.
     client.live ||= live && !chat.isHook(client.person);
     this.tell(client, {
       type: 'page',
@@ -332,12 +330,12 @@ export class ClientRequests {
     if (!query) return done(0);
     const reading = () => readPageWithLater(this.parts.history, query);
     this.read(client, id, done, reading, (page) => {
-      // Other events get half of a page at most. A page without a line would look like the beginning of the room.
+      // Events other than messages fill at most half a page. A page with no message would look like the start of the room.
       const all = this.shown(page.runs);
       const others = all.filter((run) => !isLine(run));
       const runs = thinned(all, this.fitting(others.toReversed(), 1 / 2).length);
       if (this.readable(client, id, room) === undefined) return 0;
-      // Keeps the latest ones. The client can ask for what is before them.
+      // Keep the newest runs that fit. The client can request the older ones as the next page.
       const fitting = this.fitting(runs.toReversed()).toReversed();
       const cut = fitting.length < runs.length;
       const later = this.shown(page.later).filter(({ target = 0 }) => target >= (fitting[0]?.index ?? 0));
@@ -399,8 +397,9 @@ export class ClientRequests {
   }
 
   /**
-   * Somebody with a session gets the file only if they may read its message. A gateway asks without a session, for whoever has the
-   * file's link, which only that message contains. All such clients together get as much as one person.
+   * Serves a file download. A client with a session must be allowed to read the file's message. A gateway downloads without a
+   * session, for anyone who has the file's URL, which only that message contains. All such downloads share one person's rate
+   * limit.
    */
   private onContent(client: AttachedClient, request: RequestOf<'content'>): void {
     const { id, isPreview } = request;
@@ -428,7 +427,7 @@ export class ClientRequests {
   private onPlace(client: AttachedClient, request: RequestOf<'place'>, done: Done): void {
     const room = this.readable(client, request.id, request.room);
     if (room === undefined) return done(0);
-    // The room may have ended by the time that it is read.
+    // Copy the room's bounds now, because the room may be gone by the time the read runs.
     const { lines, floor } = this.parts.chat.roomsByKey.get(room) as Room;
     const reading = () => answerPlace(request, { room, lines, floor }, this.parts.history);
     this.read(client, request.id, done, reading, (answer) => {
@@ -448,7 +447,7 @@ export class ClientRequests {
     });
   }
 
-  /** Which lines a client asks for. If it may not read them, tells it so and returns undefined. */
+  /** Builds the page query for a history request. If the client may not read the room, sends it an error and returns undefined. */
   private pageOf(
     client: AttachedClient,
     { id, room: name, before, limit }: RequestOf<'history'>,
@@ -466,8 +465,8 @@ export class ClientRequests {
   }
 
   /**
-   * The key of the room that a client means by this name. If it may not read the room, tells it so and returns undefined. Reading
-   * takes a while, and may find lines that were said after the reader left. So ask again before lines are sent.
+   * Resolves a room name to its key. If the client may not read the room, sends it an error and returns undefined. A read takes
+   * time and may find messages posted after the reader left the room, so call this again before sending the result.
    */
   private readable(client: AttachedClient, id: number, name: string): string | undefined {
     const { chat } = this.parts;
@@ -482,7 +481,7 @@ export class ClientRequests {
     return runs.map((run) => presentViewOf(run, person, this.parts.chat));
   }
 
-  /** The first of these runs that fit in a page, or in a share of it; and at least one. */
+  /** The longest prefix of `runs` that fits in `share` of a page, but at least one run. */
   private fitting(runs: readonly EventRun[], share = 1): readonly EventRun[] {
     const { pageBytes } = this.parts.options.limits.server;
     let bytes = 0;
@@ -493,7 +492,7 @@ export class ClientRequests {
     return end < 0 ? runs : runs.slice(0, Math.max(1, end));
   }
 
-  /** Reading took a while. Checks that the client is still attached, and with the same session. */
+  /** Whether the client is still assigned here with the same open session. Either may change during an asynchronous read. */
   private isOpen(client: AttachedClient, session: SessionId): boolean {
     const isHere = this.parts.clients.get(client.attachment) === client;
     return isHere && client.session === session && !client.opening;
@@ -510,7 +509,7 @@ export class ClientRequests {
     done(JSON.stringify(answer).length + SCAN_BYTES * scanned);
   }
 
-  /** Reads the event first, because only the event says which round it is from, and whether it is of this room. */
+  /** Answers a `/why` query. Reads the event first, because only the event records its round and its room. */
   private onWhy(client: AttachedClient, request: RequestOf<'why'>, done: Done): void {
     const { id } = request;
     const room = this.readable(client, id, request.room);
@@ -533,7 +532,7 @@ export class ClientRequests {
   }
 
   private tellNotOpen(client: AttachedClient, request: ClientRequest): void {
-    if (this.openings.isOpening(client)) return; // It sent more before its welcome, and will send that again.
+    if (this.openings.isOpening(client)) return; // The client sent this before its `welcome`, and will resend it.
     const id = 'id' in request ? request.id : 0;
     this.tell(client, {
       type: 'error',
@@ -558,7 +557,7 @@ function notThere({ room, index, position }: RequestOf<'why'>): string {
   return position === 0 ? `${room} has no lines yet` : `position ${position} is not in ${room}`;
 }
 
-/** The most bytes that these runs take in a message. */
+/** Upper bound on the encoded size of these runs, in bytes. */
 function bytesOf(runs: readonly EventRun[]): number {
   return runs.reduce((bytes, run) => bytes + bytesOfOne(run), 0);
 }
@@ -580,7 +579,7 @@ function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: Hist
   return { type: 'error', id, seq: 0, code: 'no-such-line', message };
 }
 
-/** The round of an event, and its ballot as long as the log has it. */
+/** The round that committed an event, and that round's ballot unless the log has been truncated past it. */
 function agreementOf({ position, round, time }: ChatEvent, parts: ServerParts): Agreement {
   const ballot = parts.ballotOf(round) ?? NO_BALLOT;
   return {

@@ -1,6 +1,6 @@
 /**
- * Decides which attached clients get which events of a round. Clients that get the same events share one message. Each
- * client gets its events in order of position: in one message, or in one for each room if that makes less work.
+ * Decides which assigned clients receive which events of a round. Clients that receive the same events share one message. Each
+ * client receives its events in position order: in one message, or in one per room if that is cheaper.
  */
 
 import type { Applied, EventRun, Outcome } from '../../chat/events';
@@ -13,7 +13,7 @@ import { mayRead } from '../../chat/visibility';
 import type { AckRun, ServerMessage, WireRun } from '../../protocol/wire/client';
 import type { AttachedClient, AttachedClients } from './assigned';
 
-/** One more message costs about as much as so many more addressees of a message. */
+/** Sending one more message costs about as much as adding this many recipients to a message. */
 const MESSAGE_COST = 4;
 
 /** Events, and the clients that get them. */
@@ -22,7 +22,7 @@ export interface Delivery {
   readonly runs: readonly WireRun[];
 }
 
-/** What to send to the live clients attached here. */
+/** The deliveries of an applied round to the live clients assigned to this server. */
 export function deliveriesOf(applied: Applied, chat: ChatState, clients: AttachedClients): readonly Delivery[] {
   const { runs, audiences } = applied;
   const [audience] = audiences;
@@ -34,7 +34,7 @@ export function deliveriesOf(applied: Applied, chat: ChatState, clients: Attache
   return grouped(applied, chat, clients);
 }
 
-/** What tells a client the outcomes of its commands: a message for each that was refused, and one for all others. */
+/** Builds the messages that report command outcomes to a client: one `failed` per refused command, and one `acks` for the rest. */
 export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage[] {
   const messages: ServerMessage[] = [];
   const runs: AckRun[] = [];
@@ -45,7 +45,7 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];
 }
 
-/** An event as this reader sees it: a room has the name that it had then, a conversation the nicks of the others. */
+/** A run as `reader` sees it: a room has the name it had at the time, and a direct conversation is named after the other members. */
 export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
   const room = chat.nameFor(reader, run.room, run.position);
   // Most names equal their lookup key. Then the run needs no change.
@@ -55,17 +55,17 @@ export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireR
   return { kind, position, round, time, room, index, session, nick, author, seq, texts, target, details, conversation };
 }
 
-/** The same of an event that is looked up: its room and the author of a line have their present names. */
+/** Like `viewOf`, but with the current names of the room and the author. For events read from the history. */
 export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
   const nickNow = LINES.has(run.kind) ? chat.nickNow(run) : undefined;
   return { ...viewOf(run, reader, chat), room: chat.nameFor(reader, run.room), nickNow };
 }
 
-/** Handles rounds with several audiences. Clients that get the same stretches of runs form a group. */
+/** Handles a round with several audiences. Clients that receive the same stretches of runs are grouped into one delivery. */
 function grouped({ runs, audiences }: Applied, chat: ChatState, clients: AttachedClients): readonly Delivery[] {
   const stretches = stretchesOf(audiences);
   const stretchesFor = new Map<AttachedClient, number[]>();
-  // If rooms alternate, the same audience has many stretches.
+  // Cached by audience: when rooms alternate, the same audience recurs in many stretches.
   const live = new Map<readonly PersonKey[], readonly AttachedClient[]>();
   stretches.forEach(({ audience, from }, number) => {
     const listeners = live.get(audience) ?? readersOf(runs[from] as EventRun, audience, chat, clients);
@@ -79,7 +79,7 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Attache
   const groups = new Map<string, { members: AttachedClient[]; reader: PersonKey; runs: readonly EventRun[] }>();
   for (const [client, numbers] of stretchesFor) {
     const own = numbers.map((number) => stretches[number] as Stretch);
-    // The people in a conversation see it under different names.
+    // Each member of a direct conversation sees it under a different name, so they cannot share a message.
     const personal = own.some(({ from }) => isConversation((runs[from] as EventRun).room));
     const same = `${personal ? client.person : ''}:${numbers.join()}`;
     const group = groups.get(same);
@@ -105,7 +105,7 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Attache
   }));
 }
 
-/** Consecutive runs for the same people. */
+/** Consecutive runs with the same audience. */
 interface Stretch {
   readonly audience: readonly PersonKey[];
   readonly from: number;
@@ -123,7 +123,7 @@ function stretchesOf(audiences: Applied['audiences']): readonly Stretch[] {
   return stretches;
 }
 
-/** The live clients that get an event. Somebody who was forgotten later in its round still does, as it may confirm their post. */
+/** The live clients that receive an event. Includes people removed later in the same round, as the event may confirm their post. */
 function readersOf(
   { room, position }: EventRun,
   audience: readonly PersonKey[],

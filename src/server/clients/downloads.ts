@@ -1,4 +1,4 @@
-/** Reads a part of a file for a client. */
+/** Reads a byte range of an uploaded file for a client. */
 import { typeOf } from '../../chat/attachments';
 import { contentPieces, type StoredFile } from '../../chat/features/uploads';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
@@ -8,7 +8,7 @@ import type { Work } from '../../store/journal/work';
 
 type ContentRequest = Extract<ClientRequest, { readonly type: 'content' }>;
 
-/** @param mostBytes of the answer, unless one piece has more @returns undefined: a piece is not there */
+/** Reads the requested range, capped at about `mostBytes` (rounded up to whole chunks). @returns undefined if a chunk is missing */
 export function* readContent(
   history: History,
   file: StoredFile,

@@ -1,8 +1,8 @@
 /**
- * Looks up who wrote the lines that a group's commands are about, such as one that is to be deleted. Applying a round cannot read
- * the history. So the answer goes into the log with the group, and every server decides by it (ADR 37).
+ * Looks up the authors of the messages that a group of commands refers to, such as a message to delete. The state machine cannot
+ * read the history, so the result is logged with the group, and every server decides from that copy (ADR 37).
  *
- * Later groups of the session wait meanwhile, so that all stay in order.
+ * Later groups of the same session queue behind the lookup, to preserve their order.
  */
 
 import { type Group, linesAskedBy } from '../../chat/commands';
@@ -22,16 +22,16 @@ interface Submitted {
   readonly bytes: Uint8Array;
 }
 
-/** More groups than this do not wait. The client sends them again. */
+/** The maximum queue length per client. Further groups are dropped, and the client resends them. */
 const MAX_WAITING = 32;
-/** The most lines that are looked up for one group. Only the answers of many consumers can ask for more, and are told to try again. */
+/** The maximum lookups per group. Only a group with replies of many consumers can need more; those are refused and must be retried. */
 const MAX_LOOKED_UP = 128;
 
 export class LineChecks {
-  /** The first of each client is being checked. */
+  /** Each client's queue of groups. The first group is the one being checked. */
   private readonly waiting = new WeakMap<AttachedClient, Submitted[]>();
 
-  /** @param onChecked gets each group in its turn, and the entry for the log */
+  /** @param onChecked called for each group in order, with the encoded entry to propose */
   constructor(
     private readonly parts: ServerParts,
     private readonly onChecked: (client: AttachedClient, group: Group, entry: Uint8Array) => void,
@@ -53,7 +53,7 @@ export class LineChecks {
     this.waiting.delete(client);
   }
 
-  /** It counts as a question, so one person's checks hold up nobody else. */
+  /** Runs the lookup through the query queue, so that it is rate limited and one person's lookups delay nobody else. */
   private check(client: AttachedClient, group: Group, waiting: Submitted[]): void {
     const { questions, files } = this.parts;
     const { session, person } = client;
@@ -91,7 +91,7 @@ export class LineChecks {
 }
 
 function checkedOf({ room, index, position, round, seq, author, kind }: Omit<ChatEvent, 'text'>): CheckedLine {
-  // Neither a command nor an import made it, as with the notice of a recovery. Whoever caused that must not hide it.
+  // A system message, such as a recovery notice, gets no author, so that the person who caused it cannot delete it as their own.
   const isOfNobody = seq === 0 && round > 0;
   const isText = LINE_KINDS.some((one) => one === kind);
   return {

@@ -1,9 +1,8 @@
 /**
- * Opens sessions. An attachment gets a nonce, and the client signs it. The opening then goes through the log, so that
- * all servers agree on which server has the session.
+ * Opens sessions. Each assignment gets a nonce, which the client signs. The `open` entry then goes through the log, so that all
+ * servers agree on which server has the session.
  *
- * Checking a signature takes time. When another server dies and its clients arrive all at once, each tick checks only a
- * few.
+ * Verifying a signature is slow. When another server fails and all its clients arrive at once, each tick verifies only a few.
  */
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
@@ -16,19 +15,19 @@ import { type AttachedClient, address } from './assigned';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 
-/** At most as many openings are checked at once as the limit allows in this time, so that other work does not wait long. */
+/** Caps a burst of signature checks at this many milliseconds' worth of `opensPerSecond`, so that other work is not starved. */
 const MOST_AT_ONCE_MS = 20;
 
-/** How often one attachment may try. A client without a chosen nick tries several. */
+/** Rate limit for open attempts per assignment. The burst is for clients that try several nicks because none was chosen. */
 const OPENS_PER_SECOND = 1;
 const OPENS_AT_ONCE = 12;
 
 export class Openings {
   private opens = 0;
-  /** How many openings may be checked now. This grows with time. */
+  /** How many signatures may be verified now. Refilled on each tick. */
   private left = 0;
   private refilledMs = Number.NEGATIVE_INFINITY;
-  /** Openings that are not checked yet, the latest of each attachment. */
+  /** Open requests that wait for verification: the latest one of each assignment. */
   private readonly waiting = new Map<Attachment, OpenRequest>();
 
   constructor(private readonly parts: ServerParts) {}
@@ -42,13 +41,13 @@ export class Openings {
   onOpen(client: AttachedClient, request: OpenRequest): void {
     const now = this.parts.options.clock.monotonicMs();
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
-    // The client tries again later.
+    // Over the rate limit: drop the request. The client retries.
     if (!client.opens.take(1, now)) return;
     if (this.left >= 1) this.open(client, request);
     else this.waiting.set(client.attachment, request);
   }
 
-  /** Whether this attachment asked for a session and has no answer yet. */
+  /** Whether the client has requested a session and is still waiting for the response. */
   isOpening({ attachment, opening }: AttachedClient): boolean {
     return opening !== undefined || this.waiting.has(attachment);
   }
@@ -67,12 +66,12 @@ export class Openings {
     }
   }
 
-  /** Proposes again what may be lost with the last leader. */
+  /** Proposes all uncommitted `open` entries again, because a leader change may have lost them. */
   proposeAgain(): void {
     this.proposeOlderThan(0);
   }
 
-  /** Proposes again what was proposed more than `retryMs` ago and is not in the log yet. */
+  /** Retries the `open` entries that are still not committed after `retryMs`. */
   retry(): void {
     this.proposeOlderThan(this.parts.options.limits.server.retryMs);
   }
@@ -93,7 +92,7 @@ export class Openings {
     const session = sessionOf(request.key, request.salt);
     const refusal = this.refuse(client, request, session);
     if (refusal) return this.tell(client, { type: 'refused', session, nick: request.nick, ...refusal });
-    // The previous opening has to be answered first.
+    // Ignore the request while the client's previous `open` is still uncommitted.
     if (client.opening) return;
     const previous = clients.bind(client, session);
     if (previous) {

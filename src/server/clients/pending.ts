@@ -16,9 +16,9 @@ import { addCount } from '../../lib/multimap';
 import type { RateLimiter } from './rate-limiter';
 import { type Payer, TREE_RATE_FACTOR } from './tree-rate';
 
-/** The pause before the next attempt doubles at most this often. */
+/** The retry backoff doubles at most this many times. */
 const MOST_DOUBLINGS = 4;
-/** All sessions of a person and their bots together may have as many bytes here as so many sessions. */
+/** A person's sessions and bots together may queue this multiple of one session's `pendingBytes`. */
 const SESSIONS_OF_ONE = 2;
 
 /** Consecutive commands of one session, encoded as the client sent them. */
@@ -26,53 +26,53 @@ interface PendingGroup {
   readonly firstSeq: number;
   readonly lastSeq: number;
   readonly bytes: Uint8Array;
-  /** Whether the rate limiter has counted it. Proposing it again is free. */
+  /** Whether the group has been charged to the rate limit. Retries are not charged again. */
   paid: boolean;
-  /** Whether it may be proposed without asking the rate limiter. A deferred group waits while its person is in debt. */
+  /** Whether the group has passed the rate limiter. Reset when a round defers it, so it waits while its person is over the limit. */
   admitted: boolean;
-  /** Whether it arrived while its session had to wait. */
+  /** Whether the group arrived while its session was being rate limited. */
   readonly slowed: boolean;
 }
 
 interface PendingSession {
-  /** undefined: it is not limited. */
+  /** Whose rate limit the session is charged to; undefined if it is exempt. */
   readonly payer: Payer | undefined;
-  /** In order, without gaps between them. They may overlap. */
+  /** In sequence order and without gaps. Their sequence ranges may overlap. */
   groups: PendingGroup[];
   commands: number;
   bytes: number;
   /** How many groups are proposed. These are always the first ones. */
   proposed: number;
-  /** When the log last got something of this session, or its oldest group was proposed. On the monotonic clock. */
+  /** When a group of this session was last committed, or its oldest group was proposed. On the monotonic clock. */
   progressAtMs: number;
-  /** How often it was proposed again since then. */
+  /** The number of retries since a group was last committed. */
   retries: number;
   /** When everything was last proposed again because later commands had overtaken earlier ones. */
   overtakenAtMs: number;
 }
 
-/** How much may wait here. If there is more, it is refused, and the client sends it again. */
+/** Bounds on the queue of uncommitted commands. A group that exceeds them is dropped, and the client resends it. */
 export interface PendingLimits {
-  /** For one session. At least the client's window. */
+  /** Commands per session. Must be at least the client's send window. */
   readonly pendingCommands: number;
-  /** For one session. At least the client's window. */
+  /** Bytes per session. Must be at least the client's send window. */
   readonly pendingBytes: number;
   /** For all sessions together. */
   readonly pendingBytesOfAll: number;
-  /** For one session that posts too fast … */
+  /** Bytes per session while it is being rate limited. */
   readonly slowedBytes: number;
-  /** … and for all of these together. They have their own limit, so that they take no room from the others. */
+  /** Bytes for all rate-limited sessions together. A separate budget, so that they cannot crowd out the other sessions. */
   readonly slowedBytesOfAll: number;
 }
 
 export class Pending {
   private readonly sessions = new Map<SessionId, PendingSession>();
-  /** The sessions that have something to propose, in the order of their turns. */
+  /** The sessions that have groups to propose, in round-robin order. */
   private readonly turns = new Set<SessionId>();
   private readonly bytesByPayer = new Map<PersonKey, number>();
   private readonly bytesByTree = new Map<PersonKey, number>();
   private bytesOfAll = 0;
-  /** The bytes of groups that arrived while their session had to wait. */
+  /** The total bytes of groups that arrived while their session was being rate limited. */
   private slowedOfAll = 0;
 
   constructor(
@@ -81,10 +81,10 @@ export class Pending {
   ) {}
 
   /**
-   * Keeps a group until it is committed.
+   * Queues a group until it is committed.
    * @param logged the session's last sequence number in the log
-   * @returns false if the group is not kept: it is already here, too much is waiting, or an earlier one is missing,
-   * which the client has to send first
+   * @returns false if the group is dropped: it is a duplicate, a queue limit is reached, or an earlier group is missing, which
+   * the client has to send first
    */
   add(session: SessionId, logged: number, firstSeq: number, count: number, bytes: Uint8Array): boolean {
     const lastSeq = firstSeq + count - 1;
@@ -134,13 +134,13 @@ export class Pending {
       waiting.proposed += 1;
       taken.push(group.bytes);
       bytes += group.bytes.length;
-      // The session goes to the end of the line, and this loop reaches it again.
+      // Move the session to the back of the queue. This loop will reach it again.
       if (waiting.proposed < waiting.groups.length) this.turns.add(session);
     }
     return taken;
   }
 
-  /** The log has everything of this session up to `lastSeq`. */
+  /** Drops the session's groups up to `lastSeq`, which are now committed. */
   settle(session: SessionId, lastSeq: number, nowMs: number): void {
     const waiting = this.sessions.get(session);
     if (!waiting) return;
@@ -160,7 +160,7 @@ export class Pending {
     if (waiting.groups.length === 0) this.forget(session);
   }
 
-  /** The session is served elsewhere, or has ended. */
+  /** Drops the groups of a session that has ended or moved to another server. */
   forget(session: SessionId): void {
     const waiting = this.sessions.get(session);
     if (!waiting) return;
@@ -169,7 +169,7 @@ export class Pending {
     this.turns.delete(session);
   }
 
-  /** All sessions are served elsewhere. */
+  /** Drops the groups of all sessions. Their clients will reconnect and resend them. */
   clear(): void {
     this.sessions.clear();
     this.turns.clear();
@@ -180,8 +180,8 @@ export class Pending {
   }
 
   /**
-   * Later groups of a session overtook earlier ones, so all have to be proposed again. Each group on its way reports
-   * this, but once is enough.
+   * Later groups of a session reached the log before earlier ones, so all are proposed again. Every group in flight reports the
+   * same gap, so the report is ignored if this was already done after `beforeMs`.
    */
   overtaken(session: SessionId, expectedSeq: number, beforeMs: number, nowMs: number): void {
     const waiting = this.sessions.get(session);
@@ -203,14 +203,14 @@ export class Pending {
     this.again(session, waiting);
   }
 
-  /** All proposals may be lost. Marks them to be proposed again. */
+  /** Marks all groups to be proposed again, because a leader change may have lost them. */
   allAgain(): void {
     for (const [session, waiting] of this.sessions) this.again(session, waiting);
   }
 
   /**
-   * Marks what had no result for `afterMs` to be proposed again. The time doubles with each attempt: if everything is
-   * just slow, more proposals make it slower.
+   * Marks a session's groups to be proposed again if it has made no progress for `afterMs`. The timeout doubles with each retry,
+   * because more proposals would only make a slow cluster slower.
    */
   overdueAgain(afterMs: number, nowMs: number): void {
     for (const [session, waiting] of this.sessions) {
@@ -221,7 +221,7 @@ export class Pending {
     }
   }
 
-  /** Call this from time to time. It frees memory. */
+  /** Frees the rate limiter's idle entries. Call periodically. */
   tidy(nowMs: number): void {
     this.rateLimiter.tidy(nowMs);
   }
@@ -238,7 +238,7 @@ export class Pending {
     return true;
   }
 
-  /** However much the others of their invitation tree have here, a person may have one group. */
+  /** Checks the byte limits of the person and their invitation tree. A person's first group is exempt from the tree's limit. */
   private fits({ key, root = '' }: Payer, bytes: number): boolean {
     const max = SESSIONS_OF_ONE * this.limits.pendingBytes;
     const [own, ofTree] = [this.bytesByPayer.get(key) ?? 0, this.bytesByTree.get(root) ?? 0];
@@ -252,7 +252,7 @@ export class Pending {
     if (payer?.root) addCount(this.bytesByTree, payer.root, bytes);
   }
 
-  /** Gives the session a turn, unless its next group is new and it has to wait. */
+  /** Schedules the session, unless it is being rate limited and its next group has not been admitted yet. */
   private giveTurn(session: SessionId, { groups, proposed }: PendingSession): void {
     if (groups[proposed]?.admitted || !this.rateLimiter.isWaiting(session)) this.turns.add(session);
   }

@@ -1,6 +1,6 @@
 /**
- * Tells who came, went, or changed their nick or away text: to themselves, to those who share a room or conversation with them, and to
- * those who watch them. Such news is no event of the log. It is gathered for a moment, and sent as one message for each room.
+ * Sends presence updates (online, offline, nick, away text) to the person, to everyone who shares a room or conversation with
+ * them, and to their watchers. Updates are not events in the log. They are batched briefly and sent as one message per room.
  */
 import type { PersonKey } from '../../chat/ids';
 import { fold } from '../../chat/names';
@@ -11,11 +11,11 @@ import type { ServerParts } from '../parts';
 import { type AttachedClient, address } from './assigned';
 
 const EVERY_MS = 300;
-/** People in one edition. The others wait for the next one. */
+/** The maximum number of people in one batch of updates. The rest wait for the next batch. */
 const MOST_AT_ONCE = 1000;
 
 interface Change {
-  /** The nick that others know. */
+  /** The nick before the first unsent change, which is the one that other clients still have. */
   readonly before: string;
   /** The log's position at the latest change. */
   readonly position: number;
@@ -45,7 +45,7 @@ export class PresenceNews {
       this.changed.delete(key);
       const news = this.presenceOf(key, before);
       if (!news) continue;
-      // A room that they have joined since knows that they are here.
+      // Skip rooms joined after the change, since the join already shows the person as online, unless there is an away text.
       const rooms = [...(chat.people.get(key)?.rooms ?? [])].filter(([, from]) => from <= position || news.away !== '');
       for (const room of [...rooms.map(([one]) => one), ...chat.conversations(key)]) addTo(byRoom, room, news);
       for (const nick of [before, news.nick]) addTo(byNick, fold(nick), news);
@@ -70,7 +70,7 @@ export class PresenceNews {
     const person = chat.people.get(key);
     if (person)
       return { before, nick: person.nick, person: person.number, online: chat.isOnline(key), away: person.away };
-    // They were forgotten. Somebody else may have the nick now.
+    // The person has been removed. Report their nick as offline, unless somebody else has taken it since.
     return chat.nicks.holderOf(before) ? undefined : { before, nick: before, person: 0, online: false, away: '' };
   }
 

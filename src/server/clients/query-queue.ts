@@ -1,18 +1,18 @@
 /**
- * Limits the questions of clients that take some work, such as reading pages, searching and listing. Each session gets
- * one answer at a time. A few more questions may wait. All sessions of a person and their bots share a number of bytes per
- * second, including what is read to find the answers, and so does their invitation tree. If they ask for more, only they wait.
+ * Queues and rate limits the expensive client queries, such as reading pages, searching and listing. Each session runs one query
+ * at a time, and a few more may wait. A person's sessions and bots share a budget of bytes per second, which includes bytes read
+ * from disk, and so does their invitation tree. Exceeding a budget delays only those who share it.
  */
 
 import type { ServerLimits } from '../limits';
 import { type Payer, TreeRate } from './tree-rate';
 
-/** What a question costs, besides the bytes of its answer. */
+/** The fixed rate-limit cost of a query, added to the bytes of its response. */
 const QUESTION_BYTES = 16 * 1024;
-/** So many sessions of one person get an answer at the same time. */
+/** The maximum number of queries of one person that run concurrently. */
 const BUSY_OF_ONE = 4;
 
-/** Answers a question, now or later. Call `done` exactly once, with the size of the answer in bytes. */
+/** Runs a query, possibly asynchronously. It must call `done` exactly once, with the size of the response in bytes. */
 export type Start = (done: (bytes: number) => void) => void;
 
 interface Line {
@@ -22,15 +22,15 @@ interface Line {
 
 interface Asker {
   payer: Payer;
-  /** By session. Who was answered last comes last. */
+  /** One queue per session. The most recently served session comes last. */
   readonly lines: Map<string, Line>;
   busy: number;
-  /** How many more bytes they may get now. Below 0 if the last answer was larger than that. */
+  /** The person's remaining budget in bytes. Negative if the last response overdrew it. */
   credit: number;
 }
 
 export class QuestionQueue {
-  /** The people who asked recently. */
+  /** The people with recent queries, by payer key. */
   private readonly askers = new Map<string, Asker>();
   private readonly trees: TreeRate;
   /** The time of the last tick; undefined before the first. */
@@ -43,8 +43,8 @@ export class QuestionQueue {
   }
 
   /**
-   * @param session the session, or the attachment if the question needs no session
-   * @returns false if too many questions wait already; then this one is ignored
+   * @param session names the queue: the session, or the assignment if the query needs no session
+   * @returns false if the queue is full; the query is then dropped
    */
   ask(session: string, start: Start, payer: Payer = { key: session }): boolean {
     const asker = this.askers.get(payer.key) ?? {
@@ -63,7 +63,7 @@ export class QuestionQueue {
     return true;
   }
 
-  /** Adds to what each person may get, and starts questions that waited for it. */
+  /** Refills each person's budget, and starts the queries that were waiting for it. */
   tick(nowMs: number): void {
     const { answerBytesPerSec, answerBytesAtOnce } = this.limits;
     const more = (Math.max(0, nowMs - (this.nowMs ?? nowMs)) * answerBytesPerSec) / 1000;
@@ -83,7 +83,7 @@ export class QuestionQueue {
     if (!start) return;
     line.isBusy = true;
     asker.busy += 1;
-    // Charged in advance, so that the people of a tree cannot all start at once.
+    // Charged in advance, so that the members of an invitation tree cannot all start queries at once.
     this.trees.charge(asker.payer, QUESTION_BYTES, this.nowMs ?? 0);
     start((bytes) => {
       this.trees.charge(asker.payer, bytes, this.nowMs ?? 0);

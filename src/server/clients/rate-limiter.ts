@@ -1,9 +1,9 @@
 /**
- * Limits how fast commands are proposed: a number per second, and a burst after a pause. Commands beyond that are not lost.
- * They wait in `pending.ts`. Some people are not limited.
+ * Rate limits the proposal of commands with token buckets. Commands over the limit are not dropped: they wait in `pending.ts`.
+ * Some people are exempt.
  *
- * Each session has a rate, and all sessions of a person and their bots share a larger one. That one also pays for long commands, and
- * afterwards for the fan-out of commands (chat/work.ts). The same cost counts against the person's invitation tree (tree-rate.ts).
+ * Each session has a bucket, and a person's sessions and bots share a larger one. The shared bucket is also charged for long
+ * commands, and later for fan-out (chat/work.ts). The same cost counts against the person's invitation tree (tree-rate.ts).
  */
 
 import type { PersonKey, SessionId } from '../../chat/ids';
@@ -12,41 +12,41 @@ import { TokenBucket } from '../../lib/rate';
 import { type Payer, TreeRate } from './tree-rate';
 
 export interface RateLimits {
-  /** Commands of one session proposed per second, on average … */
+  /** The sustained rate of one session, in commands per second. */
   readonly postsPerSecond: number;
-  /** … and at once, after a pause. */
+  /** The number of commands that one session may send in a burst. */
   readonly postBurst: number;
 }
 
-/** A person may do as much as so many sessions. */
+/** A person's rate limit is this multiple of one session's. */
 export const SESSIONS_AT_FULL_RATE = 4;
 
 interface Account {
   readonly bucket: TokenBucket;
-  /** When the last of the person's waiting sessions is due. The next one lines up behind it. */
+  /** When the last of the person's throttled sessions may resume. The next throttled session is scheduled after it. */
   lastDueMs: number;
 }
 
 export class RateLimiter {
-  /** The sessions and people that posted recently. */
+  /** The token buckets of the sessions and people that posted recently. */
   private readonly buckets = new Map<SessionId, TokenBucket>();
   private readonly accounts = new Map<PersonKey, Account>();
-  /** The sessions that have to wait, and until when. */
+  /** The throttled sessions, and when each may resume. */
   private readonly waiting = new Map<SessionId, number>();
   private nextDueMs = Number.POSITIVE_INFINITY;
   private readonly trees: TreeRate;
 
   constructor(
     private readonly limits: RateLimits,
-    /** Who pays for a session; undefined: it is not limited. */
+    /** Returns whose rate limit a session is charged to; undefined if it is exempt. */
     readonly payerOf: (session: SessionId) => Payer | undefined,
-    /** Called when a session has to wait. */
+    /** Called when a session is throttled. */
     private readonly onSlowed: (session: SessionId) => void,
   ) {
     this.trees = new TreeRate(SESSIONS_AT_FULL_RATE * limits.postsPerSecond, SESSIONS_AT_FULL_RATE * limits.postBurst);
   }
 
-  /** Whether this many commands of the session, with so many bytes, may be proposed now. If not, the session has to wait. */
+  /** Charges for `count` commands of `bytes` in total and returns true, or throttles the session and returns false. */
   admits(session: SessionId, count: number, bytes: number, nowMs: number): boolean {
     const payer = this.payerOf(session);
     if (payer === undefined) return true;
@@ -70,7 +70,7 @@ export class RateLimiter {
     return false;
   }
 
-  /** A person pays for work that is done already. */
+  /** Charges a person for work that is already done. Their bucket may go into debt. */
   charge(payer: Payer, bytes: number, nowMs: number): void {
     this.accountOf(payer.key, nowMs).bucket.owe(bytes / COMMAND_BYTES, nowMs);
     this.trees.charge(payer, bytes / COMMAND_BYTES, nowMs);
@@ -80,7 +80,7 @@ export class RateLimiter {
     return this.waiting.has(session);
   }
 
-  /** Returns the sessions that have waited long enough, and lets them go on. */
+  /** Returns the throttled sessions whose wait is over, and unthrottles them. */
   takeDue(nowMs: number): readonly SessionId[] {
     if (nowMs < this.nextDueMs) return [];
     const due: SessionId[] = [];
@@ -93,7 +93,7 @@ export class RateLimiter {
     return due;
   }
 
-  /** Forgets sessions and people that have been quiet for a while. */
+  /** Evicts the buckets of idle sessions and people. */
   tidy(nowMs: number): void {
     for (const [session, bucket] of this.buckets) if (bucket.isFull(nowMs)) this.buckets.delete(session);
     for (const [person, { bucket }] of this.accounts) if (bucket.isFull(nowMs)) this.accounts.delete(person);

@@ -1,20 +1,20 @@
 /**
- * The rate that all people of an invitation tree share (chat/budgets.ts), so that a member gains little by inviting themselves. It
- * comes on top of the rate of each person. When a tree has used it up, each of its people keeps a small guaranteed rate.
+ * A rate limit shared by everyone in an invitation tree (chat/budgets.ts), so that a member gains little by inviting extra
+ * accounts. It applies in addition to each person's limit. When a tree exhausts it, each member keeps a small guaranteed rate.
  */
 import { GUARANTEED_SHARE, pathToRoot, payerOf } from '../../chat/budgets';
 import type { PersonKey } from '../../chat/ids';
 import type { ChatState } from '../../chat/state';
 
-/** A tree may do as much as so many people. So one of them alone never slows the others. */
+/** A tree's rate limit is this multiple of one person's, so a single member can never throttle the others. */
 export const TREE_RATE_FACTOR = 2;
-/** For how long an unused guaranteed rate adds up, milliseconds. */
+/** For how long a person's unused guaranteed rate accumulates as a burst, milliseconds. */
 const GUARANTEED_BURST_MS = 10_000;
 
-/** Whose rate pays for a request. */
+/** The person whose rate limit a request is charged to. */
 export interface Payer {
   readonly key: PersonKey;
-  /** The root of their invitation tree; missing if they are alone in it. */
+  /** The root of the person's invitation tree; undefined if no tree limit applies, as when they are its only member. */
   readonly root?: PersonKey | undefined;
 }
 
@@ -25,7 +25,7 @@ export function payerFor(chat: ChatState, account: PersonKey): Payer {
 }
 
 export class TreeRate {
-  /** Until when each tree, and each person's guaranteed rate, is paying for what it has used. On the monotonic clock. */
+  /** The monotonic time at which each tree's usage, and each person's use of the guaranteed rate, will be paid off. */
   private readonly trees = new Map<PersonKey, number>();
   private readonly guaranteed = new Map<PersonKey, number>();
 
@@ -50,7 +50,7 @@ export class TreeRate {
     owe(this.trees, root, TREE_RATE_FACTOR);
   }
 
-  /** Forgets the debts that are paid. */
+  /** Evicts the entries whose usage is paid off. */
   tidy(nowMs: number): void {
     for (const debts of [this.trees, this.guaranteed])
       for (const [who, untilMs] of debts) if (untilMs <= nowMs) debts.delete(who);

@@ -1,6 +1,6 @@
 /**
- * Tells people who is typing in their rooms. That is a hint between clients: it passes the servers, is in no log, and is dropped
- * when there is too much of it.
+ * Relays typing indicators to the other members of a room. They are best effort: servers forward them without logging them, and
+ * drop them under load.
  */
 import { payerOf } from '../../chat/budgets';
 import { refuseMuted, requireVoice, roomOrConversation } from '../../chat/checks';
@@ -11,19 +11,19 @@ import type { ServerParts } from '../parts';
 import { type AttachedClient, address } from './assigned';
 
 const EVERY_MS = 250;
-/** How many people of one room a server passes on at a time. Nobody reads more names. */
+/** The maximum number of typing people per room in one batch. Readers have no use for more names. */
 const MOST_IN_ROOM = 2;
-/** In a larger room somebody is always typing. */
+/** Rooms with more members get no typing indicators, because somebody would always be typing. */
 const MOST_LISTENERS = 500;
 
 export class TypingNews {
-  /** The latest hint of each person or one of their bots, by payer. */
+  /** The latest unsent indicator, by payer: a person and their bots share one slot. */
   private readonly waiting = new Map<PersonKey, Typing['people'][number]>();
   private dueMs = 0;
 
   constructor(private readonly parts: ServerParts) {}
 
-  /** Only people who may post in the room are passed on. */
+  /** Queues a client's typing indicator, provided that the person may post in the room. */
   onClient({ person: key }: AttachedClient, name: string, on: boolean): void {
     const { chat } = this.parts;
     const person = chat.people.get(key);
@@ -35,7 +35,7 @@ export class TypingNews {
     this.waiting.set(payer, { person: key, room: room.key, on });
   }
 
-  /** The person has posted a line. A hint that came after it would show them as typing again. */
+  /** Drops the unsent indicator of a person who has just posted. Arriving after the message, it would show them as typing again. */
   onSubmit({ person }: AttachedClient): void {
     for (const [payer, hint] of this.waiting) if (hint.person === person) this.waiting.delete(payer);
   }
@@ -49,14 +49,14 @@ export class TypingNews {
     this.tell(message);
   }
 
-  /** Tells the clients of this server. */
+  /** Delivers typing indicators to the clients of this server. */
   tell({ people }: Typing): void {
     const { chat, clients, send } = this.parts;
     for (const { person: key, room: where, on } of people) {
       const [person, room] = [chat.people.get(key), chat.roomsByKey.get(where)];
       if (!person || !room) continue;
       const others = listenersOf(room).filter((one) => one !== key);
-      // Each person of a conversation has a name of their own for it.
+      // Each member of a direct conversation sees it under a different name, and so gets a separate message.
       for (const readers of room.members.length > 0 ? [others] : others.map((one) => [one])) {
         const to = readers.flatMap((one) => [...clients.ofPerson(one)].filter(({ live }) => live).map(address));
         const name = chat.nameFor(readers[0] ?? '', where);

@@ -1,7 +1,7 @@
 /**
- * Puts the pieces of files into the log (ADR 39). Pieces yield to talk: this server has only one of them on its way at a time, and
- * the others wait in line. While people post, an invitation tree or a person without one gets two of the largest files through at
- * full speed, and then `SUSTAINED_BYTES_PER_SEC`. A piece that gets lost is simply not confirmed, and its client sends it again.
+ * Proposes the chunks of uploaded files to the log (ADR 39). Posts have priority: this server has one chunk in flight at a time
+ * and queues the rest. While people post, each invitation tree (or person without one) may upload two maximum-size files at full
+ * speed, and then `SUSTAINED_BYTES_PER_SEC`. A lost chunk is not acknowledged, so its client resends it.
  */
 import { isExempt } from '../../chat/budgets';
 import { lengthOfPiece, NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
@@ -23,20 +23,20 @@ interface Waiting {
   readonly done: (bytes: number) => void;
 }
 
-/** A byte that is sent costs as much as so many that are read. So a sender stays below the balancer's limit. */
+/** An uploaded byte is charged as this many bytes of query budget, which keeps an uploader below the balancer's rate limit. */
 const COST = 4;
-/** How long it counts what another server has told of its disk, milliseconds. */
+/** For how long a server's report of its free disk space stays valid, milliseconds. */
 const TOLD_MS = 10_000;
-/** Every server writes each byte of a file twice, and a full-speed upload that never ends would slow everybody's posts. */
+/** Rate limit for long uploads. Every server writes each byte twice, so endless full-speed uploads would slow everybody's posts. */
 const SUSTAINED_BYTES_PER_SEC = 1024 * 1024;
-/** For how long after a post uploads count against that rate, milliseconds. */
+/** Uploads are rate limited only within this time after a post, milliseconds. */
 const TALK_MS = 1000;
 
 export class Uploads {
   private proposed: Waiting | undefined;
   private waiting: readonly Waiting[] = [];
   private readonly rate: TreeRate;
-  /** How many posts the log had when that number last changed, and when that was. */
+  /** The post counter's last seen value, and when it last changed. */
   private talk = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
   private readonly disks = new Map<number, { readonly freeBytes: number; readonly atMs: number }>();
 
@@ -44,7 +44,7 @@ export class Uploads {
     this.rate = new TreeRate(SUSTAINED_BYTES_PER_SEC / TREE_RATE_FACTOR, parts.options.limits.chat.fileBytes);
   }
 
-  /** What is free on the disk of a server, this one or another; undefined: it does not know. */
+  /** The free disk space of this or another server, in bytes; undefined if there is no recent report. */
   freeOn(server: number): number | undefined {
     const disk = this.disks.get(server);
     return disk && disk.atMs > this.nowMs() - TOLD_MS ? disk.freeBytes : undefined;
@@ -54,7 +54,7 @@ export class Uploads {
     if (freeBytes !== undefined) this.disks.set(server, { freeBytes, atMs: this.nowMs() });
   }
 
-  /** @param done as for a question */
+  /** Queues a chunk of an upload. @param done called exactly once, with the rate-limit cost in bytes */
   onPiece(client: AttachedClient, request: PieceRequest, done: (bytes: number) => void): void {
     const { index, bytes } = request;
     const [file, answer] = [this.fileOf(client, request), this.answerTo(client, request)];
@@ -72,7 +72,7 @@ export class Uploads {
     this.proposeNext();
   }
 
-  /** Confirms the pieces that the log has now, gives up those that have waited too long, and proposes the next one. */
+  /** Acknowledges the chunk in flight if it is committed, drops chunks that have timed out, and proposes the next one. */
   settle(): void {
     const { posts } = this.parts.counters;
     if (posts !== this.talk.posts) this.talk = { posts, atMs: this.nowMs() };
@@ -88,7 +88,7 @@ export class Uploads {
     this.proposeNext();
   }
 
-  /** Also to be called when there is a new leader. */
+  /** Proposes the chunk in flight. Call this again after a leader change, which may have lost the proposal. */
   propose(): void {
     if (this.proposed && !this.parts.isFarBehind()) this.parts.propose([this.proposed.entry]);
   }
@@ -105,7 +105,7 @@ export class Uploads {
     this.propose();
   }
 
-  /** Also true if the upload has ended. */
+  /** Whether the chunk is committed. Also true if its upload no longer exists. */
   private isStored({ client, request }: Waiting): boolean {
     return (this.fileOf(client, request)?.pieces ?? request.index) >= request.index;
   }

@@ -1,19 +1,19 @@
 /**
- * At certain rounds, moves what happened since the last such round into files, and cuts off the log before them:
+ * Takes checkpoints: at certain rounds, writes everything since the last checkpoint to files, and truncates the log:
  *
- *   1. a volume of the history: all events since then (store/history/segment.ts)
- *   2. after an entry `erase`, volumes are written again without what was deleted (store/history/erasing.ts)
- *   3. a snapshot: the chat, and the list of all volumes (snapshot-file.ts). It counts only after it was read back
+ *   1. a segment of the history: all events since then (store/history/segment.ts)
+ *   2. after an `erase` entry, segments are rewritten without the deleted content (store/history/erasing.ts)
+ *   3. a snapshot: the chat state and the list of all segments (snapshot-file.ts). It counts only after it was read back
  *
- * The log alone decides when this is due and what the files contain, so all servers have the same ones. It is due each
- * time that the total size of all rounds passes a multiple of `snapshotBytes`. A round's size is that of its value, or more
- * if it caused much work. Each snapshot has that total, so a server that continues from it goes on counting. It is also
- * due at each erasure. The volume of such a checkpoint is not full, and the next one adds to it.
+ * The log alone determines when a checkpoint is due and what its files contain, so all servers write identical files. One is due
+ * whenever the total size of all rounds passes a multiple of `snapshotBytes`. A round's size is that of its value, or more if it
+ * caused much work. Snapshots store the total, so counting resumes after a restart. A checkpoint is also due at each erasure. Its
+ * segment is then not full, and the next checkpoint extends it.
  *
- * Files are written in small steps, while the service continues. Two snapshots are kept, so that a server that is a
- * little behind still finds the rounds that it misses. But none is kept from before the last erasure.
+ * Files are written in small steps while the server keeps serving. Two snapshots are kept, so that a peer that is slightly behind
+ * can still fetch the rounds it lacks. No snapshot from before the last erasure is kept.
  *
- * A segment is removed only if the one that replaces it is on this disk and has the hash in its name.
+ * A segment is removed only if its replacement is on this disk and matches the hash in its name.
  */
 import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import type { SnapshotWalk } from '../../chat/snapshot';
@@ -26,38 +26,38 @@ import { call, type Work } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 
 const KEPT = 2;
-/** So many snapshots may be left out in a row, when rounds come faster than snapshots can be written. */
+/** How many snapshots in a row may be skipped when checkpoints come due faster than they can be written. */
 const MOST_SKIPPED = 4;
-/** While one waits for a damaged file, only so many of those after it keep what a snapshot needs in memory. */
+/** While a checkpoint is blocked on a damaged file, only this many later ones keep their snapshot state in memory. */
 const MOST_DUE = 8;
-/** How much of a round's work counts. Work is measured as deliveries need it, and the history is more compact. */
+/** The fraction of a round's work that counts toward its size. Work is measured in delivered bytes; the history is more compact. */
 const WORK_SHARE = 1 / 2;
 
 /** Delay before trying again to remove files that may still have deleted text. */
 const TIDY_RETRY_MS = 2000;
 
-/** A round after which files are due, with everything that they need. */
+/** A checkpoint that is due, with everything needed to write its files. */
 interface Checkpoint {
-  /** All rounds below are applied. */
+  /** The checkpoint covers all rounds below this one. */
   readonly round: number;
   readonly position: number;
   readonly size: number;
-  /** undefined: the snapshot is left out. */
+  /** Iterates over the state for the snapshot; undefined if this checkpoint's snapshot is skipped. */
   walk: SnapshotWalk | undefined;
-  /** Those since the last checkpoint, if there were any; undefined once they are written. */
+  /** The events since the previous checkpoint; undefined if there are none, or once they are written. */
   events: Events | undefined;
-  /** Whether it is due because of the size, and not only for an erasure. */
+  /** Whether the checkpoint is due because of the log's size, rather than only for an erasure. */
   readonly isFull: boolean;
-  /** The position of the last full checkpoint before it. */
+  /** The position of the previous full checkpoint. */
   readonly since: number;
-  /** What its round has to erase. */
+  /** The erasure that this checkpoint must carry out, if any. */
   readonly erasure: Erasure | undefined;
   readonly lastErasure: LastErasure;
 }
 
 interface Kept extends Pick<Snapshot, 'round' | 'file' | 'volumes'> {
   readonly lastErasure: LastErasure;
-  /** Whether its volumes have nothing that was deleted before that erasure. */
+  /** Whether the snapshot's segments are free of everything deleted before `lastErasure`. */
   readonly isErased: boolean;
 }
 
@@ -68,28 +68,28 @@ function keptOf({ round, file, volumes, chat, owed }: Snapshot): Kept {
 export class Checkpoints {
   /** The snapshots in the store, the oldest first. */
   private kept: readonly Kept[];
-  /** The first of these is being written. */
+  /** The queue of checkpoints to write. The first is in progress. */
   private due: readonly Checkpoint[] = [];
   private skipped = 0;
   /** The total size of all rounds applied since the first one. */
   private size: number;
   /** The position of the last full checkpoint. */
   private since: number;
-  /** The round of the last checkpoint that has replaced volumes. */
+  /** The round of the last checkpoint that rewrote segments. */
   private rewrittenAt = 0;
-  /** How many checkpoints are being written. Those that a peer's snapshot has overtaken count until they notice it. */
+  /** How many checkpoints are being written. One superseded by a peer's snapshot counts until its work aborts. */
   private writing = 0;
   private isTidying = false;
   private tidyAtMs = 0;
   /** The last erasure after which unused files were removed. No snapshot from before it is left. */
   tidied = NEVER_ERASED;
-  /** Whether a segment may still have text that `tidied` deletes, because it is damaged or its replacement is. */
+  /** Whether a segment may still contain text deleted by the erasure `tidied`, because it or its replacement is damaged. */
   hasUnerased = false;
   /** The round of the last checkpoint, whether it is written yet or not. */
   round: number;
   /** Whether files are being removed. */
   removing = false;
-  /** Set while the server restores: no snapshot here names the files that it gets. */
+  /** Suspends file removal during a restore from peers, because no local snapshot refers to the fetched files yet. */
   keepsAll = false;
 
   constructor(
@@ -106,12 +106,12 @@ export class Checkpoints {
     return this.kept.at(-1);
   }
 
-  /** Whether the files are so far behind the log that the posts of this server's clients have to wait. */
+  /** Whether checkpoints lag so far behind the log that this server must hold back its clients' posts (backpressure). */
   get isFarBehind(): boolean {
     return this.due.length > KEPT && this.areTooMany(this.due.filter(({ isFull }) => isFull).length);
   }
 
-  /** Whether the volumes are twice that far behind, because other servers went on. Then this server takes no more rounds. */
+  /** Whether the segments lag twice as far, because other servers kept committing. This server then accepts no more rounds. */
   get isOverloaded(): boolean {
     return this.isFarBehind && this.areTooMany(this.due.filter(({ events, isFull }) => events && isFull).length / 2);
   }
@@ -121,12 +121,12 @@ export class Checkpoints {
     return this.due.some(({ erasure }) => erasure) && !this.parts.files.isOwnWorkHeld;
   }
 
-  /** A file by its name, if it is still of use. */
+  /** Looks up a snapshot or segment by file name; undefined if it is no longer in use. */
   find(name: string): KeptFile | undefined {
     return [...this.kept.map(({ file }) => file), ...this.usedVolumes()].find((file) => file.name === name);
   }
 
-  /** A round was applied. @param bytes of its value @param work that it caused (chat/work.ts) @param erasure that it caused */
+  /** Call after each applied round, with its value's size, its work (chat/work.ts) and its erasure. Starts a checkpoint if one is due. */
   onApplied(round: number, bytes: number, work: number, erasure?: Erasure): void {
     const { snapshotBytes, snapshotRounds } = this.parts.options.limits.server;
     const before = this.size;
@@ -158,7 +158,7 @@ export class Checkpoints {
     this.parts.send({ type: 'log', level: 'warn', text });
   }
 
-  /** The server continues from a peer's snapshot, which replaces all others. */
+  /** Discards all local checkpoints, because the server's state was replaced by a peer's snapshot. */
   continueFrom(snapshot: Snapshot): void {
     this.kept = [keptOf(snapshot)];
     this.due = [];
@@ -167,7 +167,7 @@ export class Checkpoints {
     this.since = snapshot.since;
   }
 
-  /** A peer's snapshot, and all volumes that it names, take the place of what was to be written here up to there. */
+  /** Uses a peer's snapshot and its segments in place of the local checkpoints that were due up to that round. */
   adopt(snapshot: Snapshot): void {
     if (snapshot.round < Math.max(this.latest?.round ?? 0, this.rewrittenAt)) return;
     const [first] = this.due;
@@ -179,7 +179,7 @@ export class Checkpoints {
     if (next && next !== first) this.write(next);
   }
 
-  /** Removes the files from before the last erasure, if no checkpoint has done that: after a start, or with a peer's snapshot. */
+  /** Removes files from before the last erasure if no checkpoint has done so, as after a restart or a restore from a peer. */
   tidy(nowMs: number): void {
     const isNew = this.tidied.round !== (this.latest?.lastErasure.round ?? 0);
     const isDue = isNew || (this.hasUnerased && nowMs >= this.tidyAtMs);
@@ -195,14 +195,14 @@ export class Checkpoints {
     );
   }
 
-  /** Whether so many checkpoints cover `waitingBytes`. False while a damaged file holds up the work, because that may take days. */
+  /** Whether this many checkpoints amount to `waitingBytes`. False while a damaged file blocks the work, which may last days. */
   private areTooMany(checkpoints: number): boolean {
     const { files, options } = this.parts;
     const { snapshotBytes, waitingBytes } = options.limits.server;
     return checkpoints > KEPT && checkpoints * snapshotBytes >= waitingBytes && !files.isOwnWorkHeld;
   }
 
-  /** The first checkpoint begins again: it writes the events of all others, though it may still wait for a damaged file. */
+  /** Drops the snapshots of older queued checkpoints, and restarts the blocked one so that it flushes the events of all of them. */
   private saveMemory(): void {
     for (const checkpoint of this.due.slice(1, -MOST_DUE)) checkpoint.walk = undefined;
     this.parts.files.restartOwn();
@@ -210,7 +210,7 @@ export class Checkpoints {
 
   private write(checkpoint: Checkpoint): void {
     const { history, files } = this.parts;
-    // Its new files would be removed.
+    // The cleanup in progress would remove the new files. `tidy` calls this again when it finishes.
     if (this.isTidying) return;
     this.writing += 1;
     files.run(
@@ -262,7 +262,7 @@ export class Checkpoints {
     const { round, position, size, isFull, lastErasure } = checkpoint;
     const since = isFull ? position : checkpoint.since;
     const head = { round, position, size, volumes, since, owed: undone.map(({ stored }) => stored) };
-    // If the file comes back damaged, this work starts again, and the walk is used up.
+    // A walk can be consumed only once. If a damaged file restarts this work, the snapshot is skipped.
     checkpoint.walk = undefined;
     const file = yield* call('keep', 'snapshots', round, snapshotChunks(head, walk));
     if (this.due[0] !== checkpoint) return;
@@ -311,7 +311,7 @@ export class Checkpoints {
     return unreplaced;
   }
 
-  /** Also those that were replaced since the older snapshot. Readings may still use them, and peers fetch them. */
+  /** The segments in use, including those that only the older snapshot lists: running reads and peers may still need them. */
   private usedVolumes(): readonly VolumeInfo[] {
     return [...this.kept.flatMap(({ volumes }) => volumes), ...this.parts.history.volumes];
   }

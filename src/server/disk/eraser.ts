@@ -1,11 +1,11 @@
 /**
- * Sees to it that deleted texts leave the disk, and knows how far each server is with that (ADR 37).
+ * Makes sure that deleted text is erased from the disk, and tracks each server's progress (ADR 37).
  *
  *   leader         proposes `erase`, at most once in `erasePauseMs`
- *   each server    checkpoint: writes volumes again, takes a snapshot, removes older files (checkpoints.ts)
- *                  cuts the log there, writes the journal anew, deletes what was put aside (`Storage.erase`)
- *                  has the index of the search erase, too (search/indexer.ts)
- *                  tells the others with its next digest
+ *   each server    checkpoint: rewrites segments, takes a snapshot, removes older files (checkpoints.ts)
+ *                  truncates the log there, rewrites the journal, deletes files that were set aside (`Storage.erase`)
+ *                  erases the text from the search index (search/indexer.ts)
+ *                  reports its progress to the others with its next digest
  */
 
 import { type LastErasure, NEVER_ERASED } from '../../chat/erasure';
@@ -19,11 +19,11 @@ import type { Checkpoints } from './checkpoints';
 export class Eraser {
   /** The last erasure that is finished here. */
   private finished = NEVER_ERASED;
-  /** Each server has erased all that was deleted up to this position, as far as is known here. */
+  /** For each server, the position up to which it is known to have erased all deleted content. */
   private readonly positions = new Map<number, number>();
   private isFinishing = false;
   private proposeAtMs = 0;
-  /** When to cut the log, even if a peer still needs it; undefined: no erasure waits for that. */
+  /** The deadline for truncating the log even if a peer still needs it; undefined if no erasure is waiting. */
   private cutAtMs: number | undefined;
 
   constructor(
@@ -54,7 +54,7 @@ export class Eraser {
     if (isErased && this.indexer.hasErased(finished.round)) this.onTold(parts.options.id, finished.position);
   }
 
-  /** The leader waits for its own last erasure. So erasures never come faster than a server can write them. */
+  /** On the leader, proposes `erase`. Waits until its own previous erasure is written, so that erasures cannot outpace the disk. */
   private maybePropose(nowMs: number): void {
     const { chat, logClock, options, view, propose } = this.parts;
     const { erasePauseMs, retryMs } = options.limits.server;
@@ -65,7 +65,7 @@ export class Eraser {
     propose([encodeEntry({ type: 'erase' })]);
   }
 
-  /** Waits a little for peers that lack the last rounds. After the cut they would have to fetch a snapshot. */
+  /** Truncates the log and finishes the erasure. First waits briefly for lagging peers, which would otherwise need a snapshot. */
   private maybeFinish(erasure: LastErasure, nowMs: number): void {
     const { options, files, view, cut } = this.parts;
     if (this.isFinishing) return;
@@ -75,7 +75,7 @@ export class Eraser {
     if (committed < erasure.round || (isNeeded && nowMs < this.cutAtMs)) return;
     cut(erasure.round);
     this.isFinishing = true;
-    // With another mark, the server goes on with this erasure after a restart.
+    // An incomplete erasure stores a different marker, so that the server resumes it after a restart.
     const mark = this.checkpoints.hasUnerased ? `in part: ${markOf(erasure)}` : markOf(erasure);
     files.run(
       () => call('erase', erasure.round, mark),
@@ -89,7 +89,7 @@ export class Eraser {
   }
 }
 
-/** The time tells it from an erasure at the same round of another log. */
+/** The on-disk marker of a finished erasure. The timestamp distinguishes it from one at the same round of another log. */
 function markOf({ round, steady }: LastErasure): string {
   return `${round} ${steady}\n`;
 }

@@ -1,8 +1,8 @@
 /**
- * Runs work on the files of the store (store/journal/work.ts): the shell does each task and passes the result to `onResult`.
+ * Drives work on the store's files (store/journal/work.ts): emits each task as an effect, and resumes the work in `onResult`.
  *
- * Work that needs a damaged file waits until a peer has sent the file again, and then starts from the beginning. If no peer
- * has it, the work gets the error.
+ * Work that needs a damaged file waits until a peer has sent the file again, and then restarts from the beginning. If no peer has
+ * the file, the work gets the error.
  */
 import { isDamagedFile, type StorageError } from '../../store/journal/storage';
 import type { FileTask, Work } from '../../store/journal/work';
@@ -14,7 +14,7 @@ type Restart = () => void;
 
 interface Held {
   readonly restart: Restart;
-  /** Whether the work is the server's own, and not for a client. */
+  /** Whether this is the server's background work, rather than a read for a client. */
   readonly isOwn: boolean;
 }
 
@@ -26,13 +26,13 @@ interface Running {
 
 export class FileWork {
   private readonly running = new Map<number, Running>();
-  /** What waits for a damaged file, by the name of the file. */
+  /** The work that is blocked on each damaged file, by file name. */
   private readonly held = new Map<string, readonly Held[]>();
-  /** Damaged files that nobody has. */
+  /** Damaged files that no peer can supply. */
   private readonly lost = new Set<string>();
   private readonly queue: Restart[] = [];
   private readings = 0;
-  /** Readings that run or wait, for their turn or for a file. */
+  /** The number of reads that are running, queued, or blocked on a damaged file. */
   private unfinished = 0;
   private lastTask = 0;
 
@@ -44,11 +44,11 @@ export class FileWork {
   ) {}
 
   /**
-   * Reads something for a client. Only a few readings run at a time, because each keeps a page or more in memory.
-   * @param begin is called again if a file was damaged. By then the server may have another chat and history
+   * Runs a read for a client. Only a few reads run concurrently, because each keeps a page or more in memory.
+   * @param begin creates the work; called again after a damaged file, when the chat state and history may have been replaced
    * @param then gets the result and the number of bytes read; it may be called before this returns
    * @param refuse is called instead if a file is lost
-   * @returns false if too many readings wait already; then this one is ignored, and the caller has to ask again
+   * @returns false if too many reads are waiting; this one is then dropped, and the caller has to retry
    */
   read<Result>(begin: () => Work<Result>, then: (result: Result, bytes: number) => void, refuse: () => void): boolean {
     const { readings, readingsAtOnce } = this.limits;
@@ -80,7 +80,7 @@ export class FileWork {
     return true;
   }
 
-  /** Does work of the server's own, at once. The result is undefined if a file is lost. */
+  /** Starts background work at once, bypassing the read queue. The result is undefined if a file is lost. */
   run<Result>(begin: () => Work<Result>, then: (result: Result | undefined) => void): void {
     const start = () =>
       this.carry(
@@ -105,12 +105,12 @@ export class FileWork {
     );
   }
 
-  /** Whether work of the server's own waits for a damaged file. */
+  /** Whether any background work is blocked on a damaged file. */
   get isOwnWorkHeld(): boolean {
     return [...this.held.values()].flat().some(({ isOwn }) => isOwn);
   }
 
-  /** The result of a task that a `files` effect asked for. */
+  /** Resumes the work that emitted the `files` effect `id`, with the task's result. */
   onResult(id: number, result: unknown): void {
     this.take(id)?.next(result);
   }
@@ -129,7 +129,7 @@ export class FileWork {
     this.restart(file);
   }
 
-  /** Nobody has the file. Work that waited for it goes on without. @returns whether that is new */
+  /** Marks a file as unrecoverable and restarts the blocked work, which then gets the error. @returns false if already marked */
   onLost(file: string): boolean {
     const isNew = !this.lost.has(file);
     this.lost.add(file);
@@ -137,7 +137,7 @@ export class FileWork {
     return isNew;
   }
 
-  /** The server's own work that waits for a damaged file starts again. It may get further than before, and wait there. */
+  /** Restarts the background work that is blocked on a damaged file. It may make more progress before it blocks again. */
   restartOwn(): void {
     for (const [file, all] of [...this.held]) {
       const own = all.filter(({ isOwn }) => isOwn);

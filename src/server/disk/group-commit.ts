@@ -1,6 +1,6 @@
 /**
- * Collects writes while the disk is busy, and then writes them all at once, so that they share the cost of one sync.
- * Writes become durable in the order in which they were added. What waits for them follows in the same order.
+ * Group commit: batches writes while the disk is busy, so that they share one sync.
+ * Writes become durable in the order in which they were added, and the effects that wait for them run in the same order.
  */
 import type { DurableWrite, Effect } from '../../paxos/effects';
 import { type Storage, StorageError, valueBytesOf } from '../../store/journal/storage';
@@ -21,8 +21,8 @@ export class GroupCommit {
   private failed = false;
 
   /**
-   * @param onDurable gets what waited for a write, once that is durable
-   * @param onFailure the disk failed; from now on the server may only repeat what was durable before
+   * @param onDurable called once a write is durable, with the effects that waited for it
+   * @param onFailure called if the disk fails; from then on the server must not act on anything that was not durable before
    */
   constructor(
     private readonly storage: Pick<Storage, 'write'>,
@@ -36,7 +36,7 @@ export class GroupCommit {
     const bytes = valueBytesOf(write);
     this.waiting.push({ write, bytes, then });
     this.bytes += bytes;
-    // A slow disk gets larger writes and keeps up. A stuck one would fill the memory while the other servers go on.
+    // A slow disk keeps up through larger batches. With a stuck disk the queue would exhaust memory, so fail instead.
     if (this.bytes > this.limits.waitingBytes) this.fail(stuck(this.bytes));
     else if (!this.writing) this.written = this.writeAll();
   }

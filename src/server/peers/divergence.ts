@@ -1,19 +1,19 @@
 /**
- * Compares the states of the servers while they run. All servers should have the same state after each round. If one differs,
- * its disk was put back to an older copy or damaged, or there is a bug.
+ * Detects divergence between running servers. All servers should have the same state after each round. If one differs, its disk
+ * was rolled back or damaged, or there is a bug.
  *
  * every second   StateDigest(round, digest, values, since, equal) ─▶ everybody
  *
- * A server that differs from a majority stops and gets everything again. If no majority agrees, nobody knows who is right: all
- * continue, and report the difference.
+ * A server that differs from a majority stops and fetches all data again. If no majority agrees, the correct state is unknown:
+ * all servers continue, and report the difference.
  *
- * Each digest covers those of all earlier states. So two servers that are equal at one round were equal at all rounds before,
- * and two that differ stay different.
+ * The state digest is chained over all earlier states. So two servers that are equal at one round were equal at all rounds
+ * before, and two that differ stay different.
  *
- * That digest stays for good, so it has no texts. These are compared by a second one, of the values of the rounds. It is only in
- * memory, and begins anew at each checkpoint, from where on the hashes of volumes guard the texts (ADR 13).
+ * The state digest is permanent, so it excludes message texts, which can be erased. A second digest, over the rounds' values,
+ * covers those. It is kept only in memory and resets at each checkpoint, after which segment hashes protect the texts (ADR 13).
  *
- * Nothing is compared during an upgrade from 0.2.0, which words refusals differently. The first digest after it covers the whole state.
+ * Nothing is compared during an upgrade from 0.2.0, which words refusals differently. The next digest covers the whole state.
  */
 
 import { Digest } from '../../chat/digest';
@@ -32,7 +32,7 @@ type Digests = Pick<StateDigest, 'round' | 'digest' | 'values' | 'since'>;
 export class Divergence {
   /** The digests before each of the latest rounds. Those of round r are at index r modulo KEPT_ROUNDS. */
   private readonly digests: Digests[] = [];
-  /** Of the values since the last checkpoint. */
+  /** The running digest of the rounds' values since the last checkpoint. */
   private values = new Digest();
   /** Digests of peers that are ahead of this server, to be compared when it gets there. */
   private readonly waiting = new Map<ServerId, StateDigest>();
@@ -44,7 +44,7 @@ export class Divergence {
 
   constructor(private readonly parts: ServerParts) {}
 
-  /** A round was applied. @param since the round of the last checkpoint before it */
+  /** Records the digests after a round was applied. @param since the round of the last checkpoint before it */
   onApplied(applied: Round, value: Uint8Array, since: Round): void {
     if (applied === since) this.values = new Digest();
     const values = this.values.bytes(value).hex();
@@ -69,14 +69,14 @@ export class Divergence {
     this.tellDueMs = nowMs + TELL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
     const { chain, isLegacy } = this.parts.chat;
-    // A server that has just begun from a snapshot has seen no values. No server has a digest of round 0 to compare with.
+    // Just after loading a snapshot there is no digest of values. Legacy state is sent as round 0, which no peer compares.
     const own = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
     const erased = this.parts.erasedOn(this.parts.options.id);
     const freeBytes = this.parts.freeBytes();
     this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...own, equal, erased, freeBytes } });
   }
 
-  /** Forgets all other servers. */
+  /** Discards the comparison state of servers that are not in `peers`. */
   setPeers(peers: readonly ServerId[]): void {
     for (const known of [this.waiting, this.equalAt, this.differsAt]) {
       for (const id of known.keys()) if (!peers.includes(id)) known.delete(id);

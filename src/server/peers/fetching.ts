@@ -1,35 +1,35 @@
 /**
- * Fetches files from peers. Each file comes from one peer, piece by piece, so that it is clear whose copy was wrong if
- * the hash is. Several files come at the same time from different peers.
+ * Fetches files from peers. Each file comes from a single peer, chunk by chunk, so that a hash mismatch identifies whose copy is
+ * bad. Several files are fetched concurrently from different peers.
  */
 
 import type { FileInfo, FilePiece } from '../../protocol/wire/peer';
 import { call } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 
-/** A peer that did not answer is asked again after this many question timeouts. */
+/** Backoff for a peer that did not respond, in request timeouts. */
 const SILENCE_TIMEOUTS = 6;
-/** Another peer has to begin with the file again. So that only happens if nothing came for this many question timeouts. */
+/** A stalled transfer moves to another peer only after this many request timeouts, because it then restarts from the beginning. */
 const PATIENCE_TIMEOUTS = 6;
-/** A file can get damaged on its way. A peer's own copy counts as damaged once it has arrived wrong this often. */
+/** A file can be corrupted in transit, so a peer's copy counts as damaged only after this many hash mismatches. */
 const MOST_WRONG_COPIES = 4;
 
-/** A file that is on its way. */
+/** The download of one file. */
 interface Transfer {
   readonly file: FileInfo;
-  /** The peer that sends it; 0: none yet. */
+  /** The peer that sends the file; 0 if none is chosen yet. */
   peer: number;
-  /** All bytes below have arrived. */
+  /** The number of bytes received so far. */
   offset: number;
-  /** When the last piece came, on the monotonic clock. */
+  /** When the last chunk arrived, on the monotonic clock. */
   progressAtMs: number;
-  /** When the last question was asked, on the monotonic clock; undefined: no question is open. */
+  /** When the outstanding request was sent, on the monotonic clock; undefined if there is none. */
   askedAtMs: number | undefined;
-  /** Pieces that are being written. */
+  /** The number of chunk writes or hash checks in progress. */
   writing: number;
   /** Peers that do not have the file, or have a wrong copy. */
   readonly without: Set<number>;
-  /** The sender of each copy that arrived wrong. */
+  /** The sender of each copy that failed the hash check. A peer may appear more than once. */
   readonly wrong: number[];
   /** Peers that did not answer. */
   readonly silent: Set<number>;
@@ -48,9 +48,9 @@ export class Fetching {
   private refused = 0;
 
   /**
-   * @param sources the peers, which others may ask as well
-   * @param onFetched the file is here, and is what its name says
-   * @param onGone no peer sends the file; `isCertain`: all of them said that they do not have it
+   * @param sources the peers and their backoff state, shared with other requesters
+   * @param onFetched called when the file is stored and matches the hash in its name
+   * @param onGone called when no peer supplies the file; `isCertain` if all of them replied that they do not have it
    */
   constructor(
     private readonly parts: ServerParts,
@@ -59,7 +59,7 @@ export class Fetching {
     private readonly onGone: (file: FileInfo, isCertain: boolean) => void,
   ) {}
 
-  /** The share of the wanted bytes that are here, 0 to 1. */
+  /** The fraction of the wanted bytes that have arrived, 0 to 1. */
   get share(): number {
     const arrived = this.transfers.reduce((sum, { offset }) => sum + offset, this.fetchedBytes);
     return this.wantedBytes === 0 ? 0 : arrived / this.wantedBytes;
@@ -75,7 +75,7 @@ export class Fetching {
     this.start();
   }
 
-  /** Forgets all files. */
+  /** Cancels all queued and running transfers. */
   stop(): void {
     this.waiting.length = 0;
     this.transfers = [];
@@ -84,7 +84,7 @@ export class Fetching {
   }
 
   onPiece(from: number, { name, offset, bytes, waitMs }: FilePiece): void {
-    // This may be a late answer to an earlier question.
+    // Ignore late responses to earlier requests.
     const transfer = this.transfers.find(({ peer, file }) => peer === from && file.name === name);
     if (transfer?.askedAtMs === undefined || transfer.offset !== offset) return;
     transfer.askedAtMs = undefined;
@@ -97,7 +97,7 @@ export class Fetching {
       transfer.offset += bytes.length;
       transfer.progressAtMs = this.nowMs();
       transfer.writing += 1;
-      // Peers go on while this piece is written.
+      // Request the next chunks while this one is written.
       this.start();
       this.ask();
       this.parts.files.run(
@@ -126,7 +126,7 @@ export class Fetching {
     this.ask();
   }
 
-  /** As many files are on their way at the same time as there are peers. A file may be here from before. */
+  /** Starts queued transfers, up to one per peer. Each first checks whether its file is already on disk. */
   private start(): void {
     while (this.transfers.filter(isOnItsWay).length < this.sources.count) {
       const file = this.waiting.shift();
@@ -147,7 +147,7 @@ export class Fetching {
     }
   }
 
-  /** Finishes if the file is complete. @param otherwise is called if it is not */
+  /** Ends the transfer if the file on disk is complete and matches its hash. Calls `otherwise` if not. */
   private check(transfer: Transfer, otherwise: () => void): void {
     this.parts.files.run(
       () => call('complete', transfer.file),
@@ -175,7 +175,7 @@ export class Fetching {
     });
   }
 
-  /** This peer does not have the file, or a damaged copy. */
+  /** Gives up on the transfer's current peer, which lacks the file or has a damaged copy. */
   private leave(transfer: Transfer): void {
     transfer.without.add(transfer.peer);
     this.restart(transfer);
@@ -189,7 +189,7 @@ export class Fetching {
     this.onGone(file, without.size === this.sources.count);
   }
 
-  /** A peer was silent or busy. */
+  /** Handles a timeout or a busy reply. Releases the peer if it has sent nothing yet, or the transfer has stalled for too long. */
   private onNothing(transfer: Transfer): void {
     const isStuck = transfer.progressAtMs <= this.nowMs() - this.timeouts(PATIENCE_TIMEOUTS);
     if (transfer.offset === 0 || isStuck) this.restart(transfer);
@@ -206,14 +206,14 @@ export class Fetching {
     this.start();
   }
 
-  /** Asks for the next piece of each file, if its peer is free. */
+  /** Requests the next chunk of each file whose peer is not in backoff. */
   private ask(): void {
     const nowMs = this.nowMs();
     for (const transfer of this.transfers) {
       const { file, offset, askedAtMs, writing, without, wrong, silent } = transfer;
       if (askedAtMs !== undefined || !isOnItsWay(transfer)) continue;
       if (transfer.peer === 0) {
-        // Pieces of another peer must not be written over those of the next one.
+        // Wait for the previous peer's chunks to be written, or they could overwrite those of the next peer.
         if (writing > 0) continue;
         const others = this.transfers.filter(isOnItsWay).map(({ peer }) => peer);
         const hasUntried = new Set([...without, ...wrong, ...silent]).size < this.sources.count;
@@ -230,15 +230,15 @@ export class Fetching {
     return this.parts.options.clock.monotonicMs();
   }
 
-  /** Milliseconds. */
+  /** The duration of `count` request timeouts, in milliseconds. */
   private timeouts(count: number): number {
     return count * this.parts.options.limits.paxos.questionTimeoutMs;
   }
 }
 
-/** Chooses the peer to ask next. Each gets a pause after it answered, and a longer one after it did not. */
+/** Chooses the peer for the next request. A peer gets a short backoff after a response, and a longer one after a timeout. */
 export class Sources {
-  /** When each may be asked again, on the monotonic clock. Whoever was asked longest ago comes first. */
+  /** When each peer's backoff ends, on the monotonic clock. Ordered with the least recently used peer first. */
   private freeAtMs = new Map<number, number>();
 
   constructor(peers: readonly number[]) {
@@ -254,7 +254,7 @@ export class Sources {
     return this.freeAtMs.size;
   }
 
-  /** The free peer that was asked longest ago. @param busy peers that are not to be asked */
+  /** The least recently used peer that is not in backoff. @param busy peers to exclude */
   next(nowMs: number, busy: readonly number[]): number | undefined {
     for (const peer of this.freeAtMs.keys()) if (this.isFree(peer, nowMs) && !busy.includes(peer)) return peer;
     return undefined;
@@ -264,7 +264,7 @@ export class Sources {
     return (this.freeAtMs.get(peer) ?? 0) <= nowMs;
   }
 
-  /** Does not ask this peer for `ms` milliseconds. */
+  /** Puts the peer in backoff for `ms` milliseconds. */
   rest(peer: number, nowMs: number, ms: number): void {
     if (this.freeAtMs.delete(peer)) this.freeAtMs.set(peer, nowMs + ms);
   }

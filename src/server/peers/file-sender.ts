@@ -1,8 +1,8 @@
 /**
- * Sends files of the store to peers that lack them, one piece for each question. It keeps no state about them.
+ * Serves the store's files to peers that lack them, one chunk per request. It keeps no per-peer state.
  *
- * These peers get only a share of this server's time, however much they ask for. While people post, pieces are smaller
- * and there are pauses between them.
+ * These peers get only a fixed share of this server's time, however much they request. While people are posting, chunks are
+ * smaller and there are pauses between them.
  */
 import type { QuestionId } from '../../paxos/effects';
 import type { FetchPiece } from '../../protocol/wire/peer';
@@ -12,15 +12,15 @@ import type { ServerParts } from '../parts';
 import type { Restoring } from './restoring';
 
 const NOTHING = new Uint8Array(0);
-/** How long a peer has to wait if its piece is not ready, milliseconds. */
+/** The retry delay sent to a peer when this server cannot read its chunk yet, milliseconds. */
 const BUSY_MS = 50;
 
 export class FileSender {
-  /** Whether a piece is being read. */
+  /** Whether a chunk is being read. */
   private reading = false;
-  /** No other piece is read before this time, on the monotonic clock. */
+  /** No further chunk is read before this time, on the monotonic clock. */
   private freeAtMs = 0;
-  /** The chat's position when the last piece was read. */
+  /** The chat's position when the last chunk was read. */
   private position = 0;
 
   constructor(
@@ -35,7 +35,7 @@ export class FileSender {
     this.parts.send({ type: 'reply', to: from, question, message: { type: 'LatestSnapshot', ...message } });
   }
 
-  /** Answers at once, even if only to say that it is too early. The peer's other questions wait behind this one. */
+  /** Replies without waiting, if need be with only a retry delay, because the peer's other requests queue behind this one. */
   onFetchPiece(from: number, { name, offset }: FetchPiece, question: QuestionId): void {
     const tell = (bytes: Uint8Array, waitMs: number) => {
       const message = { type: 'FilePiece', name, offset, bytes, waitMs } as const;
@@ -49,7 +49,7 @@ export class FileSender {
       this.parts.options.limits.server;
     const startedAtMs = this.nowMs();
     const said = this.parts.chat.position - this.position;
-    // If people post very much, that does not count: the peer has to get more than they post, or it would never finish.
+    // Do not throttle under very heavy posting: the peer must receive data faster than it is posted, or it never catches up.
     const isBusy = said > 0 && said <= restorePauseEvents;
     this.position = this.parts.chat.position;
     this.reading = true;
@@ -62,13 +62,13 @@ export class FileSender {
         const nowMs = this.nowMs();
         const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;
         this.freeAtMs = Math.max(sharedMs, isBusy ? nowMs + restorePauseMs : 0);
-        // If the file is damaged or too short here, the peer must not wait for it.
+        // An empty reply with no retry delay tells the peer to give up on this server's copy, which is damaged or too short.
         tell(bytes ?? NOTHING, bytes?.length ? this.restMs() : 0);
       },
     );
   }
 
-  /** How long to read nothing, so that peers do not get more than their share. */
+  /** Milliseconds until the next chunk may be read without exceeding `restoreShare`. */
   private restMs(): number {
     return Math.max(0, Math.ceil(this.freeAtMs - this.nowMs()));
   }

@@ -1,13 +1,13 @@
 /**
- * Restored servers give their log its birth id, at their first start (ADR 27). Paxos stands still until then.
+ * Servers restored from a backup agree on a new log ID at their first start (ADR 27). Paxos is paused until then.
  *
- *   Unborn(disk) ─▶ everybody       this folder was restored, and this is its random name
- *   the lowest of a majority        commits the first round by itself: the birth, with the names of these folders
+ *   Unborn(disk) ─▶ everybody       announces that this data folder was restored, with the folder's random name
+ *   the lowest ID of a majority     commits the first round by itself: the log ID, with the names of these folders
  *   RequestValue ─▶ Values          a server that finds the name of its folder there commits the round, too
  *
- * A server that comes later joins the log that a majority has (peer-logs.ts).
+ * A server that starts later joins the log that a majority has (peer-logs.ts).
  *
- * Always holds: a folder joins one log, and votes only after that is durable. So at most one log gets a majority, even if two are
+ * Invariant: a folder joins one log, and votes only after that is durable. So at most one log gets a majority, even if two are
  * founded at once. The names are random, so no log of an earlier restore names a folder of this one.
  */
 
@@ -18,13 +18,13 @@ import { decodeBatch, encodeBatch, encodeEntry } from '../../protocol/wire/batch
 import type { ServerParts } from '../parts';
 import type { PeerLogs } from './peer-logs';
 
-/** A server that still waits after so long says for what, milliseconds. */
+/** A server that is still waiting after this long logs the reason, milliseconds. */
 const WAITING_MS = 10_000;
 
 export class Founding {
-  /** The peers that were restored from the same backup and have no log yet: the name of each folder, and when it was heard. */
+  /** Peers restored from the same backup that have joined no log yet: each one's folder name, and when it was last announced. */
   private readonly offers = new Map<number, { readonly disk: string; readonly atMs: number }>();
-  /** The folders that could found the log, and since when they are the same. */
+  /** The set of folders that could found the log, and since when that set has been unchanged. */
   private ready = { disks: '', sinceMs: 0 };
   private readonly askedAtMs = new Map<number, number>();
   private tellDueMs = 0;
@@ -41,7 +41,7 @@ export class Founding {
     private readonly commit: (value: Uint8Array) => void,
   ) {}
 
-  /** Whether Paxos has to wait for the birth. A server that is alone needs nobody, and proposes it as for an empty log. */
+  /** Whether Paxos is paused until the restored log has an ID. A single server does not wait: it proposes one as for an empty log. */
   get isWaiting(): boolean {
     return isRestored(this.parts.chat.birth) && this.parts.view().servers.length > 1;
   }
@@ -67,7 +67,7 @@ export class Founding {
     if (this.offer !== '') this.maybeFound();
   }
 
-  /** '' unless this folder is as `synod restore` left it. One that lost its data may have got the first snapshot from a peer. */
+  /** The folder name to announce; '' unless `synod restore` made this folder. A wiped server may have the same snapshot from a peer. */
   private get offer(): string {
     return this.isWaiting && this.parts.view().standing === 'starting' ? (this.disk() ?? '') : '';
   }
@@ -92,7 +92,7 @@ export class Founding {
     const founders = servers.filter((id) => id === options.id || (isFresh(id) && this.logs.isBehind(id)));
     const disks = founders.map((id) => this.offers.get(id)?.disk as string);
     if (disks.join() !== this.ready.disks) this.ready = { disks: disks.join(), sinceMs: nowMs };
-    // Servers that start together get the time to hear of each other, so that only one of them founds a log.
+    // Wait until the set is stable, so that servers that start together discover each other and only one founds a log.
     const isSettled = nowMs - this.ready.sinceMs >= 2 * questionTimeoutMs;
     if (founders[0] !== options.id || 2 * founders.length <= servers.length || !isSettled) return;
     const id = chat.birth + new Digest().row(disks).hex();

@@ -1,14 +1,14 @@
 /**
- * Leads a change of members from outside: says, from the reports of all servers, what is to be done next. `synod members` and the
- * simulator ask again and again. No server keeps a change that is under way, so it can be given up or resumed at any time.
+ * Coordinates a membership change from outside the cluster: derives the next step from the reports of all servers. `synod
+ * members` and the simulator poll it. No server stores a change in progress, so it can be abandoned or resumed at any time.
  *
- *   the newcomers catch up ─▶ all future members are connected and have a ticket ─▶ propose ─▶ all of them vote
+ *   the new servers catch up ─▶ all future members are connected and have a ticket ─▶ propose ─▶ all of them vote
  */
 import { areOtherLogs } from '../../chat/log-id';
 import type { Change } from '../../paxos/members';
 import type { MemberReport } from '../../protocol/wire/peer';
 
-/** A single server could not tell an older copy of its disk from the present one. */
+/** The allowed cluster sizes after a change. 1 is excluded: a single server cannot detect that its disk was rolled back. */
 const SIZES = [3, 5, 7];
 
 export type NextStep =
@@ -17,11 +17,11 @@ export type NextStep =
   | { readonly type: 'wait'; readonly reasons: readonly string[] }
   /** Send the change to this server. */
   | { readonly type: 'propose'; readonly to: number; readonly change: Change }
-  /** The members have a leader, and need the others no more. */
+  /** The change is complete: the new members have a leader, and the removed servers are no longer needed. */
   | { readonly type: 'done'; readonly generation: number; readonly members: readonly number[] };
 
 export class ChangeOfMembers {
-  /** How far the log was at the last call. A server that has this much keeps up. */
+  /** The number of committed rounds at the previous poll. A server that has reached it counts as caught up. */
   private goal = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -68,7 +68,7 @@ export class ChangeOfMembers {
     return [...new Set([...members, ...this.add])].filter((id) => !this.remove.includes(id)).sort((a, b) => a - b);
   }
 
-  /** Only newcomers leave. That must not wait for the dead member whom they were to replace. */
+  /** Whether the change only removes servers that never became members. It must not wait for the dead member they were to replace. */
   private givesUp({ used }: MemberReport): boolean {
     return this.add.length === 0 && !this.remove.some((id) => used.includes(id));
   }
@@ -85,7 +85,7 @@ export class ChangeOfMembers {
     return `the cluster would have ${length} members, allowed: ${SIZES.join(', ')}; add or remove two at once, or replace one`;
   }
 
-  /** What a future member lacks; undefined: nothing. */
+  /** Why a future member is not ready yet; undefined if it is ready. */
   private lackOf(report: MemberReport | undefined, leader: MemberReport): string | undefined {
     if (!report) return 'does not answer';
     if (report.speaks < leader.version) return `speaks only protocol version ${report.speaks}; upgrade it`;
@@ -101,7 +101,7 @@ export class ChangeOfMembers {
   }
 }
 
-/** The report of the server that has most of the log. A newcomer's may be that of another cluster, so members come first. */
+/** The report with the most committed rounds. Members take precedence, because a new server may have another cluster's log. */
 export function latestOf(reports: readonly MemberReport[]): MemberReport | undefined {
   const sorted = reports.toSorted((a, b) => b.committed - a.committed);
   return sorted.find(({ id, members }) => members.includes(id)) ?? sorted[0];

@@ -1,6 +1,6 @@
 /**
- * A server's part in upgrades and in changes of members. The leader switches a version on once all members speak it. Each server
- * tells `synod members` how ready it is, and proposes the change that this command brings (member-change.ts).
+ * A server's part in upgrades and membership changes. The leader enables a protocol version once all members support it. Each
+ * server reports its readiness to `synod members`, and proposes the change that this command sends (member-change.ts).
  */
 import { isBorn } from '../../chat/log-id';
 import type { Change, Ticket } from '../../paxos/members';
@@ -9,20 +9,20 @@ import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import type { MemberReport } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
-/** A server that has not found the present members and gets no rounds for this long says so, milliseconds. */
+/** A server that has not joined the current members logs a warning after this long without a new round, milliseconds. */
 const LOST_MS = 10_000;
 
 export class Members {
-  /** Undefined until it is durable. */
+  /** This server's ticket, which a membership change must include; undefined until it is durable. */
   ticket: Ticket | undefined;
-  /** The newest version of each peer that has said something since its connection last closed. */
+  /** The newest protocol version of each peer that has sent a message on its current connection. */
   private readonly spokenBy = new Map<number, number>();
   private readonly linked = new Set<number>();
   private hasAskedForTicket = false;
-  /** The version for which the data folder is known to be marked. */
+  /** The protocol version that the data folder's format is known to be marked with. */
   private folderVersion = OLDEST_VERSION;
   private proposeDueMs = 0;
-  /** When `warnIfLost` last looked, and how many rounds were committed then. */
+  /** When `warnIfLost` last ran, and how many rounds were committed then. */
   private looked: { readonly atMs: number; readonly committed: number } | undefined;
   private hasWarned = false;
 
@@ -31,12 +31,12 @@ export class Members {
     private readonly issueTicket: () => void,
   ) {}
 
-  /** The newest version that this server speaks. */
+  /** The newest protocol version that this server supports. */
   get speaks(): number {
     return this.parts.options.speaks ?? PROTOCOL_VERSION;
   }
 
-  /** The version that the log has switched on. */
+  /** The protocol version that is enabled in the log. */
   get version(): number {
     return Math.max(this.parts.chat.cluster.version, OLDEST_VERSION);
   }
@@ -46,7 +46,7 @@ export class Members {
   }
 
   onLink(peer: number, state: 'up' | 'down'): void {
-    // It may come back with an older version.
+    // The peer may reconnect running an older version.
     this.spokenBy.delete(peer);
     if (state === 'up') this.linked.add(peer);
     else this.linked.delete(peer);
@@ -57,7 +57,7 @@ export class Members {
     if (isRestoring) this.looked = undefined;
     else if (!this.looked || nowMs - this.looked.atMs >= LOST_MS) this.warnIfLost(nowMs);
     if (this.version < this.speaks && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
-    // Until this server's own version is switched on, the version before it must still be able to open the folder.
+    // Raise the folder's format only once this server's version is enabled. Until then a downgrade must be able to open it.
     if (this.version >= this.speaks && this.version > this.folderVersion) {
       this.folderVersion = this.version;
       this.parts.send({ type: 'raiseFormat' });
@@ -67,7 +67,7 @@ export class Members {
     this.issueTicket();
   }
 
-  /** It may get lost. Whoever wants it asks again. */
+  /** Proposes a membership change. The proposal may be lost, so the requester has to retry. */
   propose(change: Change): void {
     if (change.generation !== this.parts.view().generation + 1) return;
     this.parts.propose([encodeEntry({ type: 'members', change })]);
@@ -94,7 +94,7 @@ export class Members {
     };
   }
 
-  /** Once the members have changed, servers with empty or older folders never begin by themselves. */
+  /** Warns if this server is stuck: after a membership change, a server with an empty or outdated folder needs the log from a peer. */
   private warnIfLost(nowMs: number): void {
     const { options, send, view } = this.parts;
     const { generation, committed } = view();

@@ -1,18 +1,18 @@
 /**
- * Which log each peer has, and so whose messages may reach Paxos (ADR 27). Rounds and ballots of two logs cannot be compared, so
- * nothing that a server of another log says counts here.
+ * Tracks which log each peer has, and so whose messages may reach Paxos (ADR 27). Rounds and ballots of two logs cannot be
+ * compared, so all messages from a server with another log are ignored.
  *
- *   this server          the peer                                 its messages
- *   has a log            has the same, or none                    count
- *   has a log            has another birth, or has forked         are declined
- *   has none             has none                                 count: they may be about to begin one
- *   has none             has one                                  count once this server has chosen that log
- *   was restored         anything                                 are declined until the log is born (founding.ts)
+ *   this server          the peer                                 the peer's messages
+ *   has a log            has the same, or none                    are accepted
+ *   has a log            has another log ID, or has forked        are declined
+ *   has none             has none                                 are accepted: the two may be about to start a log
+ *   has none             has one                                  are accepted once this server has chosen that log
+ *   was restored         anything                                 are declined until the log has an ID (founding.ts)
  *
- * A log forks if some servers are put back to older copies and go on, and then another one turns up. The birth is the same, and
- * the epochs tell (chat/epochs.ts).
+ * A log forks if some servers are rolled back to older copies and continue, and then a server with the original history returns.
+ * The log ID is then the same, so the fork is detected by the epochs (chat/epochs.ts).
  *
- * Always holds: a server gives up its log only if a majority of the members has another one.
+ * Invariant: a server gives up its log only if a majority of the members has another one.
  */
 
 import type { Tip } from '../../chat/epochs';
@@ -22,23 +22,23 @@ import type { Heartbeat } from '../../paxos/messages';
 import type { MessageOfServer } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
-/** What a peer has said of its log since its connection opened. */
+/** What a peer has reported about its log on the current connection. */
 interface Claim {
   readonly birth: string;
   isForked: boolean;
-  /** Its first heartbeat in its latest ballot. */
+  /** The latest ballot in which the peer sent a heartbeat, and when the first such heartbeat arrived. */
   led: { readonly ballot: Heartbeat['ballot']; readonly sinceMs: number } | undefined;
-  /** It has led for longer than anybody can without a majority. */
+  /** Whether the peer has been leader for longer than is possible without a majority. */
   leads: boolean;
 }
 
 export class PeerLogs {
   private readonly claims = new Map<number, Claim>();
   private peers: readonly number[];
-  /** The log that this server has chosen, while its own birth id is not complete; '': none yet. */
+  /** The ID of the log that this server has chosen to join, used until its own log ID is complete; '' if none yet. */
   private chosen = '';
 
-  /** @param onForked what this peer has said so far was about another history */
+  /** @param onForked called when a peer turns out to have a forked history, so that its earlier messages can be disregarded */
   constructor(
     private readonly parts: ServerParts,
     private readonly onForked: (peer: number) => void,
@@ -46,7 +46,7 @@ export class PeerLogs {
     this.peers = parts.options.servers.filter((id) => id !== parts.options.id);
   }
 
-  /** The birth id of the log that this server has, or is about to get. */
+  /** The ID of the log that this server has, or is about to fetch. */
   get birth(): string {
     const { birth } = this.parts.chat;
     return isBorn(birth) ? birth : this.chosen || birth;
@@ -57,7 +57,7 @@ export class PeerLogs {
     for (const id of this.claims.keys()) if (!peers.includes(id)) this.claims.delete(id);
   }
 
-  /** It may come back with another folder. */
+  /** Discards the peer's claim, because it may reconnect with a different data folder. */
   onLinkDown(peer: number): void {
     this.claims.delete(peer);
   }
@@ -70,7 +70,7 @@ export class PeerLogs {
     if (!isBorn(birth)) return;
     if (areOtherLogs(birth, this.birth)) return this.maybeLeave(birth);
     const { epochs, position } = this.parts.chat;
-    // Of two servers, at least one can tell. It tells the other.
+    // At least one of two forked servers can detect the fork from the other's tip. The other learns of it from `Declined`.
     const isForked =
       (tip && epochs.forksFrom(tip, position)) ?? (message.type === 'Declined' && message.isForked ? true : undefined);
     if (isForked && !claim.isForked) this.onForked(from);
@@ -78,7 +78,7 @@ export class PeerLogs {
     if (claim.isForked && claim.leads) this.maybeLeaveFork();
   }
 
-  /** Whether the peer is of the same log, as far as it has one. */
+  /** Whether the peer's messages are accepted: it has the same log as this server, without a fork, or no log yet. */
   admits(peer: number): boolean {
     const claim = this.claims.get(peer);
     return claim !== undefined && !claim.isForked && (claim.birth === '' || claim.birth === this.birth);
@@ -98,12 +98,12 @@ export class PeerLogs {
     return isRestored(birth) && continues(this.birth, birth);
   }
 
-  /** The peers whose log is born, and continues what this server has. */
+  /** The peers whose log has a complete ID and continues this server's log. */
   get ahead(): readonly number[] {
     return this.peersWith(({ birth }) => isBorn(birth) && continues(birth, this.birth));
   }
 
-  /** This server belongs to that log. */
+  /** Commits this server to joining the log with this ID. Only the first choice counts. */
   choose(birth: string): void {
     this.chosen ||= birth;
   }
@@ -120,7 +120,7 @@ export class PeerLogs {
     return claim;
   }
 
-  /** A leader without a majority steps down after an election timeout, also one whose machine was suspended. */
+  /** Tracks how long the peer has led. A leader without a majority steps down after an election timeout, even after a suspend. */
   private noteLeading(claim: Claim, { ballot }: Heartbeat): void {
     const { clock, limits } = this.parts.options;
     const nowMs = clock.monotonicMs();
@@ -128,18 +128,18 @@ export class PeerLogs {
     claim.leads = nowMs - claim.led.sinceMs > 2 * limits.paxos.electionTimeoutMs;
   }
 
-  /** The first peer that answers may be left over from an earlier cluster. So this waits until it is clear which log counts. */
+  /** Chooses a log to join once it is clear which one is the cluster's. The first peer to respond may be from an earlier cluster. */
   private maybeChoose(birth: string, from: number): void {
     const { chat, view } = this.parts;
     const { standing, incarnation, leader } = view();
     const having = this.peersWith((claim) => claim.birth === birth).length;
     const isOffered = isBorn(birth) && continues(birth, chat.birth);
     if (isOffered && 2 * having > this.peers.length + 1) return this.choose(birth);
-    // A restored folder has a past of its own. It gives way to nothing less than a majority.
+    // A restored folder has its own history, so it joins another log only if a majority has that log.
     if (isRestored(chat.birth) && standing === 'starting') return;
     const others = this.peersWith((claim) => claim.birth !== '' && claim.birth !== birth).length;
     const leads = from === leader || (this.claims.get(from)?.leads === true && having >= others);
-    // A voter without a birth has founded the cluster, when no peer had a log. It has only missed the first round.
+    // A voter without a log ID helped to found the cluster when no peer had a log, and has only missed the first round.
     const isFounder = chat.birth === '' && incarnation > 0 && (standing === 'voter' || standing === 'starting');
     if (isOffered && (leads || (isFounder && others === 0))) return this.choose(birth);
     const [only = '', ...more] = new Set([...this.claims.values()].map((claim) => claim.birth).filter(Boolean));

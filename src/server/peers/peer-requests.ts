@@ -1,20 +1,20 @@
 /**
- * Questions of peers that are not answered yet. A REP socket reads the next question only after it has answered, and an answer
- * may wait for a slow disk. So after a while an empty answer frees the socket. The peer asks again under the same number, and
- * gets the answer if it is ready by then.
+ * Tracks unanswered requests from peers. A REP socket reads the next request only after it has replied, and a reply may wait for
+ * a slow disk. So after a timeout an empty reply frees the socket. The peer retries with the same request number, and gets the
+ * real reply if it is ready by then.
  */
 import type { Cancel, Timers } from '../../lib/machine';
 
 type Answer = (payload: Uint8Array) => void;
 
 interface PeerQuestion {
-  /** The number that the peer gave it. The answer carries the same number. */
+  /** The request number assigned by the peer. The reply carries the same number. */
   readonly number: number;
-  /** The number that this server gave it. */
+  /** The request ID assigned by this server. */
   readonly id: number;
-  /** The socket, while it waits for this answer. */
+  /** The socket's reply callback and its timeout, while the socket is blocked on this request. */
   port: { readonly answer: Answer; readonly cancel: Cancel } | undefined;
-  /** The answer, if it was ready after the socket was freed. */
+  /** The reply, if it became ready after the socket was freed. Kept for the peer's retry. */
   late: Uint8Array | undefined;
 }
 
@@ -22,16 +22,16 @@ export const NO_ANSWER = new Uint8Array(0);
 
 export class PeerQuestions {
   private count = 0;
-  /** The latest question of each kind, by peer. A peer asks only one of each kind at a time. */
+  /** The latest request of each kind, by peer. A peer has only one request of each kind outstanding. */
   private readonly peers = new Map<number, Map<string, PeerQuestion>>();
 
   constructor(
     private readonly timers: Timers,
-    /** How long the socket waits for an answer. */
+    /** How long the socket waits for a reply before it sends an empty one. */
     private readonly portMs: number,
   ) {}
 
-  /** @returns the number to use for answering it; undefined if it was asked before and is being answered */
+  /** Registers a request. @returns the ID to reply with; undefined if it is a retry of a request that is already being handled */
   ask(from: number, kind: string, number: number, answer: Answer): number | undefined {
     const questions = this.peers.get(from) ?? new Map<string, PeerQuestion>();
     this.peers.set(from, questions);
@@ -49,7 +49,7 @@ export class PeerQuestions {
     return question.id;
   }
 
-  /** @param encode makes the answer from the number that the peer gave the question */
+  /** Sends the reply, or keeps it for the peer's retry. @param encode builds the reply from the peer's request number */
   answer(to: number, id: number, encode: (number: number) => Uint8Array): void {
     for (const [kind, question] of this.peers.get(to) ?? []) {
       if (question.id !== id) continue;
@@ -60,7 +60,7 @@ export class PeerQuestions {
     }
   }
 
-  /** The connection to this peer is new, and the peer may be a new process, too. */
+  /** Drops a peer's requests when its connection changes, because the peer may have restarted. */
   forget(peer: number): void {
     for (const question of this.peers.get(peer)?.values() ?? []) this.free(question, NO_ANSWER);
     this.peers.delete(peer);

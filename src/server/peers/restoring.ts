@@ -1,15 +1,15 @@
 /**
- * Gets files from peers that this server lacks. There are two cases:
+ * Fetches from peers the files that this server lacks. There are two cases:
  *
- * - It lost its memory, or is so far behind that its peers no longer have the rounds that it misses. Then it continues
- *   from a peer's snapshot:
+ * - The server lost its data, or is so far behind that its peers no longer have the rounds that it lacks. Then it continues from
+ *   a peer's snapshot:
  *
- *     behind ─▶ latest snapshot ─▶ all volumes in its list ─▶ latest snapshot ─▶ … until a peer still has the rounds
- *                                                                                after it ─▶ continue from there
- * - One of its own files is damaged. It gets that file again while it serves. If the peers have written it again without
- *   deleted lines, and no longer have the old one, this server takes their latest snapshot in the same way, for its list.
+ *     behind ─▶ latest snapshot ─▶ all segments in its list ─▶ latest snapshot ─▶ … until a peer still has the rounds
+ *                                                                                 after it ─▶ continue from there
+ * - One of its files is damaged. The server fetches that file again while it keeps serving. If the peers have since rewritten the
+ *   file without deleted messages, the server fetches their latest snapshot in the same way, for its list of segments.
  *
- * Files that are here already are not fetched again: their names prove that they are right.
+ * Files that are already on disk are not fetched again: the hash in a file's name verifies its content.
  */
 import { areOfOneLog } from '../../chat/log-id';
 import type { FileInfo, FilePiece, LatestSnapshot } from '../../protocol/wire/peer';
@@ -18,30 +18,30 @@ import type { Checkpoints } from '../disk/checkpoints';
 import type { ServerParts } from '../parts';
 import { Fetching, Sources } from './fetching';
 
-/** A peer without a newer snapshot is asked again after this many question timeouts. */
+/** Backoff for a peer that has no newer snapshot, in request timeouts. */
 const REST_TIMEOUTS = 6;
 
 interface Job {
-  /** The number of rounds committed here when the job began; undefined: no rounds are missing, only a volume is. */
+  /** The number of rounds committed here when the job began; undefined if the job only replaces a damaged segment. */
   readonly committed: number | undefined;
   /** Peers whose latest snapshot does not help. */
   readonly useless: Set<number>;
-  /** The peer that was asked for its latest snapshot, and when; undefined: nobody. */
+  /** The outstanding request for a peer's latest snapshot, if any. */
   asked: { readonly peer: number; readonly atMs: number } | undefined;
-  /** The snapshot whose files are being fetched, and the peer that named it. */
+  /** The snapshot whose files are being fetched, and the peer that offered it. */
   file: FileInfo | undefined;
   namedBy: number;
   snapshot: Snapshot | undefined;
-  /** The names of the volumes that are not here yet. */
+  /** The names of the snapshot's segments that have not arrived yet. */
   readonly missing: Set<string>;
 }
 
 /** A damaged file that is being fetched again. */
 interface Damage {
   readonly file: FileInfo;
-  /** When to ask the peers again, on the monotonic clock; undefined: they are being asked. */
+  /** When to retry the fetch, on the monotonic clock; undefined while a fetch is running. */
   againAtMs: number | undefined;
-  /** The peers that said that they do not have it. */
+  /** How many peers replied that they do not have the file. */
   refusedBy: 'nobody' | 'some' | 'all';
 }
 
@@ -49,7 +49,7 @@ export class Restoring {
   private job: Job | undefined;
   readonly sources: Sources;
   private readonly fetching: Fetching;
-  /** By the names of the files. */
+  /** The damaged files, by name. */
   private readonly damaged = new Map<string, Damage>();
   /** The files that the job has got so far, by name. */
   private readonly fetched = new Map<string, FileInfo>();
@@ -68,7 +68,7 @@ export class Restoring {
     );
   }
 
-  /** Whether this server lacks so much that it continues from a peer's snapshot. */
+  /** Whether this server is so far behind that it is restoring its state from a peer's snapshot. */
   get active(): boolean {
     return this.job?.committed !== undefined;
   }
@@ -79,20 +79,20 @@ export class Restoring {
     return this.job.snapshot ? Math.floor(1000 * this.fetching.share) : 0;
   }
 
-  /** A file that this server has got and does not use yet. Its sender's copy may have been damaged since. */
+  /** Looks up a file that was fetched but is not in use yet, so that peers can get it: the sender's copy may be damaged by now. */
   find(name: string): FileInfo | undefined {
     return this.fetched.get(name);
   }
 
-  /** Starts a job. This peer said that it no longer has the rounds that are missing here. */
+  /** Starts a restore from a snapshot, because `peer` no longer has the rounds that this server lacks. */
   start(peer: number): void {
-    // A server without an incarnation may not write yet.
+    // A server must not write to its data folder until it has an incarnation number.
     if (this.active || this.parts.view().standing === 'new') return;
     this.parts.send({ type: 'log', level: 'info', text: `too far behind: asks server ${peer} for a snapshot` });
     this.findSnapshot(this.begin(this.parts.view().committed), peer);
   }
 
-  /** One of this server's files is damaged or missing. */
+  /** Starts fetching a replacement for a damaged or missing file. */
   mend(file: FileInfo): void {
     if (this.damaged.has(file.name)) return;
     if (this.sources.count === 0) return this.giveUp(file.name);
@@ -107,7 +107,7 @@ export class Restoring {
     this.fetching.tick();
     if (!this.active) this.askAgain();
     if (!job) return;
-    // A peer still had what was missing.
+    // The job is obsolete if a peer supplied the missing rounds or files after all.
     const isOver = this.active ? this.parts.view().committed > (job.committed ?? 0) : this.damaged.size === 0;
     if (isOver) return this.stop();
     const { questionTimeoutMs } = this.parts.options.limits.paxos;
@@ -142,7 +142,7 @@ export class Restoring {
     return this.job;
   }
 
-  /** The server continues from the snapshot, or does not need it any more. */
+  /** Ends the job, because its snapshot is installed or no longer needed. */
   private stop(): void {
     this.job = undefined;
     this.checkpoints.keepsAll = false;
@@ -150,7 +150,7 @@ export class Restoring {
     this.forgetFiles();
   }
 
-  /** Only fetches damaged files from here on. */
+  /** Cancels the job's transfers, but continues to fetch damaged files. */
   private forgetFiles(): void {
     this.fetching.stop();
     const asked = [...this.damaged.values()].filter(({ againAtMs }) => againAtMs === undefined);
@@ -165,9 +165,9 @@ export class Restoring {
     }
   }
 
-  /** Everything is here. */
+  /** Installs the snapshot, now that it and all its segments are on disk. */
   private complete(job: Job, snapshot: Snapshot, from: number): void {
-    // The rounds before it will be here soon.
+    // When only replacing a segment, wait until this server has committed the rounds before the snapshot, which will be soon.
     if (job.committed === undefined && this.parts.view().committed < snapshot.round) return this.setAside(job, from);
     this.stop();
     this.parts.restored(snapshot);
@@ -194,13 +194,13 @@ export class Restoring {
         if ('bad' in snapshot) {
           this.parts.send({ type: 'log', level: 'warn', text: `cannot use ${file.name}: ${snapshot.bad}` });
           job.file = undefined;
-          // The peer may run another version.
+          // Back off from this peer, which may be running another version.
           return this.setAside(job, job.namedBy);
         }
         const refusals = this.active ? [] : snapshot.volumes.map(({ name }) => this.damaged.get(name)?.refusedBy);
         if (refusals.includes('all') || refusals.includes('some')) {
           job.file = undefined;
-          // A peer that was silent may have the volume. Then this snapshot helps later, and nothing is given up.
+          // The snapshot lists the unavailable segment too. If a peer was silent, it may still have that, so retry later.
           return refusals.includes('all') ? this.onUseless(job, job.namedBy) : this.setAside(job, job.namedBy);
         }
         job.snapshot = snapshot;
@@ -212,7 +212,7 @@ export class Restoring {
     );
   }
 
-  /** No peer sends this file. Peers remove files when they have newer ones. */
+  /** Handles a file that no peer supplies, typically because the peers have replaced it with a newer one. */
   private onGone(file: FileInfo, isCertain: boolean): void {
     const { job } = this;
     const damage = this.damaged.get(file.name);
@@ -226,21 +226,21 @@ export class Restoring {
 
   private onRefused(damage: Damage, isCertain: boolean): void {
     const { name } = damage.file;
-    // Without a snapshot nothing is missing: there is another one, and soon the next.
+    // Only a segment needs repair. A damaged snapshot can be dropped: there is a second one, and the next is written soon.
     if (!this.parts.history.volumes.some((volume) => volume.name === name)) return this.onMended(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
     damage.againAtMs = this.nowMs() + this.restMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }
 
-  /** Whether the snapshot is ahead of this server, or, if only a volume is missing, has another list than the one here. */
+  /** Whether the snapshot is ahead of this server or, when only replacing a segment, differs from the local one and is no older. */
   private isNews({ committed }: Job, round: number, file: FileInfo): boolean {
     if (committed !== undefined) return round > committed;
     const { latest } = this.checkpoints;
     return !latest || (round >= latest.round && file.name !== latest.file.name);
   }
 
-  /** The peer's latest snapshot does not help. */
+  /** Records that the peer's latest snapshot does not help. If no peer's does, gives up on the files that none of them has. */
   private onUseless(job: Job, peer: number): void {
     this.setAside(job, peer);
     job.useless.add(peer);
@@ -249,7 +249,7 @@ export class Restoring {
     for (const [name, { refusedBy }] of this.damaged) if (refusedBy === 'all') this.giveUp(name);
   }
 
-  /** Goes on without the file, and asks for it again now and then. */
+  /** Marks the file as lost, so that work continues without it. Fetching it is still retried periodically. */
   private giveUp(name: string): void {
     const text = `${name} is damaged or missing, and no other server has it: its lines cannot be read; run synod verify`;
     if (this.parts.files.onLost(name)) this.parts.send({ type: 'log', level: 'warn', text });
@@ -261,13 +261,13 @@ export class Restoring {
   }
 
   private findSnapshot(job: Job, peer = this.sources.next(this.nowMs(), [])): void {
-    // What is being removed might be a file that the snapshot names.
+    // Wait while unused files are being removed, because the peer's snapshot might list one of them.
     if (job.asked || peer === undefined || this.checkpoints.removing) return;
     job.asked = { peer, atMs: this.nowMs() };
     this.parts.send({ type: 'ask', to: peer, message: { type: 'FindSnapshot' } });
   }
 
-  /** Does not ask this peer for a while. */
+  /** Puts the peer in backoff. */
   private setAside(job: Job, peer: number): void {
     job.asked = undefined;
     this.sources.rest(peer, this.nowMs(), this.restMs);

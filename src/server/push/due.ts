@@ -1,4 +1,4 @@
-/** What a subscription has to get next. That follows from the state alone, so every server and every sender come to the same. */
+/** Computes the next push for a subscription. It depends only on the replicated state, so all servers and senders agree. */
 
 import { ACTIVE_MS, type Call, MOST_RETRY_MS, type Subscriber, type Subscription } from '../../chat/features/push';
 import { ReadMarkers } from '../../chat/features/read-markers';
@@ -11,7 +11,7 @@ import { mayRead } from '../../chat/visibility';
 import type { EndedCall } from '../../protocol/wire/pushes';
 import { levelOf, mayBePushed } from './recipients';
 
-/** Whoever is still at a screen so long after a line that was not pushed knows of it. */
+/** A person who is still active this long after an unpushed message is assumed to have seen it, and gets no push. */
 const KNOWN_MS = 10 * 60_000;
 
 export type Due =
@@ -19,7 +19,7 @@ export type Due =
   | { readonly type: 'ended'; readonly calls: readonly EndedCall[] }
   | { readonly type: 'later'; readonly afterMs: number };
 
-/** @param time the log's @returns undefined: nothing, until the state changes */
+/** @param time the log's wall time @returns undefined if nothing is due until the state changes */
 export function dueOf(
   chat: ChatState,
   subscriber: Subscriber,
@@ -46,7 +46,7 @@ export function endedCall(chat: ChatState, { person }: Subscriber, call: Call, w
   return { room: name, conversation, index, position, time, why };
 }
 
-/** Whether the person may no longer read the line, or does not want to hear of its room. */
+/** Whether a notification no longer applies, because the person cannot read its message any more or has muted the room. */
 export function isLost(chat: ChatState, key: PersonKey, call: Call): boolean {
   const person = chat.people.get(key) as Person;
   return !mayBePushed(chat, person, call) || levelOf(person, call.room) === 'muted';
@@ -57,7 +57,7 @@ function activeMs(chat: ChatState, { active }: Subscriber, time: number): number
   return active.on && chat.sessions.get(active.session)?.online ? leftOf(active.at + ACTIVE_MS - time, ACTIVE_MS) : 0;
 }
 
-/** More than twice the longest wait means that the clocks were put back. */
+/** Clamps a remaining wait at 0. A wait above twice its maximum means that the clocks were set back, and counts as over. */
 function leftOf(ms: number, mostMs: number): number {
   return ms > 2 * mostMs ? 0 : Math.max(0, Math.ceil(ms));
 }
@@ -70,12 +70,12 @@ function whyOver(
 ): EndedCall['why'] | undefined {
   const { room, index, time, isShown, isDeleted } = call;
   const isGone = isLost(chat, key, call);
-  // An idle window and most IRC clients move the read marker by themselves.
+  // The read marker counts only if the person was active after the message: idle windows and most IRC clients advance it too.
   const markers = chat.table(ReadMarkers).of(key);
   const isRead = active.at >= time && markers.some((one) => one.room === room && one.index >= index);
   if (!isShown) return isDeleted || isGone || isRead || active.at > time + KNOWN_MS ? 'quietly' : undefined;
   if (isDeleted) return 'deleted';
-  // A page closes its own notifications.
+  // The web app closes its own notifications, so the device on which the message was read needs no push.
   if (isRead) return form === 'page' && device === active.device ? 'quietly' : 'read';
   return isGone ? 'other' : undefined;
 }

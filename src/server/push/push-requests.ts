@@ -1,6 +1,6 @@
 /**
- * Serves the gateways that may send pushes, and puts into the log when subscribers are active (ADR 46). Nothing here has a timer: a gateway is
- * told when a round may have changed its answer.
+ * Serves the gateways that may send push notifications, and records subscribers' activity in the log (ADR 46). There are no
+ * timers here: a gateway is sent `pushes-due` when a round may have changed the result of its query.
  */
 import { type Applied, type EventRun, eventsOf, runOf } from '../../chat/events';
 import {
@@ -34,20 +34,20 @@ import type { ServerParts } from '../parts';
 import { type Due, dueOf, endedCall, isLost } from './due';
 import { calledRanges, findCalls } from './recipients';
 
-/** The most pushes in one answer. */
+/** The maximum number of pushes in one response. */
 const MOST_PUSHES = 32;
-/** How much of a line goes to the sender, in UTF-16 units. */
+/** A message's text is truncated to this many UTF-16 units before it goes to the sending gateway. */
 const LINE_UNITS = 1000;
-/** How often one client's activity may go into the log. */
+/** Rate limit for one client's `active` entries in the log. */
 const ACTIVE_PER_SECOND = 1;
 const ACTIVE_AT_ONCE = 4;
 
 interface Gateway {
-  /** Who sent at its last question, and whether there were subscriptions. */
+  /** The value of `situation()` at the gateway's last query: the sending session, and whether there were subscriptions. */
   known: string;
-  /** Whether it has asked since it was last told to. */
+  /** Whether the gateway has queried since it was last sent `pushes-due`. */
   isWaiting: boolean;
-  /** The people who may have a push due; undefined while it is not the sender. One leaves it only when they have none. */
+  /** The people who may have a push due, each kept until they have none; undefined unless this gateway is the sender. */
   people: Set<PersonKey> | undefined;
 }
 
@@ -57,7 +57,7 @@ interface Chosen {
   readonly due: Exclude<Due, { readonly type: 'later' }>;
 }
 
-/** What was read for an answer. */
+/** The data read from the store for one response to a gateway. */
 export interface PushWork {
   readonly missed: Missed;
   readonly chosen: readonly (Chosen & { readonly line: EventRun | undefined })[];
@@ -71,7 +71,7 @@ export class PushRequests {
 
   constructor(private readonly parts: ServerParts) {}
 
-  /** The log gets it only if it has subscriptions of this person, and only if it can change what they get. */
+  /** Proposes a client's change of activity, but only if the person has subscriptions and the change can affect their pushes. */
   onActive(client: AttachedClient, on: boolean): void {
     const { chat, logClock, options, propose } = this.parts;
     const { active, subscriptions } = chat.table(Pushes).of(client.person) ?? {};
@@ -131,7 +131,7 @@ export class PushRequests {
     return { missed, chosen: withLines, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };
   }
 
-  /** @param shown leaves out what was deleted @returns the answer, and how many items were looked at for it */
+  /** Builds the response to a gateway, and counts the items scanned for it. @param shown filters out deleted content */
   answer(
     client: AttachedClient,
     id: number,
@@ -164,7 +164,7 @@ export class PushRequests {
     return `${presentSender(chat)} ${chat.table(Pushes).size > 0}`;
   }
 
-  /** While a line was read from the disk, its receiver may have lost the room, or the device. */
+  /** Rechecks a chosen push: during the disk read, its recipient may have lost access to the room, or the subscription. */
   private stillHolds({ subscriber: { person }, subscription, due }: Chosen): boolean {
     const { chat } = this.parts;
     const subscriber = chat.table(Pushes).of(person);
@@ -173,8 +173,8 @@ export class PushRequests {
   }
 
   /**
-   * Whoever gets a push goes to the end of the line. Pushes to subscriptions that have ended count for their person until they are
-   * done, or one who subscribes again and again could take up the whole sender.
+   * Chooses the next pushes, round robin among people. A push in flight to an ended subscription still counts against its
+   * person's limit. Otherwise somebody who resubscribes repeatedly could take up the sender's whole capacity.
    */
   private choose(people: Set<PersonKey>, busy: Busy): { chosen: readonly Chosen[]; againMs: number } {
     const { chat, logClock } = this.parts;
@@ -185,7 +185,7 @@ export class PushRequests {
     for (const person of busy.values()) underWay.set(person, (underWay.get(person) ?? 0) + 1);
     let againMs = Number.POSITIVE_INFINITY;
     for (const person of [...people]) {
-      // A sender that has no room asks again when a push is done.
+      // A sender at capacity needs no retry delay: it queries again when a push completes.
       if (chosen.length >= most) return { chosen: chosen.slice(0, most), againMs: most > 0 ? 0 : againMs };
       const subscriber = chat.table(Pushes).of(person);
       let free = MAX_SUBSCRIPTIONS_OF_ONE - (underWay.get(chat.people.get(person)?.number) ?? 0);

@@ -1,4 +1,4 @@
-/** Which new lines call for which subscriptions. It is the rule of `calls` in client/text/relevance.ts, for many people at once. */
+/** Finds the subscriptions to notify of new messages. It applies the rule of client/text/relevance.ts to many people at once. */
 import type { ChatEvent } from '../../chat/events';
 import { MAX_CALLED, MAX_CALLS, Pushes, type Subscription } from '../../chat/features/push';
 import { isPostedLine } from '../../chat/kinds';
@@ -13,9 +13,9 @@ import { addTo } from '../../lib/multimap';
 import type { PushesAnswer } from '../../protocol/wire/pushes';
 import type { Interval, Missed } from '../../store/history/reading';
 
-/** Older lines call nobody. They are only found if no gateway has run since. */
+/** Messages older than this notify nobody. They only come up if no gateway has run since they were posted. */
 const OLDEST_MS = 24 * 60 * 60_000;
-/** One answer ends with the line by which so many subscriptions, and characters of texts, were looked at. */
+/** Bounds the work for one response: scanning stops at the message that reaches this many subscribers, or UTF-16 units of text. */
 const MOST_LOOKED_AT = 4096;
 const MOST_UNITS = 128 * 1024;
 
@@ -24,7 +24,7 @@ type NewCall = PushesAnswer['calls'][number];
 interface Listener {
   readonly person: Person;
   readonly level: Level;
-  /** The words of their nick: mostly one. */
+  /** The words of the person's nick, usually just one. */
   readonly words: readonly string[];
   readonly subscriptions: readonly Subscription[];
 }
@@ -33,7 +33,7 @@ interface Listener {
 interface Audience {
   readonly everybody: readonly Listener[];
   readonly ofAllLines: readonly Listener[];
-  /** The others, by the first word of their nick. */
+  /** The subscribers who want only mentions, by the first word of their nick. */
   readonly byWord: ReadonlyMap<string, ReadonlySet<Listener>>;
 }
 
@@ -51,7 +51,7 @@ export function mayBePushed(
   return isIn && position > chat.floorOf(room) && mayRead(chat, person.key, room);
 }
 
-/** What has to be read of the history: the rooms with subscribers in which something has happened after a position. */
+/** The history ranges to scan for notifications: rooms that have a subscriber, and events after position `after`. */
 export function calledRanges(chat: ChatState, after: number): readonly Interval[] {
   const ranges: Interval[] = [];
   for (const room of after < chat.position ? chat.roomsByKey.values() : []) {
@@ -61,7 +61,7 @@ export function calledRanges(chat: ChatState, after: number): readonly Interval[
   return ranges;
 }
 
-/** @returns the calls up to `through`, and how many subscribers were looked at */
+/** Finds the notifications for these events. @returns them, the position scanned `through`, and the number of subscribers examined */
 export function findCalls(chat: ChatState, { events, through }: Missed) {
   const audiences = new Map<string, Audience>();
   const calls: NewCall[] = [];
@@ -101,7 +101,7 @@ function calledBy(chat: ChatState, line: ChatEvent, room: Room, audience: Audien
   const isHere = ({ level, person }: Listener) =>
     level === 'mentions' && chat.sessionsOf(person.key).some(({ online, since }) => online && since < line.position);
   const here = isForAllHere(line.text) ? audience.everybody.filter(isHere) : [];
-  // In a flood, later lines would replace these calls at once.
+  // A subscription keeps only `MAX_CALLS` notifications, so skip a message that later ones in the room would evict at once.
   const ofAll = room.lines - line.index < MAX_CALLS ? audience.ofAllLines : [];
   return [...new Set([...ofAll, ...named, ...here])];
 }

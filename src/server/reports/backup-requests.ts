@@ -1,4 +1,4 @@
-/** Answers `synod backup`. It asks what a server asks that lacks files and rounds, but has no id, and Paxos never hears of it. */
+/** Serves `synod backup`. It sends the same requests as a lagging server, but has no server ID and takes no part in Paxos. */
 import type { QuestionId } from '../../paxos/effects';
 import type { Answer } from '../../paxos/messages';
 import type { Replica } from '../../paxos/replica';
@@ -6,7 +6,7 @@ import type { PeerEnvelope } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 import type { FileSender } from '../peers/file-sender';
 
-/** The id under which a backup asks. */
+/** The sender ID that marks a request from `synod backup`. */
 export const BACKUP = 0;
 const TYPES = ['FindSnapshot', 'FetchPiece', 'RequestValue', 'Forward'] as const;
 

@@ -1,17 +1,17 @@
-/** What a server tells those who watch it. Counting takes a few additions for each round, and none for each post. */
+/** The server's metrics for monitoring. Collecting them costs a few additions per round, and none per post. */
 import { Durations } from '../../lib/durations';
 import type { ServerGlance } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
 
-/** What happened since the server started. */
+/** Counters since the server started. */
 export class Counters {
   /** Posts of all clients of the cluster that were applied here. */
   posts = 0;
   leaderChanges = 0;
   badMessages = 0;
-  /** Of each round: from the leader's `Accept` until it was committed here. */
+  /** Commit latency per round: from the leader's `Accept` until the round was committed here. */
   readonly agreements = new Durations();
-  /** Of each write to the journal, with its sync. */
+  /** The latency of each journal write, including its sync. */
   readonly syncs = new Durations();
 }
 
@@ -22,10 +22,10 @@ export interface ServerFigures {
   readonly isServing: boolean;
   /** All servers, as this one sees them. */
   readonly servers: readonly ServerGlance[];
-  /** How many of them are members. This one may not be one yet. */
+  /** How many servers are voting members. This server may not be one yet. */
   readonly members: number;
   readonly people: number;
   readonly rooms: number;
-  /** How many events the index of the search lacks. */
+  /** How many events the search index lags behind. */
   readonly unindexed: number;
 }

@@ -4,7 +4,7 @@ import type { GlanceState, ServerGlance } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
-/** Without a leader servers rarely send anything. So one counts as silent only after this many election timeouts. */
+/** A connected peer counts as silent after this many election timeouts. It is long because servers send little without a leader. */
 const SILENT_TIMEOUTS = 3;
 /**
  * If its connection closed, a server counts as silent after this many heartbeat intervals. Until then, messages that it sent
@@ -51,7 +51,7 @@ function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, parts: Ser
 /** The state of this server. @param permille how much is restored; undefined if nothing is being restored */
 export function ownState(view: ReplicaView, permille: number | undefined, serving: boolean): ServerStatus['state'] {
   if (permille !== undefined) return 'restoring';
-  // It is no member.
+  // All members are peers, so this server is not a member itself.
   if (view.peers.length === view.servers.length) return 'new';
   if (view.standing !== 'voter') return view.standing;
   return view.role === 'follower' && !serving ? 'catching-up' : view.role;

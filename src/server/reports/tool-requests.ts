@@ -1,4 +1,4 @@
-/** Answers what tools ask a server. Each answer comes at once, because peers wait at the same socket. */
+/** Answers requests from command-line tools. Every reply is immediate, because peers share the socket and would be blocked. */
 import type { Checkup, PeerEnvelope } from '../../protocol/wire/peer';
 import type { ServerCore } from '../core';
 
@@ -17,7 +17,7 @@ const OF_TOOLS = [
   'RescueReply',
 ] as const;
 
-/** Whether it is a question of a tool, or the answer to one. */
+/** Whether the message is a tool's request, or the reply to one. */
 export function isOfTools(message: Message): message is Extract<Message, { type: (typeof OF_TOOLS)[number] }> {
   return (OF_TOOLS as readonly string[]).includes(message.type);
 }
@@ -29,7 +29,7 @@ export class ToolQuestions {
   /** @param checkHost examines the host of this server, if it has a real one; never rejects */
   constructor(private readonly checkHost: () => Promise<Checkup> | undefined) {}
 
-  /** @returns undefined if this is not a question of a tool */
+  /** @returns the reply; undefined if the message is not a tool's request */
   answer(
     question: Message,
     core: Pick<ServerCore, 'status' | 'counters' | 'memberReport' | 'rescueReport'>,

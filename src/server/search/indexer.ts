@@ -1,11 +1,11 @@
 /**
- * Keeps the index of the search up with the history (ADR 40). It gives the index one task at a time:
+ * Keeps the search index up to date with the history (ADR 40). The index is given one task at a time:
  *
- *   of another log, or has missed an erasure ─▶ clear       an erasure is due ─▶ erase
- *   the history has more ─▶ add                             otherwise ─▶ check, until all is checked
+ *   index is of another log, or missed an erasure ─▶ clear     an erasure is due ─▶ erase
+ *   the history has newer events ─▶ add                        otherwise ─▶ check, until all is checked
  *
- * Lines are added every few seconds at most: not during a flood of posts, and not while only a few wait, so that the index's thread of
- * a quiet chat can end. A search has them added at once.
+ * Messages are indexed at most every few seconds, and not during a flood of posts. Nor are they while only a few are waiting, so
+ * that the index thread of a quiet chat can exit. A search triggers indexing at once.
  */
 import { isOfFile } from '../../chat/attachments';
 import type { StoredErasure } from '../../chat/erasure';
@@ -20,19 +20,19 @@ import type { Work } from '../../store/journal/work';
 import type { Find, IndexResult, IndexTask, Progress } from '../../store/search/tasks';
 import type { ServerParts } from '../parts';
 
-/** Events in one task, unless `endOfStep` needs more. A search waits for the task before it. */
+/** Events per indexing task, unless `endOfStep` extends it. Kept small because a search waits for the running task. */
 const STEP_EVENTS = 4096;
-/** A block with no more bytes than this for each of its messages goes to the index as it is. */
+/** A block that averages at most this many bytes per message is sent to the index without being decoded and filtered. */
 const DENSE_BYTES = 512;
 /** The pause after the index has caught up, or has failed. Milliseconds. */
 const PAUSE_MS = 5000;
-/** Fewer events than this wait for more, or for a search. */
+/** Indexing is postponed while fewer events than this are waiting, unless there is a search. */
 const FEW_EVENTS = 256;
-/** With more events in a second, the processor is left to them. */
+/** Above this many events per second, indexing pauses to leave the CPU to the posts. */
 const FLOOD_EVENTS = 5000;
-/** How long a search waits for an index that is being built, and for one that lacks only the latest lines. Milliseconds. */
+/** How long a search waits for an index that is still being built (`far`), or lacks only the latest messages (`near`). Milliseconds. */
 const PATIENCE_MS = { far: 2000, near: 20_000 };
-/** How many erasures are kept for an index that does not get to them. After that it is built again. */
+/** How many erasures are queued for a lagging index. If it falls further behind, it is rebuilt. */
 const MAX_ERASURES = 16;
 
 interface Waiting {
@@ -42,7 +42,7 @@ interface Waiting {
 }
 
 export class Indexer {
-  /** undefined until the index has told it. */
+  /** The index's progress; undefined until its first report. */
   progress: Progress | undefined;
   private isChecked = false;
   private isBusy = false;
@@ -51,9 +51,9 @@ export class Indexer {
   private failedUntilMs = 0;
   private lastFailure = '';
   private second = { untilMs: 0, position: Number.POSITIVE_INFINITY, isFlood: false };
-  /** Those that the index may not have done. `after`: the round of the one before. */
+  /** The erasures that the index may not have applied yet. `after` is the round of the preceding erasure. */
   private erasures: { readonly after: number; readonly round: number; readonly erasure: StoredErasure }[] = [];
-  /** The volume that is being added: only what a search can find. */
+  /** The searchable blocks of the segment that is being indexed. */
   private volume: { readonly name: string; readonly blocks: readonly Block[] } | undefined;
   private waiting: readonly Waiting[] = [];
   private readonly running = new Map<number, (result: IndexResult) => void>();
@@ -66,18 +66,18 @@ export class Indexer {
     this.addAtMs = this.nowMs() + PAUSE_MS;
   }
 
-  /** Whether the index has nothing that was deleted before the erasure at this round. */
+  /** Whether the index has applied the erasure at this round, and so contains nothing deleted before it. */
   hasErased(round: number): boolean {
     return round === 0 || (this.progress?.birth === this.parts.chat.birth && this.progress.erased >= round);
   }
 
-  /** A round was applied. @param after the round of the last erasure before it */
+  /** Queues the round's erasure, if any, for the index. @param after the round of the previous erasure */
   onApplied({ round, erasure }: Applied, after: number): void {
     if (erasure)
       this.erasures = [...this.erasures, { after, round: round + 1, erasure: erasure.stored }].slice(-MAX_ERASURES);
   }
 
-  /** Searches once the index has all lines so far, or has had its time for that. @param make the task, when its time has come */
+  /** Runs a search once the index has caught up, or after a timeout. @param make builds the task at that moment */
   find(make: () => Find, then: (result: IndexResult) => void): void {
     const { position } = this.parts.history;
     const ask = () => this.run(make(), then);
@@ -85,14 +85,14 @@ export class Indexer {
     this.tick();
   }
 
-  /** Whether an index with this progress is of this log, as far as the log has come here. */
+  /** Whether an index with this progress was built from a prefix of this server's log. */
   isOfThisLog({ birth, position, epoch, erased }: Progress): boolean {
     const { chat } = this.parts;
     const isAhead = position > chat.position || erased > chat.lastErasure.round;
     return birth === chat.birth && !isAhead && (position === 0 || chat.epochs.at(position) === epoch);
   }
 
-  /** The result of a task that an `index` effect asked for. */
+  /** Takes the result of the task of an `index` effect. */
   onResult(id: number, result: IndexResult): void {
     const { progress, isChecked, failure } = result;
     const then = this.running.get(id);
@@ -122,7 +122,7 @@ export class Indexer {
   private release(nowMs: number): void {
     const { progress, waiting } = this;
     const reached = progress && this.isOfThisLog(progress) ? progress.position : -1;
-    // On a busy machine even one task takes seconds.
+    // A search waits longer for a nearly current index, because on a busy machine even one task takes seconds.
     const isNear = (position: number) =>
       nowMs >= this.failedUntilMs && (!progress || position - reached <= STEP_EVENTS);
     const isDue = ({ position, sinceMs }: Waiting) =>
@@ -147,14 +147,14 @@ export class Indexer {
       return first?.after === progress.erased ? { type: 'erase', erasure: first.erasure, round: first.round } : clear();
     }
     this.erasures = [];
-    // After a start the index may be ahead, until the server has heard again which rounds are committed.
+    // After a restart the index may be ahead until the server relearns the committed rounds, so clear it only once serving.
     if (!this.isOfThisLog(progress)) return this.isServing() && isDue ? clear() : undefined;
     if (!isDue) return undefined;
     if (progress.position < position && hasWork) return this.nextLines(progress.position, nowMs);
     return this.isChecked ? undefined : { type: 'check' };
   }
 
-  /** @returns undefined: they have to be read first */
+  /** The task that indexes the next events after position `after`; undefined while their segment is still being read. */
   private nextLines(after: number, nowMs: number): IndexTask | undefined {
     const { history, chat } = this.parts;
     const source = history.sources.find(({ through }) => through > after) as VolumeInfo | Events;
@@ -169,7 +169,7 @@ export class Indexer {
     return { type: 'add', blocks, position, epoch: chat.epochs.at(position), erasures };
   }
 
-  /** A volume that is written again gets another name. So these blocks have nothing that is erased and no longer owed. */
+  /** A segment's blocks, cached by name; undefined while loading. An erasure renames the segments it rewrites, so none is stale. */
   private blocksOf(info: VolumeInfo): readonly Block[] | undefined {
     if (this.volume?.name === info.name) return this.volume.blocks;
     if (this.isReading) return undefined;
@@ -177,14 +177,14 @@ export class Indexer {
       this.isReading = false;
       this.volume = { name: info.name, blocks };
     };
-    // The volume may be gone by the time that a damaged one is read again.
+    // Look the segment up on each attempt: it may have been replaced by the time a read of a damaged file is retried.
     const reading = () => readRooms(this.parts.history.volumes.filter(({ name }) => name === info.name));
     this.isReading = true;
     if (!this.parts.files.read(reading, onRead, onRead)) this.isReading = false;
     return undefined;
   }
 
-  /** The first failure may be damage, and then the new index works. So only one that comes again is followed by a pause. */
+  /** Backs off only if the same failure repeats. A first failure may be due to a damaged index, which the rebuild fixes. */
   private onFailure(failure: string): void {
     if (failure === this.lastFailure) this.failedUntilMs = this.nowMs() + PAUSE_MS;
     else this.parts.send({ type: 'log', level: 'warn', text: `builds the index of the search again: ${failure}` });

@@ -1,4 +1,4 @@
-/** The two ends of a search. The index only finds places: rights come from the state, and texts from the history. */
+/** The steps before and after an index lookup. The index returns only locations: the state grants access, the history has the texts. */
 
 import type { EventRun } from '../../chat/events';
 import type { PersonKey } from '../../chat/ids';
@@ -12,7 +12,7 @@ import { editedLine } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
 import type { Place } from '../../store/search/tasks';
 
-/** The keys of the rooms and conversations that a person may read. The audit room is only searched by its name. */
+/** The keys of the rooms and conversations that a person may read. The audit room is left out: it is searched only when named. */
 export function searchedRooms(chat: ChatState, person: PersonKey, onlyJoined: boolean): readonly string[] {
   if (onlyJoined) return [...(chat.people.get(person)?.rooms.keys() ?? [])];
   return [...chat.roomsByKey.keys()].filter((key) => key !== AUDIT_ROOM && mayRead(chat, person, key));
@@ -20,13 +20,13 @@ export function searchedRooms(chat: ChatState, person: PersonKey, onlyJoined: bo
 
 export interface Found {
   readonly runs: readonly EventRun[];
-  /** The position of the last place that was read, if others are left; else 0. */
+  /** The position of the last hit that was read, if reading stopped early; otherwise 0. */
   readonly before: number;
-  /** Of the texts that were looked through. */
+  /** The bytes of text that were scanned. */
   readonly bytes: number;
 }
 
-/** The lines at these places that have the words now. Stops after about so many bytes of texts. */
+/** Reads the index's hits, and keeps the messages whose current text still matches. Stops after about `mostBytes` of text. */
 export function* readFound(history: History, places: readonly Place[], text: string, mostBytes: number): Work<Found> {
   const terms = termsOf(text);
   const runs: EventRun[] = [];
