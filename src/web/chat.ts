@@ -1,4 +1,4 @@
-/** The loop of the page: events go through the client's model, whose effects are carried out here. `view/` draws the result. */
+/** The web app's main loop: feeds events to the client's model, and performs the resulting effects. `view/` renders the model. */
 
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
 import { JOIN_FIRST } from '../client/commands/actions';
@@ -47,7 +47,7 @@ export interface ChatParts {
   readonly greeting: Greeting;
   readonly socket: GatewaySocket;
   readonly signer: DeviceKey;
-  /** The last one is new. */
+  /** The outboxes left by closed tabs, followed by a new one for this tab. */
   readonly outboxes: readonly Outbox[];
   readonly onChange: () => void;
 }
@@ -58,7 +58,7 @@ export interface Banner {
 }
 
 const NO_INVITATION = 'You need an invitation. Ask somebody in the chat for a link.';
-/** What to say if the chat does not let this browser in. */
+/** The text shown when the servers refuse this browser's session, by error code. */
 const REFUSALS: Readonly<Record<string, string>> = {
   'bad-nick': NO_INVITATION,
   'not-invited': NO_INVITATION,
@@ -66,22 +66,22 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'other-person':
     'This link is for somebody else than the person who uses this browser. It still works in another one.',
 };
-/** How many lines a screen reader may be behind. */
+/** How many recent messages stay in the screen reader's live region, so that it can lag behind by that many. */
 const MAX_SPOKEN = 20;
 const HISTORY_LINES = 50;
 const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
 
 export class Chat {
   model: ChatModel;
-  /** Why the session has ended; '' while it has not. */
+  /** Why the session has ended; '' while it is running. */
   ending = '';
-  /** The latest lines for a screen reader, each with a number. */
+  /** The latest texts for the screen reader's live region, each with a number that serves as its key. */
   spoken: readonly (readonly [number, string])[] = [];
-  /** The person has asked for a room that does not exist, and has to say what they meant. */
+  /** Set when the user tried to open a room that does not exist. Holds similar room names to offer. */
   missingRoom: AnswerEvent<'similar'> | undefined;
-  /** What stands between the person and the chat, or what they should know about it. */
+  /** The banner about a connection problem or a new version, if any. */
   banner: Banner | undefined;
-  /** How many lines of the room the browser showed when it was last scrolled. */
+  /** How many messages of the room were visible at the last scroll. */
   visibleLines = 1;
   readonly toasts = new Toasts(() => this.redraw());
   readonly navigation = new Navigation(
@@ -90,23 +90,23 @@ export class Chat {
   );
   readonly threads = new Threads(this);
   readonly writing = new Writing(this);
-  /** For sheets. Its outcomes go past the model, so they leave no line and no toast. */
+  /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(() => this.client, 'sheet ');
   private readonly client: Client;
-  /** Outboxes of closed tabs. Each gets a client that sends its posts and ends. */
+  /** Outboxes left by closed tabs. Each gets a temporary client that sends its posts and then closes. */
   private readonly others: readonly Outbox[];
   private readonly lastSeen = new LastSeenStore(this);
   private isCovered = false;
   private lastError = '';
   private savedDrafts = '';
   private uploads = 0;
-  /** Pictures are read one after the other. */
+  /** Serializes the preparation of uploads, so that images are decoded one at a time. */
   private reading = Promise.resolve();
 
   constructor(private readonly parts: ChatParts) {
     const link = linkParts(location.hash.slice(1));
     const code = link.get('join') ?? '';
-    // Only an invitation leads into a room. Otherwise any site could make its visitors join one.
+    // The URL's `room` counts only with an invitation code. Otherwise any site could make its visitors join a room.
     const room = code === '' ? null : link.get('room');
     const how = {
       nick: '',
@@ -120,13 +120,13 @@ export class Chat {
     };
     const { model, effects } = opening(how, systemClock.wallMs());
     this.model = { ...model, notices: [] };
-    // Only a new session can use a code.
+    // An invitation code can only be used by a new session, so take the new outbox if there is a code.
     const outbox = parts.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.others = parts.outboxes.filter((other) => other !== outbox && other.saved);
     this.client = this.connect(parts.socket, outbox, code, (event) => this.onEvent(event));
     for (const effect of effects) this.carryOut(effect);
     this.listen();
-    // With a code, this browser may be somebody else's from now on.
+    // An invitation code may switch this browser to another person, so the offline copy is not shown then.
     if (code === '') this.lastSeen.showUntilOnline();
   }
 
@@ -136,7 +136,7 @@ export class Chat {
     this.parts.onChange();
   }
 
-  /** Changes the model. */
+  /** Applies a change to the model, performs its effects and schedules a render. @param cause the event that led to the change */
   act(change: (model: ChatModel) => Updated | ChatModel, cause?: ClientEvent): void {
     const before = this.model;
     const changed = change({ ...this.model, time: systemClock.wallMs() });
@@ -154,7 +154,7 @@ export class Chat {
     this.redraw();
   }
 
-  /** Something has changed that the model does not have. */
+  /** Schedules a render. Call it after changing state that is outside the model. */
   redraw(): void {
     this.parts.onChange();
   }
@@ -167,7 +167,7 @@ export class Chat {
     if (name === NO_ROOM || isConversation(name)) this.navigation.closeAll(({ type }) => type === 'members');
   }
 
-  /** A list that the person has asked for, or a secret, stays until it is closed. */
+  /** Shows the model's notices as a toast. A requested list or a secret gets a dialog instead, which stays until it is closed. */
   private tell(notices: readonly NoticeLine[], cause: ClientEvent | undefined): void {
     if (notices.length === 0) return;
     const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
@@ -177,7 +177,7 @@ export class Chat {
     else this.toasts.add(lines.map((line) => this.inWords(line)).join('\n'), isError);
   }
 
-  /** A notice of the servers or the model as a sentence. Only somebody who has typed a command is told of commands. */
+  /** Formats a notice as a sentence. Hints about slash commands are kept only if the user has typed a command before. */
   inWords(notice: string): string {
     return sentence(notice, this.writing.hasTypedCommand);
   }
@@ -187,7 +187,7 @@ export class Chat {
     return [indexAbove(below + this.visibleLines) + 1, indexAbove(below)];
   };
 
-  /** Shows a room or a conversation. Joins the room if need be. @param create whether to make it */
+  /** Shows a room or a conversation, joining the room if necessary. @param create whether to create a room that does not exist */
   open(room: string, create = false): void {
     this.missingRoom = undefined;
     this.navigation.uncover();
@@ -202,7 +202,7 @@ export class Chat {
     return findRoom(this.model, room) !== undefined;
   }
 
-  /** Opens a sheet over the one that is open, to which Back returns. @param sheet undefined: closes them all */
+  /** Opens a dialog on top of the current one, to which Back returns. Passing undefined closes all dialogs. */
   show(sheet: Sheet | undefined): void {
     if (sheet) this.navigation.open({ type: 'sheet', sheet });
     else this.navigation.closeAll(({ type }) => type === 'sheet');
@@ -212,7 +212,7 @@ export class Chat {
     this.toasts.add(text, kind === 'error');
   }
 
-  /** Sends files to the room that is shown, in their order. */
+  /** Uploads files to the current room, in the given order. */
   send(files: readonly File[]): void {
     const { name: room } = this.model.current;
     if (room === NO_ROOM) return this.act((model) => errorNotice(model, JOIN_FIRST));
@@ -228,7 +228,7 @@ export class Chat {
     this.redraw();
   }
 
-  /** On a narrow screen other panes cover the lines. Then nobody reads them. */
+  /** Records whether a panel or the sidebar covers the room, as on a narrow screen. Covered messages do not count as read. */
   setCovered(isCovered: boolean): void {
     if (isCovered === this.isCovered) return;
     this.isCovered = isCovered;
@@ -236,9 +236,9 @@ export class Chat {
   }
 
   /**
-   * Changes a preference. The others are about terminals.
-   * @param isQuiet whether to leave it to the caller to say what became of it
-   * @returns what is wrong; '' for nothing
+   * Changes one of the preferences that apply to browsers. The terminal's preferences are rejected.
+   * @param isQuiet if true, no notice is shown, and the caller reports the result
+   * @returns an error message; '' on success
    */
   async prefer(key: string, text: string, isQuiet = false): Promise<string> {
     let result: Preferences | { problem: string } = {
@@ -317,7 +317,7 @@ export class Chat {
   }
 
   private takeFiles(event: Event, data: DataTransfer | null): void {
-    // Office programs put a picture of a text beside it.
+    // Office programs put an image of the copied text on the clipboard too. Paste the text instead of uploading the image.
     const isText = event.type === 'paste' && data?.types.includes('text/html') && data.getData('text/plain') !== '';
     if (!data || data.files.length === 0 || isText || this.ending) return;
     event.preventDefault();
@@ -333,7 +333,7 @@ export class Chat {
     this.act((model) => goToPlace(model, link));
   }
 
-  /** Only what has changed here, so that a tab in the background overwrites nothing. */
+  /** Saves the drafts and the current room, but only if they changed in this tab, so that a background tab overwrites nothing. */
   private saveDrafts(): void {
     const { name } = this.model.current;
     const drafts = draftsOf(this.model);
@@ -349,7 +349,7 @@ export class Chat {
     if (id !== undefined) return this.requests.settle(id, event);
     this.lastSeen.onEvent(event);
     const { model: before } = this;
-    // A failover that lost nothing is not worth a line.
+    // An outage that lost and duplicated no messages is not shown to the user.
     if (event.type === 'seam' && event.lost + event.doubled === 0) return;
     this.act((model) => {
       if (event.type === 'answer' && event.what === 'similar') {
@@ -375,7 +375,7 @@ export class Chat {
     this.client.dispose();
   }
 
-  /** A line was deleted. What was read aloud may have it, and so may a notification or the viewer of pictures. */
+  /** Removes a deleted message from outside the model: open overlays, the screen reader's live region, and notifications. */
   private forgetCopies(event: RoomEvent): void {
     this.navigation.closeAll((layer) => 'line' in layer && changeList([layer.line], event)[0]?.deleted === true);
     this.spoken = this.spoken.map(([number]) => [number, '']);
@@ -438,7 +438,7 @@ export class Chat {
   }
 }
 
-/** It is no part of the first load. */
+/** Calls `act` with the push module, which is loaded lazily to keep it out of the initial bundle. */
 function withPush(act: (push: typeof import('./push')) => unknown): void {
   import('./push').then(act).catch(() => {});
 }
@@ -452,7 +452,7 @@ export function chooseFiles(): void {
   document.querySelector<HTMLElement>('[type=file]')?.click();
 }
 
-/** `Firefox on Android`. Each browser claims to be the later ones of its list, too. */
+/** A name such as `Firefox on Android`. The order of the lists matters: a user agent string also names later entries. */
 function deviceName(agent: string): string {
   const first = (names: readonly string[]) => names.find((name) => agent.includes(name));
   const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';

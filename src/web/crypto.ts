@@ -1,4 +1,4 @@
-/** `#crypto` in a browser. The browser's own SHA-256 only gives a promise, and the session needs its id at once. */
+/** The browser implementation of `#crypto`. Web Crypto's SHA-256 is asynchronous, but a session needs its ID synchronously. */
 import { sha256 as hash } from '@noble/hashes/sha2.js';
 import { hexOf } from '../lib/format';
 

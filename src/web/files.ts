@@ -1,9 +1,9 @@
-/** A file that the person has pasted, dropped or chosen, as the session takes it. */
+/** Prepares a pasted, dropped or chosen file for upload, with the dimensions and a preview if it is an image. */
 import { safeName } from '../chat/attachments';
 import { MAX_STRING_BYTES } from '../chat/limits';
 import type { FileToSend } from '../client/session/transfers';
 
-/** The longer side of a preview, in pixels, and its quality: the first that is small enough counts. */
+/** Preview settings as [longer side in pixels, quality]. They are tried in order until the result is small enough. */
 const PREVIEWS = [
   [960, 0.8],
   [720, 0.6],
@@ -14,7 +14,7 @@ const MAX_PIXELS = 65_535;
 
 export async function toSend(file: File): Promise<Omit<FileToSend, 'room'>> {
   const read = (offset: number, length: number) => bytesOf(file.slice(offset, offset + length));
-  // What the browser cannot draw is sent as any other file.
+  // An image that the browser cannot decode is sent as an ordinary file.
   const picture = file.type.startsWith('image/') && (await describePicture(file).catch(() => undefined));
   return { name: safeName(file.name), bytes: file.size, read, ...picture };
 }
@@ -23,14 +23,14 @@ async function describePicture(file: File): Promise<Pick<FileToSend, 'width' | '
   const picture = await createImageBitmap(file);
   const { width, height } = picture;
   if (Math.max(width, height) > MAX_PIXELS) return {};
-  // A small one is its own preview.
+  // A small image needs no separate preview.
   for (const [side, quality] of file.size > MAX_STRING_BYTES ? PREVIEWS : []) {
     const scale = Math.min(1, side / Math.max(width, height));
     const canvas = new OffscreenCanvas(Math.ceil(scale * width), Math.ceil(scale * height));
     const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D;
     context.imageSmoothingQuality = 'high';
     context.drawImage(picture, 0, 0, canvas.width, canvas.height);
-    // A browser that cannot write a type writes PNG.
+    // A browser that cannot encode WebP returns PNG instead. Fall back to JPEG then.
     const webp = await canvas.convertToBlob({ type: 'image/webp', quality });
     const small = webp.type === 'image/webp' ? webp : await canvas.convertToBlob({ type: 'image/jpeg', quality });
     if (small.size <= MAX_STRING_BYTES) return { width, height, preview: await bytesOf(small) };

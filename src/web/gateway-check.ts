@@ -1,9 +1,9 @@
-/** Asks the gateway for the version of its page. That shows whether there is a new one, and whether plain HTTP gets through where WebSockets do not. */
+/** Fetches the web app's version from the gateway, to detect an update, and networks that pass HTTP but block WebSockets. */
 import type { Banner } from './chat';
 
-/** After an update all pages connect at once, so each waits for a part of this time. Milliseconds. */
+/** The maximum random delay before the version check, because all browsers reconnect at once after an update. Milliseconds. */
 const SPREAD_MS = 3000;
-/** So many WebSockets have to fail in a row while the gateway answers. One may have met a gateway that was just starting. */
+/** WebSockets count as blocked after this many failures in a row while HTTP works. One failure may just be a gateway starting up. */
 const FAILURES = 2;
 
 const NEW_VERSION: Banner = {
@@ -28,18 +28,18 @@ export class GatewayCheck {
     setTimeout(() => this.ask(), SPREAD_MS * Math.random());
   }
 
-  /** A WebSocket did not even open. */
+  /** Call when a WebSocket failed before it opened. */
   async onFailed(): Promise<void> {
     this.failures = (await this.ask()) ? this.failures + 1 : 0;
     this.tell();
   }
 
-  /** @returns whether the gateway has answered */
+  /** Fetches the version and updates the banner. @returns whether the gateway responded */
   private async ask(): Promise<boolean> {
     const version = await fetch('version')
       .then((answer) => answer.text())
       .catch(() => '');
-    // A proxy or the network of a hotel may answer in its place.
+    // Accept only a well-formed version: a proxy or a captive portal may respond in the gateway's place.
     if (!/^[\w-]{43}$/.test(version)) return false;
     this.isOutdated = version !== document.documentElement.dataset.version;
     this.tell();

@@ -1,17 +1,17 @@
 /**
- * Notices that the connection to the gateway is dead, which browsers may not report for minutes. The gateway pings an idle connection
- * seldom, because thousands of browsers that pinged every second would keep it busy. So the web app asks by itself whenever it matters.
+ * Detects a dead connection to the gateway, which browsers may not report for minutes. The gateway pings idle connections rarely,
+ * because frequent pings for thousands of browsers would keep it busy. So the web app sends its own ping when the user is active.
  */
 import type { Cancel, Timers } from '../lib/machine';
 
 /** How long a request may go without any sign of life before the gateway is pinged, milliseconds. */
 const PROBE_AFTER_MS = 1000;
-/** How long a connection attempt, or the answer to a ping, may take at first, and at most. Milliseconds. */
+/** The initial and the maximum timeout for a connection attempt or a ping. Milliseconds. */
 const FIRST_TIMEOUT_MS = 4000;
 const MAX_TIMEOUT_MS = 20_000;
 
 export class Heartbeat {
-  /** It grows with each timeout: on a slow network a long message takes a while. */
+  /** The current timeout. It grows each time it expires, because a long message takes a while on a slow network. */
   private timeoutMs = FIRST_TIMEOUT_MS;
   private isExpecting = false;
   private cancel: Cancel = () => {};
@@ -22,7 +22,7 @@ export class Heartbeat {
     private readonly onDead: () => void,
   ) {}
 
-  /** The gateway has to send something soon, as after a connection attempt or a ping. */
+  /** Starts the timeout within which the gateway must send something, as after a connection attempt or a ping. */
   expectAnswer(): void {
     this.after(this.timeoutMs, true, () => {
       this.timeoutMs = Math.min(this.timeoutMs + FIRST_TIMEOUT_MS, MAX_TIMEOUT_MS);
@@ -30,12 +30,12 @@ export class Heartbeat {
     });
   }
 
-  /** @param idleMs after how much silence the gateway sends a ping of its own */
+  /** Call for each received message. @param idleMs the idle time after which the gateway itself sends a ping */
   onReceived(idleMs: number): void {
     this.after(idleMs + 2 * PROBE_AFTER_MS, false, () => this.probe());
   }
 
-  /** The person waits for the gateway: they have sent something, or have come back to the window. */
+  /** Call when the user sends something or returns to the window. Pings the gateway unless it sends something soon. */
   onActivity(): void {
     if (!this.isExpecting) this.after(PROBE_AFTER_MS, true, () => this.probe());
   }

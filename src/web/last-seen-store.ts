@@ -1,20 +1,20 @@
-/** Keeps what the page has last seen (last-seen.ts) in the browser, and shows it while the first connection is missing. */
+/** Stores the offline copy of recent messages (last-seen.ts) in the browser, and shows it until the first connection is up. */
 import type { ClientEvent } from '../client/session/events';
 import type { Chat } from './chat';
 import { type LastSeen, lastSeenOf, withLastSeen, withoutLastSeen } from './last-seen';
 import { load, save } from './storage';
 
-/** Gets another number when `LastSeen` changes, as a new page may find what an old one has kept. */
+/** The storage key. Increment its number when `LastSeen` changes, because a new version may find data saved by an old one. */
 const NAME = 'last seen 1';
-/** A connection that is there so soon needs no picture of the past. Milliseconds. */
+/** The offline copy is shown only if connecting takes longer than this. Milliseconds. */
 const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
 const PUT_OUT = ['removed', 'device-removed', 'not-invited', 'bad-nick'];
-/** A welcome may be all that comes, if the person has lost their rooms. */
+/** Events that schedule a save. `welcome` is included because it may be the only event, if the user has lost all their rooms. */
 const CHANGES = ['welcome', 'message', 'history'];
 const ERASING = ['delete', 'erased', 'edit', 'room-deleted'];
 
-/** Whether the chat has put this browser out. */
+/** Whether the event means that this browser has no access to the chat, for example because its device was removed. */
 export function isPutOut(event: ClientEvent): boolean {
   return event.type === 'error' && event.id === undefined && PUT_OUT.includes(event.code);
 }
@@ -32,11 +32,11 @@ export class LastSeenStore {
     this.showing = setTimeout(() => this.show(), navigator.onLine ? SHOW_AFTER_MS : 0);
   }
 
-  /** To be called before the model gets the event. */
+  /** Call this before the event is passed to the model. */
   onEvent(event: ClientEvent): void {
     if (event.type === 'welcome') this.hide();
     if (isPutOut(event)) return this.forget();
-    // What is deleted must not stay for a moment longer: the page may be killed.
+    // Save at once after a deletion or an edit, so that the old text does not stay in storage if the tab is killed.
     if (event.type === 'presence' && ERASING.includes(event.event)) return this.saveAfter(0);
     const isChange = CHANGES.includes(event.type) || (event.type === 'presence' && event.room !== '');
     if (isChange && !this.saving) this.saveAfter(SAVE_AFTER_MS);
@@ -62,7 +62,7 @@ export class LastSeenStore {
 
   private save(): void {
     this.stopSaving();
-    // An older copy may have a line that was deleted since.
+    // If saving fails, drop the older copy too: it may contain a message that has been deleted since.
     if (save(NAME, lastSeenOf(this.chat.model)) !== '') this.forget();
   }
 

@@ -1,6 +1,6 @@
 /**
- * The rooms and last lines that the page shows while it has no network. They are only a picture of the past: when the servers answer,
- * they go, and the lines come from the log as always. Pure.
+ * The offline copy: the rooms and recent messages that the web app shows until it connects. It is for display only. Once the
+ * servers respond it is discarded, and the messages come from the log as usual. Pure functions.
  */
 import { fold, isConversation } from '../chat/names';
 import { List } from '../client/model/list';
@@ -9,10 +9,10 @@ import type { ChatModel } from '../client/model/model';
 import { asPast, isJoined, type RoomModel } from '../client/model/room';
 import { changeRoom, changeRooms, findRoom, inOrder, roomsOf } from '../client/model/rooms';
 
-/** The most lines of a room, and the most UTF-16 units of all. The browser's storage is small, and unsent posts need it more. */
+/** Limits of the copy: messages per room, and UTF-16 units in total. Browser storage is small, and unsent posts need it more. */
 const MAX_LINES = 30;
 const MAX_UNITS = 400_000;
-/** What a line takes besides its text. */
+/** The estimated size of a stored message, excluding its text. */
 const LINE_UNITS = 100;
 
 interface SeenRoom extends Pick<RoomModel, 'name' | 'topic' | 'isPrivate' | 'level'> {
@@ -44,9 +44,9 @@ function lastMessages(lines: List<Line>, units: number): readonly Line[] {
   return last;
 }
 
-/** For a model that has not heard from the servers yet. */
+/** Adds the offline copy to a model that has not received anything from the servers yet. */
 export function withLastSeen(model: ChatModel, { nick, rooms }: LastSeen): ChatModel {
-  // The last room is one of those that the person was in. Joining it would make it anew if it was deleted since.
+  // If the default room is in the copy, the user has already joined it. Joining again would recreate it if it was deleted since.
   const isDefault = (name: string) => fold(name) === fold(model.defaultRoom ?? '');
   const names = rooms.map(({ name }) => name).filter((name) => !isConversation(name));
   const assumed = names.filter((name) => isDefault(name) || !findRoom(model, name));

@@ -1,4 +1,4 @@
-/** The page: the chat in a browser. It has the same session and model as the terminal's window, and draws with Preact. */
+/** The web app's entry point. It uses the same session and model as the terminal client, and renders with Preact. */
 
 import { render } from 'preact';
 import type { Greeting } from '../gateway/http/web-connection';
@@ -10,7 +10,7 @@ import { deviceKey, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';
 import { Ending, Joining, Waiting } from './view/welcome';
 
-/** After drawing, the page waits this many times as long as it took. So keys get their turn while lines pour in. */
+/** After a render, wait this multiple of its duration before the next, so that typing stays responsive in a flood of messages. */
 const REST_SHARE = 2;
 
 async function start(): Promise<void> {
@@ -30,7 +30,7 @@ async function start(): Promise<void> {
   });
   try {
     const [signer, outboxes] = await Promise.all([deviceKey(), takeOutboxes()]);
-    // With the last greeting, one can write before there is a connection.
+    // Use the stored greeting of the last visit if there is one, so that the user can write before the connection is up.
     const greeting = load<Greeting>('greeting') ?? (await greeted);
     const chat: Chat = new Chat({
       greeting,
@@ -47,7 +47,7 @@ async function start(): Promise<void> {
   }
 }
 
-/** @returns what asks for a draw: one for all changes until then */
+/** Returns a function that schedules `draw`. All calls before it runs are coalesced into one render. */
 function drawing(draw: () => void): () => void {
   let [isDue, restedMs] = [false, 0];
   return () => {
@@ -63,7 +63,8 @@ function drawing(draw: () => void): () => void {
 }
 
 addEventListener('hashchange', () => location.hash.startsWith('#join=') && location.reload());
-// Chromium may note the stack when a WebSocket opens. With the top level on it, that parses the whole script twice more.
+// Start in a microtask. Chromium may capture the stack when a WebSocket opens, and a top-level frame on it costs two more parses
+// of the whole script.
 queueMicrotask(() => {
   if (!location.hash.startsWith('#join=')) return start();
   const nick = linkParts(location.hash.slice(1)).get('nick') ?? '';

@@ -1,16 +1,16 @@
 /**
- * What lies over the room, and which rooms were shown before it. The history of the browser has one entry for each of these steps, so that
- * Back undoes the last one instead of leaving the page.
+ * Tracks the layers (panels and overlays) that are open over the room, and the rooms visited before. Each such step has an entry
+ * in the browser's history, so that Back undoes the last step instead of leaving the web app.
  */
 
 import type { MessageEvent } from '../client/session/events';
 import type { Sheet } from './dialogs/dialog';
 import { screenSize } from './screen';
 
-/** Beside the room on a wide screen, in its place on others. One is open at most. */
+/** A panel appears beside the room on a wide screen, and replaces it on smaller ones. At most one is open. */
 export type Panel = { readonly type: 'thread' | 'search' | 'inbox' | 'members' };
 
-/** Over everything else. Only the last one is shown. `near`: what has opened it. */
+/** An overlay covers everything else, and only the topmost one is shown. `near` is the rectangle of the element that opened it. */
 export type Overlay =
   | { readonly type: 'sidebar' | 'switcher' | 'new-conversation' | 'keys' }
   | { readonly type: 'sheet'; readonly sheet: Sheet }
@@ -22,12 +22,12 @@ export type Overlay =
 
 export type Layer = Panel | Overlay;
 
-/** The person has left this room, and the layers of the steps before. */
+/** A step that records a switch away from `room`. The layers before it in the list are hidden until Back undoes it. */
 type Left = { readonly type: 'left'; readonly room: string };
 type Step = Layer | Left;
 
 const PANELS = ['thread', 'search', 'inbox', 'members'];
-/** Browsers keep 50 entries. */
+/** Stays below the 50 history entries that browsers keep. */
 const MAX_STEPS = 40;
 
 export function isPanel(layer: Layer): layer is Panel {
@@ -36,15 +36,15 @@ export function isPanel(layer: Layer): layer is Panel {
 
 export class Navigation {
   private steps: readonly Step[] = [];
-  /** Tells our entries from those that the page made before it was loaded again. */
+  /** Identifies this page load, to distinguish its history entries from those made before a reload. */
   private readonly load = crypto.randomUUID();
-  /** How many entries of ours the history has up to its present one. */
+  /** How many history entries this page load has pushed, up to the current one. */
   private depth = 0;
-  /** The history goes back because we told it to. That takes a moment. */
+  /** True while our own asynchronous `history.go()` is pending, so that its `popstate` is not taken for the user's Back. */
   private isRewinding = false;
   private isSteppingBack = false;
 
-  /** @param showRoom returns whether the room is still there */
+  /** @param showRoom switches to a room when Back returns to it; returns false if the room is gone */
   constructor(
     private readonly showRoom: (room: string) => boolean,
     private readonly onChange: () => void,
@@ -61,7 +61,7 @@ export class Navigation {
     return this.layers.findLast((layer): layer is Overlay => !isPanel(layer));
   }
 
-  /** Whether the last layer is a sheet that was opened from another one. */
+  /** Whether the top layer is a dialog that was opened from another dialog. */
   get isSheetOnSheet(): boolean {
     return this.layers.at(-1)?.type === 'sheet' && this.layers.at(-2)?.type === 'sheet';
   }
@@ -70,12 +70,12 @@ export class Navigation {
     return this.layers.some((layer) => layer.type === 'sidebar' || (isPanel(layer) && screenSize() !== 'wide'));
   }
 
-  /** A panel takes the place of all that is open. */
+  /** Opens a layer. An overlay goes on top, and a panel replaces all open layers. */
   open(layer: Layer): void {
     this.change(isPanel(layer) ? [layer] : [...this.layers, layer]);
   }
 
-  /** Closes the last layer. */
+  /** Closes the top layer. */
   close(): void {
     this.change(this.layers.slice(0, -1));
   }
@@ -84,18 +84,18 @@ export class Navigation {
     if (this.layers.some(which)) this.change(this.layers.filter((layer) => !which(layer)));
   }
 
-  /** Closes all that hides the room, but sheets: those know when they are done. */
+  /** Closes the layers that hide the room, except dialogs, which close themselves when they are done. */
   uncover(): void {
     this.closeAll((layer) => (isPanel(layer) ? screenSize() !== 'wide' : layer.type !== 'sheet'));
   }
 
-  /** The person goes to a line. If a list of lines covers the room, Back returns to it. */
+  /** Call before jumping to a message. If a panel such as the search results covers the room, hides it so that Back returns to it. */
   lookAway(room: string): void {
     this.closeAll((layer) => !isPanel(layer));
     if (this.coversRoom) this.change([], [...this.steps, { type: 'left', room }]);
   }
 
-  /** Another room is shown now. @param room the one before; undefined if there is no way back to it */
+  /** Records a switch to another room. @param room the previous room; undefined if Back cannot return to it */
   leave(room: string | undefined): void {
     if (this.isSteppingBack) return;
     const { earlier } = this;
@@ -104,7 +104,7 @@ export class Navigation {
     this.change(kept, isNoted ? earlier : [...earlier, { type: 'left', room }]);
   }
 
-  /** The link in the address was followed. */
+  /** Removes the link from the URL's fragment, after it has been followed. */
   forgetLink(): void {
     history.replaceState(this.entry, '', location.pathname);
     this.change(this.layers);
@@ -124,12 +124,12 @@ export class Navigation {
 
   private change(layers: readonly Layer[], earlier = this.earlier): void {
     this.steps = [...earlier, ...layers].slice(-MAX_STEPS);
-    // Often one layer closes and the next opens, which leaves the history as it is.
+    // Deferred, because often one layer closes and another opens at once, which needs no change to the history.
     queueMicrotask(() => this.tellHistory());
     this.onChange();
   }
 
-  /** Not while the address has a link: Back would follow it again. */
+  /** Syncs the browser's history with `steps`. Skipped while the URL's fragment holds a link, which Back would follow again. */
   private tellHistory(): void {
     if (this.isRewinding || location.hash !== '') return;
     const { length } = this.steps;
@@ -144,7 +144,7 @@ export class Navigation {
   private onPopState(): void {
     const [wasAsked, state] = [this.isRewinding, history.state as Navigation['entry'] | null];
     this.isRewinding = false;
-    // A click on a link, or an address that was typed, makes an entry without a state.
+    // An entry without a state was created by a click on a link, or by a typed URL.
     this.depth = !state ? this.depth + 1 : state.load === this.load ? state.depth : 0;
     history.replaceState(this.entry, '');
     if (state && state.load !== this.load) return history.back();

@@ -1,6 +1,6 @@
 /**
- * Notifications (ADR 46): keeps the subscription of this browser as the preferences want it, says when the person is at the page, and
- * closes what they have read here. worker/push.ts shows them.
+ * Notifications (ADR 46): keeps this browser's push subscription in sync with the preferences, reports when the user is active,
+ * and closes notifications for messages read here. worker/push.ts displays them.
  */
 import { MAX_IGNORED, MAX_IGNORED_UNITS } from '../chat/features/push';
 import { fold } from '../chat/names';
@@ -11,13 +11,13 @@ import { keyText } from '../lib/signer';
 import type { Chat } from './chat';
 import { load, save } from './storage';
 
-/** `failed`: notifications come only while the page is open. */
+/** The state of the push subscription. With `failed`, notifications arrive only while the web app is open. */
 export type PushState = 'off' | 'trying' | 'on' | 'failed';
 
-/** A browser that cannot reach its push service never answers. */
+/** The timeout for subscribing, which never settles if the browser cannot reach its push service. */
 const SUBSCRIBE_MS = 15_000;
 const LOOK_MS = 1000;
-/** A page that stays open checks so often that its subscription still counts. */
+/** How often an open tab checks that the servers still have its subscription. */
 const RENEW_MS = 60 * 60_000;
 const INPUTS = ['keydown', 'pointerdown', 'pointermove', 'wheel', 'focus'];
 const ONLY_OPEN = 'notifications come only while this page is open';
@@ -28,10 +28,10 @@ export function pushState(): PushState {
   return state;
 }
 
-/** To be called once, when the chat is online. From then on it follows the preferences `notify` and `ignored`. */
+/** Call once, when the client is online. From then on the subscription follows the `notify` and `ignored` preferences. */
 export function start(chat: Chat, setActive: (on: boolean) => void): void {
   let [wanted, read, renewedMs] = [wantedBy(chat), '', 0];
-  // A scroll or a draw may be the page's own doing. These are the person's.
+  // Only real input counts as activity. Scroll events do not, because the web app scrolls by itself too.
   const onInput = () => {
     read = '';
     setActive(!document.hidden);
@@ -61,7 +61,7 @@ function wantedBy({ model: { preferences } }: Chat): string {
   return String([preferences.notify, preferences.ignored]);
 }
 
-/** Subscribes, unless the chat has this browser's present subscription. @returns why that failed; '' if it did not */
+/** Subscribes, unless the servers already have this browser's current subscription. @returns an error message; '' on success */
 function turnOnPush(chat: Chat): Promise<string> {
   return inTurn(async () => {
     if (state !== 'on') show(chat, 'trying');
@@ -83,7 +83,7 @@ function turnOffPush(chat: Chat): Promise<void> {
   });
 }
 
-/** Tabs share the subscription. */
+/** Runs `work` under a cross-tab lock, because all tabs share one subscription. */
 function inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
   return navigator.locks.request('push', work) as Promise<Result>;
 }
@@ -117,7 +117,7 @@ async function subscribe(chat: Chat): Promise<string> {
   return '';
 }
 
-/** @param isKnown whether the chat has one of this browser. If it has dropped it, the push service no longer knows it */
+/** Reuses or recreates the browser's subscription. @param isKnown whether the servers still have it; they drop expired ones */
 async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSubscription> {
   const { pushManager } = await navigator.serviceWorker.ready;
   const present = await pushManager.getSubscription();
@@ -127,14 +127,14 @@ async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSub
   return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: vapid });
 }
 
-/** The worker shows it, as only that knows what other tabs and pushes have shown. Safari would show its push as well. */
+/** Notifies of a message via the service worker, which deduplicates across tabs and pushes. Not in Safari, which shows the push too. */
 export async function showLine(chat: Chat, line: MessageEvent): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
   if (state === 'on' && isOfSafari(endpoint)) return;
   (await navigator.serviceWorker.ready).active?.postMessage(noteOf(line, chat.model.nick));
 }
 
-/** A line was deleted, or all lines of a person. */
+/** Closes the notification of a deleted message. Closes all if the event has no target, as when a person's messages are erased. */
 export function closeDeleted({ room, target }: RoomEvent): Promise<void> {
   return close((note) => target === undefined || (note.index === target && fold(note.room) === fold(room)));
 }

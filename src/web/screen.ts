@@ -1,11 +1,11 @@
-/** How much fits on the screen. The style sheets get it as `data-screen`, `--screen` and `--screen-top`. */
+/** Measures the screen, and exposes the result to the style sheets as `data-screen`, `--screen` and `--screen-top`. */
 
-/** `narrow`: the sidebar is a drawer, and a panel covers the room. `medium`: only a panel does. `wide`: all fit side by side. */
+/** `narrow`: the sidebar is a drawer, and a panel covers the room. `medium`: a panel still covers it. `wide`: all fit side by side. */
 type Size = 'narrow' | 'medium' | 'wide';
 
-/** In rem, so large text makes a screen narrow. */
+/** The breakpoints are in rem, so that a screen with large text counts as narrower. */
 const [MEDIUM_REM, WIDE_REM] = [46, 68];
-/** A browser's own bars take less than this, in CSS pixels. */
+/** A viewport that shrinks by more than this has an on-screen keyboard; the browser's toolbars take less. CSS pixels. */
 const KEYBOARD_PX = 120;
 
 const root = document.documentElement;
@@ -15,7 +15,7 @@ export function screenSize(): Size {
   return root.dataset.screen as Size;
 }
 
-/** Then the focus in an input brings up a keyboard. */
+/** Whether this is a touch screen, where focusing an input opens the on-screen keyboard. */
 export function isTouch(): boolean {
   return matchMedia('(pointer: coarse)').matches;
 }
@@ -25,7 +25,7 @@ function measure(): void {
   root.dataset.screen = rem < MEDIUM_REM ? 'narrow' : rem < WIDE_REM ? 'medium' : 'wide';
 }
 
-/** @param ruler an element whose size changes with that of the window and that of the text */
+/** Calls `onChange` when the size class changes. @param ruler an element that resizes with the window and with the font size */
 export function watchScreen(ruler: Element, onChange: () => void): void {
   new ResizeObserver(() => {
     const before = screenSize();
@@ -35,7 +35,7 @@ export function watchScreen(ruler: Element, onChange: () => void): void {
   for (const type of ['resize', 'scroll']) visualViewport?.addEventListener(type, fitAboveKeyboard);
 }
 
-/** On iOS the keyboard leaves the window as large as it was, covers a part of it, and pushes it up. */
+/** Fits the app above the on-screen keyboard. On iOS the keyboard does not resize the window, but covers and shifts it. */
 function fitAboveKeyboard(): void {
   const { height, offsetTop, scale } = visualViewport as VisualViewport;
   const hasKeyboard = scale < 1.01 && root.clientHeight - height > KEYBOARD_PX;

@@ -1,17 +1,17 @@
 /**
- * The servers and the model word their notices for terminals: in lower case, and often with advice on which command to type. Such
- * advice comes after a semicolon or a colon, or in brackets. This makes a sentence of them for people who have buttons. Pure.
+ * Turns a notice into a sentence for the web app. The servers and the model word notices for terminals: in lower case, and often
+ * with a hint about a command to type. That hint, after a semicolon or a colon or in parentheses, is removed. Pure functions.
  */
 
 const COMMAND = /(^|\s)\/[a-z]|\bsynod [a-z]/;
-/** Other notices may begin with a nick or a name, whose letters stay as they are. */
+/** The first words that get capitalized. Any other first word may be a nick or a room name, whose case must be kept. */
 const FIRST_WORD =
   /^(?=(a|an|allow|ask|in|join|new|no|nobody|not|nothing|notifications|only|others|send|sending|that|the|there|this|too|you|your) )./;
 
-/** @param withCommands whether to keep the advice on commands */
+/** @param withCommands whether to keep the hints about commands */
 export function sentence(notice: string, withCommands = false): string {
   const text = (withCommands ? notice : withoutCommands(notice)).replace(FIRST_WORD, (letter) => letter.toUpperCase());
-  // A full stop would become part of an address or of what is to be typed.
+  // Add no full stop after a URL or a command, where it would be taken as part of it.
   return /[.!?…]$|\/\S*$/.test(text) || COMMAND.test(text) ? text : `${text}.`;
 }
 

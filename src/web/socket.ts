@@ -1,4 +1,4 @@
-/** The page's connection to its gateway (gateway/http/web-connection.ts), as the transport of a client. It connects again by itself. */
+/** The client's transport in a browser: a WebSocket to the gateway (gateway/http/web-connection.ts) that reconnects with backoff. */
 
 import { randomBytes } from '#crypto';
 import type { Greeting } from '../gateway/http/web-connection';
@@ -8,14 +8,14 @@ import { Heartbeat } from './heartbeat';
 
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;
-/** After these events the machine may have slept, or be in another network. */
+/** Events that trigger a check of the connection, because the device may have slept or changed networks. */
 const RETURNS = ['focus', 'visibilitychange'];
 
-/** What happens to the connection. */
+/** Callbacks for the connection's events. */
 export interface SocketNews {
   onGreeting(greeting: Greeting): void;
   onOpened(): void;
-  /** An attempt has ended before the WebSocket was open. */
+  /** Called when a connection attempt ends before the WebSocket has opened. */
   onFailed(): void;
 }
 
@@ -26,7 +26,7 @@ export class GatewaySocket implements ClientTransport {
     randomBytes,
     timers: { ...systemTimers, soon: (act) => queueMicrotask(act) },
   };
-  /** What all links have after the address of the page. The gateway tells it to those who are in. */
+  /** The suffix that links append to the web app's URL. The gateway sends it only to clients that are logged in. */
   wayIn = '#';
   private socket: WebSocket | undefined;
   private greeting: Greeting | undefined;
@@ -51,7 +51,7 @@ export class GatewaySocket implements ClientTransport {
     return this.greeting?.balancerKey ?? '';
   }
 
-  /** For one client. */
+  /** Connects a client to this socket. Only one client is supported: a second call replaces the callbacks. */
   connectDealer(_: string, onMessage: (frames: Frames) => unknown, onLink: OnLink): Dealer {
     this.onMessage = onMessage;
     this.onLink = onLink;
@@ -113,7 +113,7 @@ export class GatewaySocket implements ClientTransport {
     }
     if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));
     const greeting: Greeting = JSON.parse(line);
-    // The gateway greets again when it has gone to another balancer.
+    // A second greeting means that the gateway switched to another balancer, so report it as a reconnection.
     if (this.greeting) this.onLink('down');
     this.greeting = greeting;
     this.pauseMs = FIRST_PAUSE_MS;

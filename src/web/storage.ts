@@ -1,4 +1,4 @@
-/** What the browser keeps: the key of this device, posts without an outcome, drafts and preferences. */
+/** Browser storage for this device's key, unconfirmed posts, drafts and preferences. */
 import type { DeviceKey } from '../client/session/identity';
 import { type Outbox, SavedSession } from '../client/session/saved-session';
 import { fromRow, toRow } from '../lib/schema';
@@ -7,10 +7,10 @@ const OUTBOX = 'outbox ';
 const NOT_SAVED =
   'the storage of this browser is full or turned off: keep this page open until the clocks beside your lines are gone';
 
-/** The key of this browser, made now if it has none. Scripts can sign with it, but not read it. @throws Error with what to do */
+/** This browser's key, created on first use. Scripts can sign with it, but not export it. @throws Error with advice for the user */
 export async function deviceKey(): Promise<DeviceKey> {
   if (!isSecureContext) throw new Error('This page needs an address that begins with https.');
-  // With the lock, two tabs make one key.
+  // The lock keeps two tabs from each creating a key.
   const pair = await navigator.locks.request('key', keptPair).catch(({ name }: Error) => {
     throw new Error(
       name === 'NotSupportedError'
@@ -31,7 +31,7 @@ async function keptPair(): Promise<CryptoKeyPair> {
   const kept = await resultOf(database.transaction('keys').objectStore('keys').get('device'));
   if (kept) return kept;
   const pair = await crypto.subtle.generateKey('Ed25519', false, ['sign']);
-  // The key must be on disk before it uses up an invitation.
+  // The key must be durable before it is used to redeem a single-use invitation.
   const writing = database.transaction('keys', 'readwrite', { durability: 'strict' });
   writing.objectStore('keys').put(pair, 'device');
   await new Promise((resolve, reject) => {
@@ -48,7 +48,7 @@ function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
   });
 }
 
-/** @returns undefined if there is nothing that can be read */
+/** Reads a JSON value from `localStorage`. @returns undefined if it is missing or invalid */
 export function load<Value>(name: string, read = (value: unknown) => value as Value): Value | undefined {
   try {
     return read(JSON.parse(localStorage[name]));
@@ -57,7 +57,7 @@ export function load<Value>(name: string, read = (value: unknown) => value as Va
   }
 }
 
-/** @param value undefined: deletes it @returns what went wrong, in one line; '' for nothing */
+/** Writes a JSON value to `localStorage`, or deletes it if `value` is undefined. @returns an error message; '' on success */
 export function save(name: string, value: unknown): string {
   try {
     if (value === undefined) localStorage.removeItem(name);
@@ -68,7 +68,7 @@ export function save(name: string, value: unknown): string {
   }
 }
 
-/** The outboxes that closed tabs have left, then a new one. Each is locked for as long as this tab lives. */
+/** Returns the outboxes left by closed tabs, followed by a new one. This tab holds a lock on each until it closes. */
 export async function takeOutboxes(): Promise<Outbox[]> {
   const files = [...Object.keys(localStorage).filter((name) => name.startsWith(OUTBOX)), OUTBOX + crypto.randomUUID()];
   const isTaken = await Promise.all(files.map(lock));
@@ -77,7 +77,7 @@ export async function takeOutboxes(): Promise<Outbox[]> {
     .map((file) => ({
       file,
       saved: load(file, (row) => fromRow(SavedSession, row, file)),
-      // A new session starts faster than an old one catches up, so only one with commands is kept.
+      // Save a session only if it has unconfirmed commands: starting a new session is faster than catching up an old one.
       save: (session) => save(file, session?.commands.length ? toRow(SavedSession, session) : undefined),
     }));
 }

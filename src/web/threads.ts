@@ -1,4 +1,4 @@
-/** The thread that is shown in a panel: a line of the room with all that it answers, and all answers to it. */
+/** The state of the thread panel. A thread is a message with the messages that it replies to, and all their replies. */
 
 import { fold } from '../chat/names';
 import { answeredBy, changeList } from '../client/model/changes';
@@ -11,23 +11,23 @@ import type { Chat } from './chat';
 export type Thread = Pick<ThreadEvent, 'lines' | 'more'>;
 type Later = MessageEvent | RoomEvent;
 
-/** How many changes are kept for a thread that is being fetched. */
+/** The maximum number of events buffered while a thread is being fetched. */
 const MAX_MEANWHILE = 1000;
 
 export class Threads {
-  /** It has a line at least. It ends when another room is shown. */
+  /** The thread in the panel, with at least one message. Cleared when another room is shown. */
   shown: Thread | undefined;
-  /** The servers give a thread line by line, so it may lack what happens meanwhile. `id`: of the question. */
+  /** The pending thread query. Its response is not an atomic snapshot, so events that arrive `meanwhile` are replayed onto it. */
   private asked: { readonly id: string; readonly meanwhile: Later[] } | undefined;
 
   constructor(private readonly chat: Chat) {}
 
-  /** Whether the panel is open, and has this line. */
+  /** Whether the thread panel is open and contains the message with this index. */
   has(index: number | undefined): boolean {
     return this.chat.navigation.panel === 'thread' && this.shown?.lines.some((line) => line.index === index) === true;
   }
 
-  /** Shows the lines that are loaded at once, and asks for the others. */
+  /** Opens a message's thread: shows the messages that are already loaded, and queries the servers for the rest. */
   open(line: MessageEvent): void {
     const room = this.chat.model.current;
     const found = new Map<number, MessageEvent | undefined>([[line.index, line]]);
@@ -54,7 +54,7 @@ export class Threads {
   private onAnswer(answer: ThreadEvent): void {
     const { asked, chat } = this;
     if (fold(answer.room) !== chat.model.current.key) return;
-    // Without an id, it answers `/thread`.
+    // A response without an ID comes from a typed `/thread` command, and is always shown.
     if (answer.id && (answer.id !== asked?.id || chat.navigation.panel !== 'thread')) return;
     this.asked = undefined;
     this.show((asked?.meanwhile ?? []).reduce<Thread>(after, answer));
@@ -77,7 +77,7 @@ function after(thread: Thread, event: Later): Thread {
   return lines === thread.lines ? thread : { lines, more: thread.more };
 }
 
-/** Keeps the first line and the latest ones. */
+/** Truncates a thread to `MAX_THREAD_LINES`, keeping the first message and the latest ones. */
 function atMost(lines: readonly MessageEvent[], more: boolean): Thread {
   const dropped = lines.length - MAX_THREAD_LINES;
   return dropped > 0 ? { lines: lines.toSpliced(1, dropped), more: true } : { lines, more };

@@ -7,9 +7,9 @@ export interface Toast {
 }
 
 const MAX_TOASTS = 3;
-/** A toast stays so long, an error twice as long, and both longer for each character. */
+/** How long a toast is shown: a base time, doubled for errors, plus a time per character. */
 const [SHOWN_MS, CHARACTER_MS] = [3500, 50];
-/** No more characters than this are in view. */
+/** Characters beyond this do not extend a toast's time, because they are not visible. */
 const MAX_READ = 300;
 
 export class Toasts {

@@ -1,4 +1,4 @@
-/** `#utf8` in a browser. */
+/** The browser implementation of `#utf8`. */
 const DECODER = new TextDecoder('utf-8', { fatal: true });
 
 export function areUtf8(bytes: Uint8Array, ends: readonly number[]): boolean {

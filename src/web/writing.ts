@@ -1,6 +1,6 @@
 /**
- * What the person writes: in the room, in a thread, or in place of an earlier line. The draft of a room is the model's. If it is a reply,
- * it begins with the command for that, which the input does not show.
+ * The user's drafts: in the room, in a thread, or as an edit of an earlier message. The room's draft lives in the model. If it is
+ * a reply, it starts there with a `/reply` command, which the input hides.
  */
 
 import { type Action, post, say } from '../client/commands/actions';
@@ -11,13 +11,13 @@ import { enter, run, tooLong } from '../client/model/run-command';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import type { Chat } from './chat';
 
-/** Each has an input. */
+/** Identifies one of the two message inputs. */
 export type Place = 'room' | 'thread';
 
 export interface Draft {
   readonly text: string;
   readonly cursor: number;
-  /** The index of the line that it answers or replaces. */
+  /** The index of the message that the draft replies to or edits. */
   readonly about?: number | undefined;
   readonly isEdit?: boolean;
 }
@@ -26,28 +26,28 @@ const REPLY = /^\/reply #([1-9]\d{0,14}) /;
 const EMPTY: Draft = { text: '', cursor: 0 };
 const MAX_THREAD_DRAFTS = 32;
 
-/** `draftId`: that of its room, which stays when that is renamed. */
+/** An edit in progress. `draftId` identifies its room, even across a rename. */
 type Edit = Draft & { readonly about: number; readonly draftId: number };
 
 export class Writing {
-  /** Each input that is shown has a function here that fills it. */
+  /** One callback per mounted input, which copies the current draft into it. */
   readonly inputs = new Set<() => void>();
   hasTypedCommand = false;
   private edit: Edit | undefined;
-  /** The last edit comes back if it is refused. `id`: of its post. */
+  /** The last submitted edit and its command ID, kept so that the edit returns to the input if it is refused. */
   private sent: { readonly id: string; readonly edit: Edit } | undefined;
-  /** By the position of the thread's first line. */
+  /** The drafts of threads, by the position of the thread's first message. */
   private threadDrafts = new Map<number, Draft>();
 
   constructor(private readonly chat: Chat) {}
 
-  /** Not with the next draw: a key may come before that. */
+  /** Updates the inputs synchronously, because the next keystroke may arrive before the next render. */
   showAtOnce(): void {
     for (const fill of this.inputs) fill();
     this.chat.redraw();
   }
 
-  /** Where one answers or edits this line. */
+  /** The input in which the message with this index is replied to or edited. */
   placeOf(index: number): Place {
     return this.chat.threads.has(index) ? 'thread' : 'room';
   }
@@ -82,13 +82,13 @@ export class Writing {
     this.write(this.placeOf(index), { about: index });
   }
 
-  /** The draft waits meanwhile. */
+  /** Starts editing a message. The input's draft is kept, and reappears after the edit. */
   beginEdit({ index, text }: MessageEvent): void {
     this.edit = { text, cursor: text.length, about: index, isEdit: true, draftId: this.chat.model.current.draftId };
     this.showAtOnce();
   }
 
-  /** Drops an edit, or makes a plain line of a reply. */
+  /** Discards the edit in progress, or turns a reply into an ordinary draft. */
   cancel(place: Place): void {
     if (!this.read(place).isEdit) return this.write(place, { about: undefined });
     this.edit = undefined;
@@ -121,7 +121,7 @@ export class Writing {
     return this.chat.threads.shown?.lines[0];
   }
 
-  /** @returns false if it is too long */
+  /** Runs the action. @returns false, after showing an error, if its text is too long */
   private run(action: Action): boolean {
     const problem = tooLong(action, this.chat.model.maxTextBytes);
     if (problem === '') this.chat.act((model) => run(model, action));
@@ -140,7 +140,7 @@ export class Writing {
   }
 }
 
-/** The model as it would be if this were the draft of its room. */
+/** A copy of the model with this draft as the current room's draft. */
 export function withDraft(model: ChatModel, { text, cursor }: Draft): ChatModel {
   return { ...model, current: { ...model.current, draft: text, cursor } };
 }

@@ -1,4 +1,4 @@
-/** The cluster itself: how its servers are, and what its operators did. */
+/** The dialogs about the cluster: the status of its servers, and the audit log of admin actions. */
 
 import { useState } from 'preact/hooks';
 import { AUDIT_ROOM } from '../../chat/names';
@@ -15,7 +15,7 @@ const AUDIT_LINES = 50;
 export function Servers() {
   const scene = useScene();
   const cluster = useAnswer(scene, { type: 'cluster' }, true);
-  // Without a server, the last answer says nothing about now.
+  // While disconnected, the last response is stale and is not shown.
   if (cluster?.type !== 'cluster' || scene.chat.model.link.server === 0)
     return <Missing refusal={cluster?.type === 'error' ? refusalWords(cluster.message) : undefined} />;
   const { servers, server: own, leader } = cluster;
@@ -54,7 +54,7 @@ export function Servers() {
 }
 
 export function Audit() {
-  // The index before which each page ends; the last one is shown.
+  // A stack of paging cursors: each is the message index before which a page ends. The last one is the page shown.
   const [pages, setPages] = useState([0]);
   const page = useAnswer(useScene(), {
     type: 'history',

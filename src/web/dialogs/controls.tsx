@@ -1,4 +1,4 @@
-/** Buttons, forms and switches that do something. Each asks first if that cannot be undone, and shows a refusal beside itself. */
+/** Buttons, forms and switches that run an action. Each asks for confirmation if it is irreversible, and shows errors inline. */
 
 import type { ComponentChildren, ComponentProps } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -9,24 +9,24 @@ import { useFirstFocus, What } from './layout';
 import { useScene } from './queries';
 
 export type Outcome = AckEvent | InvitedEvent | ErrorEvent | undefined;
-/** @param how `confirmed`: the person was asked, and is sure. `why`: the reason that they gave */
+/** The action of a control. `confirmed`: the user has confirmed a prompt. `why`: the reason that they entered there. */
 type Deed = (how: { readonly confirmed: boolean; readonly why: string }) => Promise<Outcome>;
 
 interface Doubt {
-  /** What would happen. */
+  /** The text of the confirmation prompt, which describes the consequences. */
   readonly text: string;
-  /** Whether the person can give a reason. */
+  /** Whether the prompt has a field for a reason. */
   readonly hasWhy?: boolean | undefined;
 }
 
-/** @param verb what the button says that confirms @param details are shown with the question @returns `note` belongs right after the control */
+/** Runs a control's action, with confirmation and errors. Render `note` right after the control. `verb` labels the confirm button. */
 function useDeed(verb: string, details?: ComponentChildren) {
   const { chat, onDeed } = useScene();
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState('');
   const [asked, setAsked] = useState<Doubt & { onAnswer(why: string | undefined): void }>();
 
-  /** @returns the reason; undefined: the person is not sure */
+  /** Shows the confirmation prompt. @returns the reason entered, possibly ''; undefined if the user cancelled */
   async function confirm(doubt: Doubt): Promise<string | undefined> {
     const opener = document.activeElement as HTMLElement | null;
     const why = await new Promise<string | undefined>((onAnswer) => setAsked({ ...doubt, onAnswer }));
@@ -35,7 +35,7 @@ function useDeed(verb: string, details?: ComponentChildren) {
     return why;
   }
 
-  /** While it asks, a second use of the control means no. @returns whether it was done */
+  /** Runs the action, after confirmation if `doubt` is set. A second call cancels an open prompt. @returns whether it succeeded */
   async function run(deed: Deed, doubt?: Doubt): Promise<boolean> {
     setRefusal('');
     if (asked) {
@@ -87,7 +87,7 @@ function Confirmation({
   const onKeyDown = (event: KeyboardEvent) => {
     const isAgreed = event.key === 'Enter' && event.target instanceof HTMLInputElement;
     if (!isAgreed && event.key !== 'Escape') return;
-    // The sheet stays open.
+    // The key applies to this prompt only, and must not close the surrounding dialog.
     event.preventDefault();
     event.stopPropagation();
     if (isAgreed) agree();
@@ -110,13 +110,13 @@ function Confirmation({
 
 interface ButtonProps {
   readonly label: string;
-  /** What it is about, if there are many such buttons. Only screen readers say it. */
+  /** The button's target, appended to its label for screen readers to distinguish buttons with the same label. */
   readonly of?: string;
   readonly deed: Deed;
-  /** For what cannot be undone: what would happen. */
+  /** The text of a confirmation prompt, for irreversible actions. */
   readonly ask?: string | undefined;
   readonly hasWhy?: boolean;
-  /** What the person should look at before they confirm. */
+  /** Extra content for the confirmation prompt. */
   readonly details?: ComponentChildren;
   readonly look?: 'primary' | 'danger' | 'plain' | undefined;
 }
@@ -140,12 +140,12 @@ export function Button({ label, of, deed, ask, hasWhy, details, look }: ButtonPr
 }
 
 interface FormProps {
-  /** What its button says. */
+  /** The label of the submit button. */
   readonly label: string;
   readonly of?: string;
-  /** @param value gives what a field has, by its name */
+  /** The action on submit. @param value returns the trimmed value of the field with that name */
   deed(value: (name: string) => string, confirmed: boolean): Promise<Outcome>;
-  /** Is shown afterwards. */
+  /** The message shown after a successful submit. */
   readonly done?: string;
   readonly look?: 'primary';
   readonly children: ComponentChildren;
@@ -195,7 +195,7 @@ interface SettingProps<Value> {
   set(value: Value): Promise<Outcome>;
 }
 
-/** Shows what the person has chosen at once, and goes back if that is refused. */
+/** Optimistic update of a setting: shows the chosen value at once, and rolls it back if the change is refused. */
 function useSetting<Value>({ value, set }: SettingProps<Value>, verb = '') {
   const { run, note } = useDeed(verb);
   const [wanted, setWanted] = useState<Value>();
@@ -207,7 +207,7 @@ function useSetting<Value>({ value, set }: SettingProps<Value>, verb = '') {
   return { shown: wanted ?? value, choose, note };
 }
 
-/** `askOn`, `askOff`: what would happen if it is turned on, or off. */
+/** A toggle. `askOn` and `askOff` are optional confirmation prompts for turning it on and off. */
 export function Switch(props: SettingProps<boolean> & { askOn?: string; askOff?: string | undefined }) {
   const { shown, choose, note } = useSetting(props, props.value ? 'Turn off' : 'Turn on');
   return (
@@ -227,7 +227,7 @@ export function Switch(props: SettingProps<boolean> & { askOn?: string; askOff?:
   );
 }
 
-/** `options`: each value with its name. */
+/** A drop-down setting. `options` maps each value to its label. */
 export function Choice<Value extends string | number>(
   props: SettingProps<Value> & { options: ReadonlyMap<Value, string> },
 ) {

@@ -1,4 +1,4 @@
-/** All that lets somebody in as this person: browsers, terminals, passwords and tokens. */
+/** The dialog that lists the user's credentials: browsers, terminals, IRC passwords and API tokens. */
 
 import { Button, Field, Form } from './controls';
 import { facts, lastUseWords, relative } from './format';

@@ -1,4 +1,4 @@
-/** Which sheets there are. This is all that the first load has of them. */
+/** The types and titles of the dialogs. Only this file is in the initial bundle; the dialogs themselves are loaded lazily. */
 
 const TITLES = {
   profile: 'Profile',
@@ -17,7 +17,7 @@ const TITLES = {
   audit: 'Audit log',
 };
 
-/** `room`, `members`, `add-people`, `programs` and `locks` are about the room that is shown. */
+/** Identifies a dialog. `room`, `members`, `add-people`, `programs` and `locks` apply to the current room. */
 export type Sheet = { readonly type: keyof typeof TITLES } | { readonly type: 'person'; readonly nick: string };
 
 export function titleOf(sheet: Sheet): string {

@@ -1,9 +1,9 @@
-/** What sheets say in their own way. Pure. */
+/** Pure text formatting for the dialogs. */
 
 import { inertLine } from '../../client/text/sanitize';
 import { sentence } from '../sentence';
 
-/** A refusal of the servers, for a sheet. */
+/** Formats a server's error message as a sanitized sentence. */
 export function refusalWords(message: string): string {
   return inertLine(sentence(message));
 }
@@ -28,7 +28,7 @@ export function lastUseWords({ online, lastUse }: { online: boolean; lastUse: nu
   return online ? 'In use now' : lastUse === 0 ? 'Never used' : `Last used ${relative(lastUse, now)}`;
 }
 
-/** Short facts on one line. Those that are not true are left out. */
+/** Joins short facts with ` · `, skipping falsy ones, and sanitizes the result. */
 export function facts(...all: readonly (string | false | undefined)[]): string {
   return inertLine(all.filter(Boolean).join(' · '));
 }
@@ -38,7 +38,7 @@ export function presenceWords({ online, away, bot }: { online: boolean; away: st
   return away === '' ? 'Online' : away === 'away' ? 'Away' : `Away: ${away}`;
 }
 
-/** '' for a plain member. */
+/** The label of a person's role; '' for an ordinary member. */
 export function roleOf({ operator, guest, bot }: { operator: boolean; guest: boolean; bot: boolean }): string {
   return operator ? 'operator' : guest ? 'guest' : bot ? 'bot' : '';
 }

@@ -1,4 +1,4 @@
-/** The sheets: all that a member or an operator does besides talking. They are loaded when the first one is opened. */
+/** The entry point of the settings and management dialogs. This module is loaded when the first dialog opens. */
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
@@ -41,10 +41,10 @@ export function SheetView({ chat, sheet }: { chat: Chat; sheet: Sheet }) {
   const [secret, setSecret] = useState<InvitedEvent>();
   const [root, me] = [useRef<HTMLDivElement>(null), useRef<RowOf<'whois'>>(undefined)];
   const answer = useAnswer({ chat, deeds }, { type: 'query', what: 'whois', name: chat.model.nick });
-  // While the nick changes, nobody may have the one that was asked for.
+  // Keep the previous result if the query finds nobody, which can happen while the user's nick is changing.
   me.current = rowsOf<'whois'>(answer).rows?.[0] ?? me.current;
   useLayoutEffect(() => root.current?.parentElement?.scrollTo(0, 0), [secret]);
-  // The button that had the focus may be gone with its row.
+  // If the focused button is removed with its row, keep the focus inside the dialog.
   useLayoutEffect(() => {
     const keepFocus = () => document.activeElement === document.body && root.current?.focus({ preventScroll: true });
     const observer = new MutationObserver(keepFocus);
@@ -56,7 +56,7 @@ export function SheetView({ chat, sheet }: { chat: Chat; sheet: Sheet }) {
     setSecret(made);
   };
   const View = sheet.type !== 'person' && VIEWS[sheet.type];
-  // The room may be deleted, or left on another device. What was typed or asked about it must not count for the next one.
+  // Remount the view when the current room changes (say, it is deleted), so that input and prompts do not apply to the next room.
   const key = sheet.type === 'rooms' || sheet.type === 'new-room' ? 0 : chat.model.current.draftId;
   return (
     <Scene.Provider value={{ chat, me: me.current, deeds, onDeed }}>

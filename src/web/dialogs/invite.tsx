@@ -1,4 +1,4 @@
-/** Links for new people: making one, and those that are still open. */
+/** The dialog for creating an invitation link, and for listing the unused ones. */
 
 import { isConversation } from '../../chat/names';
 import { findRoom, NO_ROOM, roomsOf } from '../../client/model/rooms';
@@ -21,7 +21,7 @@ export function Invite() {
   const invite = async (nick: string, room: string) => {
     const invited = await requests.invite({ type: 'invite-person', nick }, room || undefined);
     if (invited.type === 'error' || !findRoom(model, room)?.isPrivate) return invited;
-    // The link works by now, so it is shown in any case.
+    // The invitation link is already valid, so it is shown even if the invitation to the private room fails.
     const letIn = await requests.post({ type: 'ask-in', room, nick });
     if (letIn.type === 'error') chat.toast(`${nick} cannot join #${room} yet. ${refusalWords(letIn.message)}`, 'error');
     return invited;

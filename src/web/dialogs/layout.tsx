@@ -1,4 +1,4 @@
-/** What sheets are made of: groups of entries, and lists of any length. */
+/** The building blocks of dialogs: groups of entries, and paged lists. */
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -9,11 +9,11 @@ import { Icon, type IconName } from '../view/icon';
 import type { Sheet } from './dialog';
 import { type Rows, useScene } from './queries';
 
-/** How many rows of a list are drawn at first, and with each click on its button. */
+/** How many rows of a list are rendered at first, and added by each click on "Show more". */
 const PAGE_ROWS = 50;
-/** A shorter list needs no filter. */
+/** A list with at most this many rows gets no filter field. */
 const FEW_ROWS = 8;
-/** Servers cut most answers here. */
+/** The servers truncate most query results at this many rows. */
 const ANSWER_ROWS = 500;
 
 export function Group({
@@ -73,7 +73,7 @@ export function Tile({ icon, health = '' }: { icon: IconName; health?: 'well' | 
   );
 }
 
-/** Something, and the buttons for it. */
+/** A row with a description, followed by its controls. */
 export function Entry({ children, ...what }: WhatProps & { children?: ComponentChildren }) {
   return (
     <div class="entry">
@@ -83,7 +83,7 @@ export function Entry({ children, ...what }: WhatProps & { children?: ComponentC
   );
 }
 
-/** An entry that leads to another sheet. */
+/** An entry that opens another dialog. */
 export function Way({ to, ...what }: WhatProps & { to: Sheet }) {
   const { chat } = useScene();
   return (
@@ -94,7 +94,7 @@ export function Way({ to, ...what }: WhatProps & { to: Sheet }) {
   );
 }
 
-/** The top of a sheet that is about one person or room. */
+/** The header of a dialog about one person or room. */
 export function Portrait({ children, ...what }: WhatProps & { children?: ComponentChildren }) {
   return (
     <div class="portrait">
@@ -104,7 +104,7 @@ export function Portrait({ children, ...what }: WhatProps & { children?: Compone
   );
 }
 
-/** Stands for an answer that is not here. */
+/** The placeholder for a missing query result: its error, or a loading or offline message. */
 export function Missing({ refusal }: { refusal?: string | undefined }) {
   const isOnline = useScene().chat.model.link.state === 'online';
   if (refusal) return <p class="nothing">{refusal}</p>;
@@ -115,7 +115,7 @@ export function Missing({ refusal }: { refusal?: string | undefined }) {
   );
 }
 
-/** For the input with which a sheet begins: gives it the focus, unless that would bring up a keyboard. */
+/** Returns a ref that focuses the input on mount if `isFirst`, except on touch screens, where that would open the keyboard. */
 export function useFirstFocus(isFirst = false) {
   const input = useRef<HTMLInputElement>(null);
   useEffect(() => {
@@ -145,23 +145,23 @@ export function Filter({ label, value, isFirst, onInput }: FilterProps) {
   );
 }
 
-/** A name as people type it, without the sign before it. Names have no spaces. */
+/** Normalizes a typed nick or room name: strips a leading `@` or `#`, and replaces spaces with hyphens. */
 export function bare(typed: string): string {
   return typed.trim().replace(/^[@#]/, '').replace(/\s+/g, '-');
 }
 
 interface ListProps<Row> extends Rows<Row> {
   readonly title?: string;
-  /** What is said if there are no rows. */
+  /** The text shown if there are no rows. */
   readonly empty?: string;
-  /** The label of a filter for the names, which a long list gets. */
+  /** The label of the name filter. The filter appears only if this is set and the list is long. */
   readonly filter?: string;
-  /** What is said if the servers may have more than they have sent. */
+  /** The hint shown if the servers may have truncated the result. */
   readonly cut?: string;
-  /** How many they have sent, if that is not the number of `rows`. */
+  /** How many rows the servers returned, if that differs from the length of `rows`. Used to detect truncation. */
   readonly answered?: number | undefined;
   readonly hint?: string;
-  /** Stands above the rows. */
+  /** Content rendered above the rows. */
   readonly first?: ComponentChildren;
   children(row: Row): ComponentChildren;
 }

@@ -1,4 +1,4 @@
-/** Who holds which lock, and who waits for it. */
+/** The dialog that shows each lock's holder and waiters. */
 
 import { useMemo, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
@@ -13,7 +13,7 @@ type Claim = RowOf<'locks'>;
 
 /** How many claims to a lock are shown at first. */
 const FIRST_CLAIMS = 4;
-/** Fewer locks need no filter. */
+/** With at most this many locks there is no filter field. */
 const FEW_LOCKS = 8;
 
 export function Locks() {
@@ -21,7 +21,7 @@ export function Locks() {
   const [typed, setTyped] = useState('');
   const part = typed.trim().toLowerCase();
   const { rows, refusal } = useRows('locks', '', true);
-  // The list of all may be cut short, and has only those that are seen in a room of this person.
+  // Also query the typed name: the full list may be truncated, and has only the locks visible in this user's rooms.
   const named = useRows('locks', part || undefined, true).rows;
   const bots = useRows('bots', '').rows ?? [];
   const room = useRoomName() ?? '';

@@ -1,4 +1,4 @@
-/** Who is in the room that is shown, who may come, and who is muted there. */
+/** The dialogs for the current room's members, invited people and muted people, and for adding people. */
 
 import type { ComponentProps } from 'preact';
 import { useMemo, useState } from 'preact/hooks';

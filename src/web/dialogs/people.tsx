@@ -1,4 +1,4 @@
-/** Everybody in the chat. The servers do the filtering, as there may be more people than one answer has. */
+/** The directory of all people in the chat. The servers do the filtering, because one response may not hold everybody. */
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
@@ -14,21 +14,21 @@ type Listed = RowOf<'directory'>;
 
 const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'Removed' };
 
-/** What a list shows of somebody. */
+/** The props of a person's list entry: avatar, nick, role and presence. */
 export function about(row: RowOf<'names'> & Partial<Listed>) {
   const { name, online, away, state = 'active' } = row;
   const picture = <Avatar nick={name} bot={row.bot} presence={online ? (away ? 'away' : 'here') : undefined} />;
   return { picture, title: name, tags: [roleOf(row)], detail: STATES[state] || presenceWords(row) };
 }
 
-/** Closes the sheet, and shows a room or a conversation. */
+/** Closes all dialogs, and shows a room or a conversation. */
 export function goTo(chat: Chat, room: string): void {
   chat.show(undefined);
   showRoom(chat, room);
 }
 
 interface DirectoryProps {
-  /** Stands beside the filter. */
+  /** Content rendered next to the filter field. */
   readonly beside: ComponentChildren;
   keeps?(row: Listed): boolean;
   children(row: Listed): ComponentChildren;

@@ -1,4 +1,4 @@
-/** The card of a person: who they are, and what the viewer may do about them in this room and in the whole chat. */
+/** A person's profile card, with the actions that the user may take on them, in the current room and in the whole chat. */
 
 import { fold } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
@@ -56,7 +56,7 @@ export function Person({ nick: asked }: { nick: string }) {
   );
 }
 
-/** What can be done about somebody in the room that is shown. */
+/** The actions on a person in the current room: invite, make moderator, give voice, mute and kick. */
 function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean }) {
   const { requests, model } = useScene().chat;
   const [settings] = useSettings().rows ?? [];
@@ -120,7 +120,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   );
 }
 
-/** For operators of the cluster. */
+/** A person's account details and account actions. Shown only to admins. */
 function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boolean }) {
   const { requests, model } = useScene().chat;
   const { name: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;

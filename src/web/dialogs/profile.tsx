@@ -1,4 +1,4 @@
-/** The person's own sheet, and what calls for them. */
+/** The dialogs for the user's own profile and notification settings. */
 
 import { fold, roomLabel } from '../../chat/names';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
@@ -99,7 +99,7 @@ const LEVEL_NAMES = new Map([
   ['muted', 'Nothing'],
 ] as const);
 
-/** Which lines of a room call for the person. */
+/** The drop-down for a room's notification level. */
 export function LevelChoice({ room, title, detail }: { room: string; title: string; detail?: string }) {
   const { model, requests } = useScene().chat;
   const value = model.rooms.get(fold(room))?.level ?? 'mentions';

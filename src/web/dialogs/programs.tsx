@@ -1,4 +1,4 @@
-/** The person's webhooks and bots; for operators of the cluster, all. */
+/** The dialog that lists the user's webhooks and bots. Admins see everybody's. */
 
 import { formatRooms } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
@@ -40,7 +40,7 @@ export function Programs() {
 
 interface KindProps {
   readonly kind: keyof typeof KINDS;
-  /** The room that is shown, if the person may let programs into it. */
+  /** The current room, if the user may add bots and webhooks to it. */
   readonly room: string | undefined;
 }
 

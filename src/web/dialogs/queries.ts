@@ -1,4 +1,4 @@
-/** What all sheets share: who looks at them, and how they ask the servers. Answers and secrets stay here, and never get into the model. */
+/** The context and query hooks that all dialogs share. Query results and secrets stay in the dialogs, and never enter the model. */
 
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
@@ -9,18 +9,18 @@ import type { AnswerTo } from '../../client/session/requests';
 import type { Chat } from '../chat';
 import { refusalWords } from './format';
 
-/** How often something is asked again that changes by itself. */
+/** The polling interval of a live query. */
 const AGAIN_MS = 3000;
-/** A question that is being typed waits this long for the next key. */
+/** Debounce delay for a query that changes as the user types. */
 const TYPING_MS = 150;
 
 export interface Scene {
   readonly chat: Chat;
-  /** undefined until the servers have said it. */
+  /** The current user; undefined until the servers have responded. */
   readonly me: RowOf<'whois'> | undefined;
-  /** Counts what was done in this sheet. Then all is asked again. */
+  /** The number of actions completed in this dialog. Each increment reruns all its queries. */
   readonly deeds: number;
-  /** @param secret is shown in the place of the sheet */
+  /** Call after a successful action. @param secret a newly created link, password or token, shown in place of the dialog's content */
   onDeed(secret?: InvitedEvent): void;
 }
 
@@ -28,9 +28,9 @@ export const Scene = createContext(undefined as unknown as Scene);
 export const useScene = () => useContext(Scene);
 
 /**
- * The latest answer; undefined before the first one.
- * @param question undefined: nothing is asked
- * @param isLive whether to ask again and again
+ * Runs a query, and returns its latest response; undefined before the first one.
+ * @param question the query; undefined to send none
+ * @param isLive whether to poll
  */
 export function useAnswer<Asked extends Question>(
   { chat, deeds }: Pick<Scene, 'chat' | 'deeds'>,
@@ -59,13 +59,13 @@ export function useAnswer<Asked extends Question>(
   return question && answer;
 }
 
-/** Neither of the two: there is no answer yet. */
+/** The result of a list query. Both fields are undefined while it is loading. */
 export interface Rows<Row> {
   readonly rows?: readonly Row[] | undefined;
   readonly refusal?: string | undefined;
 }
 
-/** @param name undefined: nothing is asked */
+/** Runs a list query. @param name the query's argument; undefined to send no query */
 export function useRows<What extends QueryKind>(
   what: What,
   name: string | undefined,

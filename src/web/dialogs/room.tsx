@@ -1,4 +1,4 @@
-/** The settings of the room that is shown. The servers say what the person may change. */
+/** The dialog for the current room's settings. The servers report what the user may change. */
 
 import { isConversation } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
@@ -14,14 +14,14 @@ import { useRows, useScene } from './queries';
 
 type Settings = RowOf<'settings'>;
 
-/** The limits of what a room keeps: the label of each field, its unit, and how many of what is counted that has. */
+/** The fields of a room's retention policy. `size` converts the displayed unit to the stored one (milliseconds, messages, bytes). */
 const KEPT = [
   { name: 'ageMs', label: 'Days', unit: 'day', size: 86_400_000 },
   { name: 'count', label: 'Lines', unit: 'line', size: 1 },
   { name: 'bytes', label: 'Megabytes', unit: 'megabyte', size: 1_000_000 },
 ] as const;
 
-/** The name of the room that is shown; undefined for a conversation, or none. */
+/** The name of the current room; undefined if a direct conversation or no room is shown. */
 export function useRoomName(): string | undefined {
   const { name } = useScene().chat.model.current;
   return name === NO_ROOM || isConversation(name) ? undefined : name;
@@ -33,7 +33,7 @@ export function useSettings() {
   return name === undefined ? { refusal: 'Open a room first.' } : settings;
 }
 
-/** Whether the person may bring people and programs into the room. */
+/** Whether the user may add people, bots and webhooks to the room. */
 export function mayLetIn({ mayOperate, rules }: Settings): boolean {
   return mayOperate || !rules.includes('invite-only');
 }
@@ -103,7 +103,7 @@ export function Room() {
 
 const inUnits = (amount: number, size: number) => Number((amount / size).toPrecision(12));
 
-/** For those who cannot change them. */
+/** A read-only summary of the room's rules, for users who cannot change them. */
 function RulesInWords({ rules, retention }: Settings) {
   const limits = KEPT.map(
     ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
@@ -167,13 +167,13 @@ function Rules({ name: room, rules, retention }: Settings) {
   );
 }
 
-/** Renaming, archiving, leaving and deleting. */
+/** The controls for renaming, archiving, leaving and deleting the room. */
 function Life({ room, settings }: { room: string; settings: Settings | undefined }) {
   const { chat } = useScene();
   const { requests, model } = chat;
   const isArchived = settings?.rules.includes('archived');
   const closing = (outcome: Outcome) => {
-    // Whoever was kicked is out already, and only this page still has the room.
+    // A user who was kicked is no longer a member, so leaving only has to remove the room from the local model.
     const isOut = outcome?.type === 'error' && outcome.code === 'not-in-room';
     if (isOut) chat.act((now) => leaveRoom(now, room));
     else if (outcome?.type === 'error') return outcome;

@@ -1,4 +1,4 @@
-/** The browser of rooms, and making a new one. */
+/** The dialogs for browsing rooms and for creating one. */
 
 import { useState } from 'preact/hooks';
 import type { CommandOf } from '../../chat/commands';
@@ -12,7 +12,7 @@ import { goTo } from './people';
 import { rowsOf, useRows, useScene } from './queries';
 
 function join(chat: Chat, command: CommandOf<'join'>): Promise<Outcome> {
-  // Then the model shows the room as soon as it hears of it.
+  // Setting `joinedFrom` makes the model switch to the room as soon as the join event arrives.
   chat.act((model) => ({ ...model, joinedFrom: model.current.key }));
   return chat.requests.post(command);
 }
@@ -72,7 +72,8 @@ export function NewRoom() {
   const create = async (room: string, text: string, isPrivate: boolean) => {
     const { rows } = rowsOf<'rooms'>(await requests.ask({ type: 'query', what: 'rooms', name: room }));
     const made = join(chat, { type: 'join', room, create: true });
-    // Sent together, the commands leave nobody the time to get in. But they must not change a room that has the name already.
+    // Send the commands together, so that nobody can join before the room is private. But if a room with this name may exist,
+    // wait for the creation to succeed first, so that the existing room is not changed.
     if (rows?.length !== 0 && (await made)?.type === 'error') return made;
     const outcomes = await Promise.all([
       made,

@@ -1,4 +1,4 @@
-/** A link, a password or a token, at the one time that it can be seen. Nothing keeps it. */
+/** Shows a newly created link, password or token. It is stored nowhere, so this is the only time it can be seen. */
 
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { encode } from 'uqr';
@@ -10,7 +10,7 @@ import { useRows, useScene } from './queries';
 
 const ONLY_NOW = 'Copy it now: it is not shown again.';
 
-/** @returns the heading, what the secret is called, and what to know about it */
+/** @returns the heading, the label of the secret, and advice on using it */
 function wordsFor({ what, nick }: InvitedEvent): readonly [string, string, string] {
   const week = `Whoever opens it first is ${nick}, so send it only to them. It works once, within a week.`;
   switch (what) {
@@ -36,7 +36,7 @@ function exampleFor({ what, link, token }: InvitedEvent): string | undefined {
   return token && `curl ${new URL('api/me', location.href)} -H 'Authorization: Bearer ${token}'`;
 }
 
-/** Says who has come in with a link; '' while nobody has. */
+/** Polls until the link has been used, and then returns a message that names the new device or person; '' until then. */
 function useArrival({ what, nick }: InvitedEvent): string {
   const devices = useRows('devices', what === 'invite' ? '' : undefined, true).rows;
   const [person] = useRows('whois', what === 'invite-person' || what === 'recover' ? nick : undefined, true).rows ?? [];
@@ -91,7 +91,7 @@ interface CopyableProps {
   readonly name: string;
   readonly text: string;
   readonly isMain?: boolean;
-  /** Whether it is read or typed, and not only copied. */
+  /** Whether to show the whole text, because the user may have to read or retype it rather than copy it. */
   readonly isWhole?: boolean;
 }
 
@@ -123,7 +123,7 @@ function Copyable({ name, text, isMain, isWhole }: CopyableProps) {
   );
 }
 
-/** Black on white in any theme, as cameras want it. */
+/** A QR code. It is black on white in every theme, so that cameras can scan it. */
 function QrCode({ text }: { text: string }) {
   const { size, path } = useMemo(() => {
     const { data, size } = encode(text, { border: 4 });

@@ -1,4 +1,4 @@
-/** The frame of the page: the sidebar, the room, a panel and what lies over them. And the keys that work everywhere. */
+/** The root component: the sidebar, the room, a panel and the overlays. It also handles the global keyboard shortcuts. */
 
 import { Component, createRef } from 'preact';
 import { roomLabel } from '../../chat/names';
@@ -26,9 +26,9 @@ import { goTo, listedRooms, Sidebar } from './sidebar';
 import { ThreadView } from './thread';
 import { Ending } from './welcome';
 
-/** Trouble that lasts longer gets a sentence. */
+/** A connection problem gets a banner only after it has lasted this long. */
 const MOMENT_MS = 3000;
-/** The `keyCode` of a key that an input method has taken. */
+/** The `keyCode` of a key event that an input method (IME) has consumed. */
 const COMPOSING = 229;
 
 export class App extends Component<{ chat: Chat }> {
@@ -69,7 +69,7 @@ export class App extends Component<{ chat: Chat }> {
       if (target.matches('.room .lines, .room .lines *')) focusRoom();
       else closePanel(chat);
     } else if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !target.matches('input, textarea')) {
-      // The letter goes where the focus is afterwards.
+      // Focus the input during `keydown`, so that the typed character goes into it.
       document.querySelector<HTMLElement>(target.closest('.thread') ? '.thread textarea' : '.room textarea')?.focus();
     }
   };
@@ -85,7 +85,7 @@ export class App extends Component<{ chat: Chat }> {
     const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
     const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread})` : ''} – Synod`;
     if (document.title !== title) document.title = title;
-    // Everybody keeps their colour from room to room. Those of the first room differ, and that mostly has the whole team.
+    // Assign avatar colours from the first room, which usually has the whole team, so that they stay the same in every room.
     const nicks = nicksOf(listedRooms(model)[0] ?? model.current, model.nick);
     return (
       <Nicks.Provider value={nicks.join()}>
@@ -119,7 +119,7 @@ export class App extends Component<{ chat: Chat }> {
   }
 }
 
-/** No part of the page sees the keys that choose a word, as in Japanese. Safari says `isComposing` of all but the last one. */
+/** Hides the keys of an IME composition from all other handlers. Safari does not set `isComposing` on the last one, hence `keyCode`. */
 function leaveToInputMethod(event: KeyboardEvent): void {
   if (event.isComposing || event.keyCode === COMPOSING) event.stopPropagation();
 }
@@ -165,7 +165,7 @@ function statusOf({ link, troubleSince = 0, time, connecting, current }: ChatMod
   return link.state === 'connecting' ? 'No connection. What you write is sent when it is back.' : link.reason;
 }
 
-/** The lines of a room stay in view after a kick, until the person closes it. */
+/** The banner shown after a kick. The room's messages stay visible until the user closes the room. */
 function Kicked({ chat }: { chat: Chat }) {
   const { name, isKicked } = chat.model.current;
   if (!isKicked) return null;
@@ -185,7 +185,7 @@ function Kicked({ chat }: { chat: Chat }) {
   );
 }
 
-/** Asks before a room is made. */
+/** The banner for a room that does not exist: suggests similar names, and offers to create it. */
 function MissingRoom({ chat }: { chat: Chat }) {
   if (!chat.missingRoom) return null;
   const { name, rows } = chat.missingRoom;

@@ -1,14 +1,14 @@
-/** A person: their initials in a colour, and their nick. */
+/** The components for a person's avatar (initials on a colour) and nick. */
 
 import { createContext } from 'preact';
 import { colourNumber } from '../../client/text/events';
 import { inert } from '../../client/text/sanitize';
 import { Icon } from './icon';
 
-/** As many as the style sheet has. */
+/** The number of `colour-N` classes in avatar.css. */
 const COLOURS = 12;
 
-/** The people of the room, who get different colours. With commas between them, so that the same people cause no drawing. */
+/** The nicks that should get distinct colours. A comma-separated string, so that an unchanged list causes no re-render. */
 export const Nicks = createContext('');
 
 interface AvatarProps {
@@ -19,7 +19,7 @@ interface AvatarProps {
   readonly size?: 'small' | 'large';
 }
 
-/** Only a picture: the nick has to stand beside it. */
+/** An avatar is decorative and hidden from screen readers, so always render the nick next to it. */
 export function Avatar({ nick, bot, presence, size }: AvatarProps) {
   return (
     <Nicks.Consumer>

@@ -1,4 +1,4 @@
-/** The buttons below a message. Tab passes over most of them, as there are so many lines: the menu of the line has the same. */
+/** The buttons below a message. Most are left out of the tab order, which would get too long; the message's menu has the same actions. */
 
 import type { Command } from '../../chat/commands';
 import { post, window } from '../../client/commands/actions';
@@ -17,7 +17,7 @@ interface Props {
   readonly line: MessageEvent;
 }
 
-/** What a message has by what it says: a button to see all of it, or to take an invitation. */
+/** The button that a message's content calls for: expand or collapse a long text, or accept an invitation to a room. */
 export function Below({ chat, line, isUnfolded }: Props & { isUnfolded: boolean }) {
   const { index, invitation } = line;
   const rest = folded(line.text)?.rest;
@@ -38,7 +38,7 @@ export function Below({ chat, line, isUnfolded }: Props & { isUnfolded: boolean 
   );
 }
 
-/** What later events have added to a message: reactions and replies. */
+/** A message's reactions and reply count. */
 export function Badges({ chat, line, isInThread }: Props & { isInThread: boolean }) {
   const { preferences, person } = chat.model;
   const badges = badgesFor(line, preferences.ignored, person).filter(({ command }) => command || !isInThread);

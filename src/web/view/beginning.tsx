@@ -5,7 +5,7 @@ import type { Chat } from '../chat';
 import type { Sheet } from '../dialogs/dialog';
 import { Icon, type IconName } from './icon';
 
-/** What stands before the first line of a room, and in the place of a room for somebody who is in none. */
+/** The introduction above a room's first message, or the placeholder for a user who is in no room. */
 export function Beginning({ chat }: { chat: Chat }) {
   const { name, isPrivate } = chat.model.current;
   const button = (icon: IconName, label: string, sheet: Sheet) => (

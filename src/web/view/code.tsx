@@ -1,8 +1,8 @@
-/** A block of code. It is plain until the highlighter is loaded. */
+/** A code block. It is rendered as plain text until the syntax highlighter has loaded. */
 
 import { Pure } from './pure';
 
-/** Grammars take more than linear time for some texts, so a longer one stays plain. In UTF-16 units. */
+/** Longer code is not highlighted, because some grammars take superlinear time. In UTF-16 units. */
 const MAX_HIGHLIGHTED = 5000;
 
 let highlighter: typeof import('./highlighter') | undefined;

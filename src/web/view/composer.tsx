@@ -1,4 +1,4 @@
-/** An input, of the room or of a thread. The browser edits the text; the model says how a word may be completed. */
+/** The message input of a room or a thread. The browser handles the editing, and the model supplies the completions. */
 
 import { Component, createRef } from 'preact';
 import { roomLabel } from '../../chat/names';
@@ -19,16 +19,16 @@ import { beginEdit, lineAt } from './message-menu';
 
 const MAX_SHOWN = 6;
 const MAX_WORD_UNITS = 256;
-/** So much text fills the tallest input. */
+/** This much text fills the input at its maximum height, so the hidden copy that sizes the input is truncated here. */
 const MAX_MEASURED_UNITS = 8192;
-/** A word that begins like this is completed without Tab, which phones do not have. */
+/** Matches a command, mention, room or emoji being typed. These show completions without Tab, which phones do not have. */
 const INVITING = /^\/\w*$|(?:^|\s)(?:[@#]\S*|:[a-z+-][\w+-]+)$/;
 const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
 const EMOJI_NAMED = /:[\w+-]+:/;
 
 export class Composer extends Component<{ chat: Chat; place: Place }> {
   private readonly ref = createRef<HTMLTextAreaElement>();
-  /** The completions: `asked` for by Tab, `closed` by Esc, or shown for some words. And the one that is chosen. */
+  /** The completion list: `how` is `asked` after Tab, `closed` after Esc, and unset for automatic. `at` is the selected entry. */
   private list: { readonly how?: 'asked' | 'closed'; readonly at: number } = { at: 0 };
 
   private get input(): HTMLTextAreaElement {
@@ -110,14 +110,14 @@ export class Composer extends Component<{ chat: Chat; place: Place }> {
 
   private readonly onKeyDown = (event: KeyboardEvent) => {
     if (event.altKey) return;
-    // The cursor may have moved.
+    // Moving the cursor fires no `input` event, so update the draft's cursor first.
     if (this.draft.cursor !== this.input.selectionEnd) this.onInput();
     if (!this.onKeyOfList(event) && !this.onKey(event)) return;
     event.preventDefault();
     event.stopPropagation();
   };
 
-  /** Shift-Tab always leaves the input, and Tab does if there is nothing to complete. @returns whether the key was for the list */
+  /** Handles a key for the completion list, and returns whether it was consumed. Shift-Tab never is, nor Tab with nothing to complete. */
   private onKeyOfList({ key, shiftKey }: KeyboardEvent): boolean {
     const { menu, list, draft } = this;
     if (shiftKey) return false;
@@ -136,7 +136,7 @@ export class Composer extends Component<{ chat: Chat; place: Place }> {
     return true;
   }
 
-  /** @returns whether the key has done something */
+  /** Handles the input's other shortcuts. @returns whether the key was consumed */
   private onKey({ key, shiftKey, ctrlKey }: KeyboardEvent): boolean {
     const { chat, place } = this.props;
     const { current, person, orphanedDraft } = chat.model;
@@ -240,14 +240,14 @@ function Completions({ menu, onChoose }: { menu: Menu; onChoose: (at: number) =>
   );
 }
 
-/** Or the keyboard of a phone would go and come. */
+/** Keeps a button press from taking the focus from the input, which would close and reopen a phone's keyboard. */
 function keepFocus(event: Event): void {
   event.preventDefault();
 }
 
 function turnPage(place: Place, by: number): void {
   const lines = document.querySelector(`.${place} .lines`) as HTMLElement;
-  // At the top there is nothing to scroll, but there may be earlier lines.
+  // PageUp at the very top cannot scroll, so it loads earlier messages instead.
   if (by < 0 && lines.scrollTop === 0) lines.querySelector<HTMLElement>('.earlier')?.click();
   lines.scrollTop += 0.9 * by * lines.clientHeight;
 }

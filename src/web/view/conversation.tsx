@@ -1,6 +1,6 @@
 /**
- * The lines of a room. Only those near the visible ones are in the document. When lines above come or go, the last visible one stays where
- * it is on the screen.
+ * The room's message list, virtualized: only rows near the viewport are in the DOM. When rows above are added or removed, the
+ * last visible row keeps its position on the screen.
  */
 
 import { Component, createRef, type VNode } from 'preact';
@@ -20,17 +20,17 @@ import { Icon } from './icon';
 import { continues, dayOf, EchoView, LineView } from './message';
 import { lineGestures } from './message-gestures';
 
-/** No line is lower. */
+/** The minimum height of a row. */
 const LINE_PX = 24;
-/** How many screens of such lines are drawn. */
+/** How many screens of minimum-height rows are rendered: for the first paint, and afterwards while the list is at its end. */
 const [SCREENS_AT_FIRST, SCREENS_AT_END] = [0.4, 1.5];
-/** This near to the end counts as the end. */
+/** A scroll position within this distance of the bottom counts as the bottom. */
 const END_PX = 8;
 
 const keys = new WeakMap<Line, number>();
 let keysGiven = 0;
 
-/** A line of the log keeps its key when it is replaced, and with it its row in the document. */
+/** The Preact key of a row. An event from the log keeps its key when its object is replaced, so its DOM node is reused. */
 function keyOf(line: Line): number | string {
   if (isLogLine(line)) return `${line.position} ${line.session}`;
   if (!keys.has(line)) keys.set(line, ++keysGiven);
@@ -41,19 +41,19 @@ export class Conversation extends Component<{ chat: Chat }> {
   private readonly pane = createRef<HTMLElement>();
   private readonly resizing = new ResizeObserver(() => this.place());
   private readonly gestures = lineGestures(this.props.chat);
-  /** The room as it was drawn, and the index in its list of each row. */
+  /** The room as last rendered, and for each rendered row its index in the room's list. */
   private room!: RoomModel;
   private drawn: number[] = [];
   private hasEnd = true;
   private anchor: readonly [row: HTMLElement, top: number] | undefined;
-  /** What `place` has set: scroll events that report it are not the person's. */
+  /** The last known `scrollTop`, as set by `place`. A scroll event that reports this value did not come from the user. */
   private placedTop = 0;
-  /** The size of the pane then. With another one, it is the browser that has scrolled. */
+  /** The pane's size at the last `place`. If it has changed, a scroll event comes from the resize and not from the user. */
   private placedSize = '';
   private shownPlace: readonly unknown[] = [];
   private shown: readonly unknown[] = [];
   private hadFocus = false;
-  /** At first it draws only as many lines as mostly fill the screen. The others follow when those are painted. */
+  /** The first render has only enough rows to fill a typical screen, for a fast first paint. The rest follow in the next frame. */
   private filling: 'not yet' | 'soon' | 'done' = 'not yet';
 
   override componentDidMount(): void {
@@ -74,7 +74,7 @@ export class Conversation extends Component<{ chat: Chat }> {
   }
 
   override shouldComponentUpdate(): boolean {
-    // The event of a scroll may not have come yet.
+    // Read the scroll position now, because a scroll event may still be pending.
     if (this.drawn.length > 0) this.onScroll();
     if (this.inputs.every((input, at) => input === this.shown[at])) return false;
     const row = this.props.chat.model.current.scrolled && this.visibleRows().at(-1);
@@ -84,13 +84,13 @@ export class Conversation extends Component<{ chat: Chat }> {
   }
 
   override componentDidUpdate(): void {
-    // The line that had the focus is out of the document.
+    // If the focused row was removed from the DOM, move the focus to the list.
     if (this.hadFocus && document.activeElement === document.body) this.element.focus();
     this.place();
     if (this.filling === 'not yet' && this.drawn.length > 1) this.fillSoon();
   }
 
-  /** All that the lines are drawn from. Typing changes none of it. */
+  /** Everything that the rendering depends on. It excludes the draft's text, so typing does not re-render the list. */
   private get inputs(): readonly unknown[] {
     const { model, writing } = this.props.chat;
     const { draft, cursor, people, ...room } = model.current;
@@ -106,7 +106,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     ];
   }
 
-  /** How many lines are drawn unless the room is scrolled. */
+  /** How many rows are rendered while the list is at its end. */
   private get lastLines(): number {
     return screenLines() * (this.filling === 'done' ? SCREENS_AT_END : SCREENS_AT_FIRST);
   }
@@ -136,7 +136,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     const wanted = [highlighted, this.props.chat.model.destination];
     const found =
       wanted.some((part, at) => part !== this.shownPlace[at]) && element.querySelector<HTMLElement>('.highlighted');
-    // Measuring costs a layout, and the page is starting.
+    // Skip an empty list during startup, because measuring forces a layout.
     if (this.props.chat.model.connecting && lines.length + this.room.echoes.length === 0) return;
     this.placedSize = this.size;
     if (element.clientHeight === 0) return;
@@ -148,7 +148,7 @@ export class Conversation extends Component<{ chat: Chat }> {
       const last = this.rows[this.drawn.findLastIndex((at) => at < lines.length - scrolled.below)];
       top = last ? last.offsetTop + last.offsetHeight - element.clientHeight : 0;
     }
-    // Setting it stops a swipe, so only if it differs. One that has just begun is still near the end.
+    // Setting `scrollTop` interrupts a swipe, so skip small differences. A swipe that has just begun is still near the bottom.
     if (Math.abs(element.scrollTop - top) >= (found || scrolled ? 1 : END_PX)) element.scrollTop = top;
     this.placedTop = element.scrollTop;
     if (found) this.report();
@@ -163,11 +163,11 @@ export class Conversation extends Component<{ chat: Chat }> {
 
   private readonly toEnd = () => {
     this.props.chat.act((model) => scrollTo(model, undefined, 0));
-    // The button that had the focus goes away.
+    // The clicked button is about to disappear, so move the focus to the list.
     this.element.focus();
   };
 
-  /** Tells the model which lines are visible. It may have more lines by now than were drawn. */
+  /** Reports the scroll position to the model. The last visible row is found by key, as the model may have gained rows since the render. */
   private report(): void {
     const { scrollTop, clientHeight, scrollHeight } = this.element;
     const visible = this.visibleRows();
@@ -236,7 +236,7 @@ export class Conversation extends Component<{ chat: Chat }> {
   }
 }
 
-/** The rows of each day are together, so that its date stays in view while they pass. @param drawn indexes in the list of lines */
+/** Renders the rows grouped by day, so that each date heading sticks while its rows scroll. @param drawn indexes in the room's list */
 function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   const { model, writing } = chat;
   const room = model.current;
@@ -247,7 +247,7 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   let before: Line | undefined;
   for (const at of drawn) {
     const line = room.lines.at(at) as Line;
-    // A clock may have been set back, and the order of the lines must not change for that.
+    // If a clock was set back and a date recurs, stay in the current group, so that the messages keep their order.
     if (!before || !(isSameDay(before.time, line.time) || days.has(dateOf(line.time)))) {
       rows = [];
       days.set(dateOf(line.time), { time: line.time, rows });
@@ -280,14 +280,14 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   ));
 }
 
-/** The indexes in the list of the lines around the visible ones. They end at a gap, so that nobody scrolls past it. */
+/** The indexes of the rows to render around the viewport. The range stops at a gap of unloaded messages, so it cannot be scrolled past. */
 function linesToDraw({ current: room, preferences }: ChatModel, lastLines = SCREENS_AT_END * screenLines()) {
   const { lines, scrolled } = room;
   const isShown = (line: Line) => !isHidden(line, preferences);
   const screen = screenLines();
   const drawn: number[] = [];
   let end = lines.length - (scrolled?.below ?? 0);
-  // They change in steps of a screen.
+  // Round the end of the range to whole screens, so that it does not change with every scroll event.
   for (let more = 2 * screen - (end % screen); more > 0 && end < lines.length && !isGapBefore(room, end); end += 1) {
     if (isShown(lines.at(end) as Line)) more -= 1;
   }
@@ -300,7 +300,7 @@ function linesToDraw({ current: room, preferences }: ChatModel, lastLines = SCRE
   return { start, end, drawn };
 }
 
-/** Whether lines that can be fetched are missing there. */
+/** Whether messages are missing before the row `at` that can still be fetched. */
 function isGapBefore(room: RoomModel, at: number): boolean {
   const line = room.lines.at(at);
   return isLogLine(line) && gapBefore(room, at) > 0 && linesBefore(line) > room.deletedThrough;
@@ -313,7 +313,7 @@ function fetchNearGap(model: ChatModel): Updated {
   return isGapBefore(room, start) ? fetchGap(model, room, start) : noEffects(model);
 }
 
-/** The most lines that fit on the screen. */
+/** The maximum number of rows that fit on the screen. */
 function screenLines(): number {
   return Math.ceil(innerHeight / LINE_PX) || 1;
 }

@@ -1,4 +1,4 @@
-/** Emoji by group or by name. */
+/** The emoji picker: browse by group, or search by name. */
 
 import { Component } from 'preact';
 import { emojiNamed } from '../../client/text/emoji';
@@ -7,7 +7,7 @@ import { isTouch } from '../screen';
 import { load, save } from '../storage';
 import { onArrows } from './focus';
 
-/** As in the style sheet. */
+/** Must match the number of grid columns in the style sheet. */
 const COLUMNS = 8;
 const MAX_FOUND = 20 * COLUMNS;
 const MAX_RECENT = 2 * COLUMNS;
@@ -17,7 +17,7 @@ const GROUPS = Object.entries(EMOJI_GROUPS).map(([name, all]) => ({ name, all: a
 export class EmojiPicker extends Component<{ onChoose: (emoji: string) => void }, { typed: string; group: number }> {
   override state = { typed: '', group: 0 };
   private readonly recent = load<string[]>('emoji') ?? [];
-  /** The shortest name of each. */
+  /** The shortest name of each emoji. */
   private readonly names = new Map(
     emojiNamed('', Number.POSITIVE_INFINITY)
       .toReversed()

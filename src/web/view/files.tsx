@@ -1,4 +1,4 @@
-/** The file of a line, and the files that are being sent. */
+/** Renders a message's file, and the progress of uploads. */
 import type { Attachment } from '../../chat/attachments';
 import { uploadWords } from '../../client/model/uploads';
 import type { MessageEvent } from '../../client/session/events';
@@ -6,16 +6,16 @@ import { formatBytes } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Icon, IconButton } from './icon';
 
-/** The most that a picture takes of a conversation, in CSS pixels. */
+/** The maximum size of an inline image, in CSS pixels. */
 const [MAX_WIDTH, MAX_HEIGHT] = [480, 300];
-/** A larger picture without a preview is only loaded by a click. */
+/** A larger image without a preview is shown as a download link instead of inline. */
 const MAX_SHOWN_BYTES = 4 * 1024 * 1024;
 
 export function isPicture(file: Attachment | undefined): boolean {
   return file?.type.startsWith('image/') === true;
 }
 
-/** Each kind has its size before it is loaded, so that no line jumps. */
+/** Renders a message's file. Its space is reserved before it loads, so that the messages do not shift. */
 export function FileView({ chat, line, file }: { chat: Chat; line: MessageEvent; file: Attachment }) {
   const { url = '', name, bytes, type, width, height, hasPreview } = file;
   const view = () => chat.navigation.open({ type: 'picture', line });

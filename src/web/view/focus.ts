@@ -1,4 +1,4 @@
-/** Moves the focus to what the next draw will show, or free from under a dialog. */
+/** Focus management, including for elements that only become focusable with the next render, such as those under a closing dialog. */
 
 import { isTouch } from '../screen';
 import type { Place } from '../writing';
@@ -7,7 +7,7 @@ let wanted = '';
 
 export function focusSoon(selector: string): void {
   wanted = selector;
-  // A phone shows its keyboard only for a focus that comes straight from a tap.
+  // Also try right now: a phone opens its keyboard only if the focus is set synchronously within a tap.
   document.querySelector<HTMLElement>(selector)?.focus();
 }
 
@@ -15,20 +15,20 @@ export function focusInput(place: Place): void {
   focusSoon(`.${place} textarea`);
 }
 
-/** Into the input, unless that would bring up a keyboard. */
+/** Focuses the room's input. On a touch screen it focuses the message list instead, to keep the keyboard closed. */
 export function focusRoom(): void {
   focusSoon(isTouch() ? '.room .lines' : '.room textarea');
 }
 
 export function afterDraw(): void {
   const element = wanted ? document.querySelector<HTMLElement>(wanted) : null;
-  // Until its next layout, WebKit takes a new element to be under the dialog that has just closed.
+  // Force a layout. Until then WebKit treats a new element as still blocked by the modal dialog that has just closed.
   element?.getClientRects();
   element?.focus();
   wanted = '';
 }
 
-/** The arrow keys go through these elements. @param columns for a grid */
+/** Moves the focus among the elements that match `selector` with the arrow keys. @param columns the width, if they form a grid */
 export function onArrows(event: KeyboardEvent, selector: string, columns = 1): void {
   const by = { ArrowUp: -columns, ArrowDown: columns, ArrowLeft: -1, ArrowRight: 1 }[event.key];
   if (!by) return;

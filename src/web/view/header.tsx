@@ -1,4 +1,4 @@
-/** Above the room: its name and topic, and its buttons. */
+/** The room's header: its name, topic and buttons. */
 
 import type { Level } from '../../chat/levels';
 import { isConversation, isGroup } from '../../chat/names';

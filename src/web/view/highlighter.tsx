@@ -1,4 +1,4 @@
-/** Colours for code. */
+/** Syntax highlighting for code blocks, with highlight.js. */
 
 import hljs from 'highlight.js/lib/core';
 import bash from 'highlight.js/lib/languages/bash';
@@ -33,7 +33,7 @@ for (const [name, grammar] of Object.entries(LANGUAGES)) hljs.registerLanguage(n
 
 const ESCAPED: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', '#x27': "'" };
 
-/** The library writes HTML. It is taken apart here, so that the browser never reads text of others as markup. */
+/** Converts the HTML from highlight.js into Preact nodes, so that the browser never parses untrusted text as markup. */
 export function highlighted(text: string, language: string): ComponentChildren {
   if (!hljs.getLanguage(language)) return text;
   const open: string[] = [];

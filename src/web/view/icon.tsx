@@ -1,4 +1,4 @@
-/** Icons: lines on a grid of 24, in the colour and size of the text around them. */
+/** Stroked SVG icons on a 24 × 24 grid. They take the colour and size of the surrounding text. */
 
 const circle = (x: number, y: number, r: number) =>
   `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
@@ -49,7 +49,7 @@ const PATHS = {
 
 export type IconName = keyof typeof PATHS;
 
-/** @param label for an icon that says something which no text beside it says */
+/** @param label the accessible name; omit it if adjacent text says the same */
 export function Icon({ name, label }: { name: IconName; label?: string }) {
   return (
     <svg class="icon" viewBox="0 0 24 24" role="img" aria-label={label} aria-hidden={label === undefined}>

@@ -1,4 +1,4 @@
-/** Unread conversations, and the lines that mention the person. */
+/** The inbox panel: unread direct conversations, and messages that mention the user. */
 
 import { Component } from 'preact';
 import { ask } from '../../client/commands/actions';
@@ -12,7 +12,7 @@ import { focusRoom, focusSoon } from './focus';
 import { Empty, LineCard, Panel } from './panel';
 import { RoomName } from './room-name';
 
-/** It is asked for no more often than this. */
+/** The minimum interval between two inbox queries. */
 const AGAIN_MS = 3000;
 
 export function showInbox(chat: Chat): void {
@@ -23,7 +23,7 @@ export function showInbox(chat: Chat): void {
 export class Inbox extends Component<{ chat: Chat }> {
   private asked = { mentions: -1, time: 0 };
 
-  /** Asks again when a mention has come, or was read. */
+  /** Queries the inbox again whenever the number of unread mentions has changed. */
   override componentDidMount(): void {
     const { chat } = this.props;
     const { time } = chat.model;

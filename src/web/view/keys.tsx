@@ -1,4 +1,4 @@
-/** The list of keys, and of what a message may have. */
+/** The help on keyboard shortcuts and message formatting. */
 
 export const CONTROL = /Mac|iPhone|iPad/.test(navigator.userAgent) ? '⌘' : 'Ctrl';
 

@@ -1,4 +1,4 @@
-/** Parts of the page that are loaded when they are first shown. */
+/** Wraps a component whose code is loaded when it is first rendered. */
 
 import { Component, type ComponentType } from 'preact';
 

@@ -1,4 +1,4 @@
-/** Draws the Markdown of a message. Text of others only ever becomes text nodes, and links with a harmless scheme. */
+/** Renders a message's Markdown. Untrusted text only ever becomes text nodes, or links with a safe scheme. */
 
 import type { ComponentChildren } from 'preact';
 import { splitAtLinks } from '../../client/text/links';
@@ -6,10 +6,10 @@ import type { Block, Span } from '../../client/text/markdown';
 import { inertWithTabs } from '../../client/text/sanitize';
 import { Code } from './code';
 
-/** A text that could pass for an address. With such a label, or one in several parts, a link shows its real address. */
+/** Matches a link label that looks like an address. Against spoofing, such a link, or one split across spans, also shows its real URL. */
 const LIKE_ADDRESS = /\S[.@。]\S|:\/\//;
 
-/** `@nick`, but not the middle of an address for mail. */
+/** Matches `@nick`, but not the `@` inside an email address. */
 const MENTION = /(?<![\p{L}\p{N}/_.-])(@[\p{L}\p{N}][\p{L}\p{N}\p{M}_-]*)/u;
 
 export function Blocks({ blocks }: { blocks: readonly Block[] }) {

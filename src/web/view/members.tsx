@@ -1,4 +1,4 @@
-/** Who is in the room. */
+/** The panel that lists the room's members. */
 
 import type { Person } from '../../client/model/room';
 import type { Chat } from '../chat';
@@ -21,7 +21,7 @@ export function Members({ chat }: { chat: Chat }) {
   );
 }
 
-/** A room may have thousands, so they are drawn only when they change. */
+/** A room may have thousands of members, so this list re-renders only when they change. */
 class List extends Pure<{ chat: Chat; people: readonly Person[] }> {
   render({ chat, people }: this['props']) {
     return (

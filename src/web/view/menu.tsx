@@ -1,4 +1,4 @@
-/** A list of things to do, beside the button that has opened it. */
+/** A pop-up menu, positioned next to the button that opened it. */
 
 import type { ComponentChildren } from 'preact';
 import type { Chat } from '../chat';
@@ -19,7 +19,7 @@ interface Props {
   readonly title: string;
   readonly near: DOMRect;
   readonly choices: readonly Choice[];
-  /** Above the choices. */
+  /** Content rendered above the choices. */
   readonly children?: ComponentChildren;
 }
 
@@ -51,7 +51,7 @@ export function Menu({ chat, title, near, choices, children }: Props) {
   );
 }
 
-/** Where the button is that was clicked. */
+/** The bounding rectangle of the clicked button, for positioning a pop-up next to it. */
 export function placeOf({ currentTarget }: Event): DOMRect {
   return (currentTarget as Element).getBoundingClientRect();
 }

@@ -1,13 +1,13 @@
-/** The ways to the menu of a message without a mouse: the arrow keys and Enter, or a long press. */
+/** Opens a message's menu without a mouse: with the arrow keys and Enter, or with a long press. */
 
 import type { Chat } from '../chat';
 import { lineAt } from './message-menu';
 
 const PRESS_MS = 450;
-/** A finger that moves further scrolls, in CSS pixels. */
+/** A touch that moves further than this is a scroll and cancels the long press. CSS pixels. */
 const STILL_PX = 10;
 
-/** @returns the listeners for an element that has lines */
+/** Returns the event listeners to put on a message list. */
 export function lineGestures(chat: Chat) {
   let press: { x: number; y: number; timer: ReturnType<typeof setTimeout>; isLong: boolean } | undefined;
 
@@ -39,7 +39,7 @@ export function lineGestures(chat: Chat) {
       next.focus({ preventScroll: true });
       next.scrollIntoView({ block: 'nearest' });
     },
-    // iOS has no event for a long press.
+    // Long presses are timed here, because iOS fires no event for them.
     onTouchStart({ touches, target }: TouchEvent) {
       endPress();
       const { clientX: x, clientY: y } = touches[0] as Touch;
@@ -54,7 +54,7 @@ export function lineGestures(chat: Chat) {
       if (press && Math.hypot(clientX - press.x, clientY - press.y) > STILL_PX) endPress();
     },
     onTouchEnd(event: TouchEvent) {
-      // Or it would be a tap on the menu.
+      // Otherwise lifting the finger would count as a tap on the menu that has just opened.
       if (press?.isLong && event.cancelable) event.preventDefault();
       endPress();
     },
@@ -68,7 +68,7 @@ export function lineGestures(chat: Chat) {
   };
 }
 
-/** The message before or after the one with the focus. At first, the last one in view. */
+/** The message before or after the focused one. If none is focused, the last one in view. */
 function neighbour(list: HTMLElement, focused: HTMLElement, by: number): HTMLElement | undefined {
   const all = [...list.querySelectorAll<HTMLElement>('.message')];
   const at = all.indexOf(focused.closest('.message') as HTMLElement);

@@ -1,4 +1,4 @@
-/** What can be done with a message: the most usual in a toolbar, and all of it in a menu. */
+/** The actions on a message: the common ones in a hover toolbar, and all of them in a menu. */
 
 import { post } from '../../client/commands/actions';
 import { linkTo } from '../../client/commands/place';
@@ -25,7 +25,7 @@ interface Props {
   readonly line: MessageEvent;
 }
 
-/** A line of the room or of its thread, as it is now. */
+/** The current version of the message with this index, from the room or the open thread; undefined if it is not loaded. */
 export function lineAt({ model, threads }: Chat, index: number): MessageEvent | undefined {
   return answeredBy(model.current, { target: index }) ?? threads.shown?.lines.find((line) => line.index === index);
 }
@@ -45,7 +45,7 @@ function beginReply({ writing }: Chat, line: MessageEvent): void {
   focusInput(writing.placeOf(line.index));
 }
 
-/** Adds the person's reaction, or takes it back. */
+/** Toggles the user's reaction with this emoji. */
 function react(chat: Chat, line: MessageEvent, emoji: string): void {
   const on = !badgesFor(line, [], chat.model.person).some(({ isOwn, command }) => isOwn && command?.emoji === emoji);
   chat.act((model) => run(model, post({ type: 'react', room: model.current.name, index: line.index, emoji, on })));
@@ -116,7 +116,7 @@ export function LineMenu({ chat, line: opened, near }: Props & { near: DOMRect }
 function choicesFor(chat: Chat, line: MessageEvent): readonly Choice[] {
   const { current, nick, person } = chat.model;
   const [isThere, isOwn] = [!line.deleted, line.author === person];
-  // Operators of the room may delete the lines of others, too.
+  // The room's moderators may also delete other people's messages.
   const mayDelete = isOwn || current.people.some((one) => one.operator && one.nick === nick);
   const link = `${location.origin}${location.pathname}#${linkTo(current.name, line.position, nick)}`;
   const [copied, author] = [copiedOf(line.text), shownNick(line)];

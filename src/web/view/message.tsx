@@ -1,4 +1,4 @@
-/** One line of a room or a thread. */
+/** Renders one row of a room or a thread: a message, a pending or failed post, or an event. */
 
 import { linkTo } from '../../client/commands/place';
 import { answeredBy } from '../../client/model/changes';
@@ -23,25 +23,25 @@ import { Blocks, withLinks } from './markdown';
 import { showThread, Toolbar } from './message-menu';
 import { Pure } from './pure';
 
-/** After a longer pause, a line has its author's name again. */
+/** Consecutive messages of one author share a heading, unless they are at least this far apart. */
 const GROUP_MS = 5 * 60_000;
 const ONLY_EMOJI = /^(?:\p{Extended_Pictographic}|\p{Emoji_Modifier}|\u200d|\ufe0f){1,8}$/u;
 
 interface Props {
   readonly chat: Chat;
   readonly line: Line;
-  /** Whether it goes on from the line before, whose heading it shares. */
+  /** Whether the message shares the heading (author and time) of the previous one. */
   readonly isContinued: boolean;
   readonly isUnfolded: boolean;
   readonly ownNick: string;
   readonly ignored: readonly string[];
-  /** The line that it answers, if that is at hand. */
+  /** The message that this one replies to, if it is loaded. */
   readonly answered: MessageEvent | undefined;
-  /** In a thread: the index of its first line. */
+  /** Set when rendered in a thread: the index of the thread's first message. */
   readonly thread?: number;
 }
 
-/** `isPointedAt`: only then it has a toolbar, as there are so many lines. */
+/** One row. Its toolbar is rendered only while it is hovered (`isPointedAt`), because a toolbar for every row would be expensive. */
 export class LineView extends Pure<Props, { isPointedAt: boolean }> {
   private readonly onPointer = ({ type, pointerType }: PointerEvent) =>
     this.setState({ isPointedAt: type === 'pointerenter' && pointerType !== 'touch' });
@@ -93,7 +93,7 @@ export class LineView extends Pure<Props, { isPointedAt: boolean }> {
   }
 }
 
-/** Whether a line shares the heading of the one before. @param time of the line */
+/** Whether a message shares the heading of the previous one. @param time the message's time */
 export function continues(before: Line | Echo | undefined, line: Line | Echo, time: number): boolean {
   const isSaid = (one: Line | Echo): one is MessageEvent | PastLine | Echo =>
     !('type' in one) || one.type === 'message' || one.type === 'past';
@@ -111,7 +111,7 @@ export function dayOf(time: number, now: number, length?: 'short'): string {
   return length ? words.replace(/^\w+, (\d+ \w{3})[a-z]*/, '$1') : words;
 }
 
-/** An own line that is not agreed on yet. Only such a line has a mark. */
+/** The local echo of the user's own message, with a clock icon until it is committed. Other messages have no status icon. */
 export function EchoView(props: { chat: Chat; echo: Echo; before: Line | Echo | undefined; thread?: number }) {
   const { chat, echo, before, thread } = props;
   const { id, state, target } = echo;
@@ -210,7 +210,7 @@ function Quote(props: Pick<Props, 'answered' | 'ignored'> & { target: number; on
 
 function Text({ said, isUnfolded }: { said: Said; isUnfolded?: boolean }) {
   const { action, notice, edited, deleted, file } = said;
-  // It has a button in place of the command.
+  // Replace an invitation's text, which names the command to type. The web app shows a Join button instead.
   const text = 'invitation' in said ? `invites you to #${said.invitation}` : said.text;
   if (deleted) return <p class="text deleted">This message was deleted.</p>;
   if (text === file?.name) return null;

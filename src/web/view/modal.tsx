@@ -1,20 +1,20 @@
-/** What lies over the page and has the focus until it is closed. The browser keeps the focus inside, and gives it back afterwards. */
+/** A modal dialog, built on `<dialog>`. The browser traps the focus inside it, and restores the focus when it closes. */
 
 import { Component, type ComponentChildren, createRef } from 'preact';
 import type { Chat } from '../chat';
 import { IconButton } from './icon';
 import { ToastList } from './toasts';
 
-/** The least distance from the edge of the screen, in CSS pixels. */
+/** The minimum distance from the edge of the screen, in CSS pixels. */
 const MARGIN_PX = 8;
 
 interface Props {
   readonly chat: Chat;
   readonly title: string;
   readonly class: string;
-  /** Without a heading and its button. */
+  /** Whether to omit the title bar and its close button. */
   readonly isBare?: boolean;
-  /** On a wide screen it stands beside this. */
+  /** The rectangle next to which the dialog is positioned on a wide screen. */
   readonly near?: DOMRect;
   readonly children: ComponentChildren;
 }
@@ -22,7 +22,7 @@ interface Props {
 export class Dialog extends Component<Props> {
   private readonly ref = createRef<HTMLDialogElement>();
   private readonly resizing = new ResizeObserver(() => this.place());
-  /** The end of a long press, or of a selection, is no click beside the dialog. */
+  /** Whether the press began on the backdrop. A long press or a text selection that only ends there must not close the dialog. */
   private isPressedBeside = false;
 
   private get element(): HTMLDialogElement {
@@ -51,13 +51,13 @@ export class Dialog extends Component<Props> {
   }
 
   private readonly onCancel = (event: Event) => {
-    // A file input has an event of this name, too.
+    // Ignore the `cancel` event that bubbles up from a file input.
     if (event.target !== this.element) return;
     event.preventDefault();
     this.props.chat.navigation.close();
   };
 
-  /** In WebKit a search field keeps Esc for itself, even if it has nothing to clear. */
+  /** Closes the dialog on Esc in an empty search field, where WebKit would otherwise swallow the key. */
   private readonly onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== 'Escape' || !(event.target as Element).matches('[type=search]:placeholder-shown')) return;
     event.preventDefault();

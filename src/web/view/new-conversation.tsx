@@ -1,4 +1,4 @@
-/** Begins a conversation with one person or a few. */
+/** The dialog for starting a direct conversation with one or more people. */
 
 import { Component } from 'preact';
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
@@ -18,7 +18,7 @@ export class NewConversation extends Component<{ chat: Chat }, { typed: string; 
   render({ chat }: this['props'], { typed, chosen }: this['state']) {
     const name = typed.trim().replace(/^@/, '');
     const found = knownPeople(chat.model).filter(({ nick }) => fold(nick).includes(fold(name)));
-    // Somebody with whom the person shares no room is not listed, and can be written to all the same.
+    // Fall back to the typed name: people who share no room with the user are not listed, but can still be messaged.
     const nicks = chosen.length > 0 || name === '' ? chosen : [found[0]?.nick ?? name];
     const toggle = (nick: string) =>
       this.setState({ chosen: chosen.includes(nick) ? chosen.filter((one) => one !== nick) : [...chosen, nick] });

@@ -1,4 +1,4 @@
-/** Draws the overlay that is open. */
+/** Renders the topmost overlay. */
 
 import type { Chat } from '../chat';
 import { titleOf } from '../dialogs/dialog';

@@ -1,4 +1,4 @@
-/** The frame of a panel, and what its lists have in common. */
+/** The frame of a side panel, and the components that the panels' lists share. */
 
 import type { ComponentChildren } from 'preact';
 import { shownNick } from '../../client/model/messages';
@@ -17,7 +17,7 @@ import { dayOf } from './message';
 import { RoomName } from './room-name';
 
 const FENCE = /```\w*/g;
-/** Stands before and after each match while the marks are taken out. An excerpt has no such character. */
+/** Delimits search matches in an excerpt while its Markdown is stripped. An excerpt never contains this character. */
 const MATCH = '\u0001';
 
 export function closePanel(chat: Chat): void {
@@ -28,7 +28,7 @@ export function closePanel(chat: Chat): void {
 interface PanelProps {
   readonly chat: Chat;
   readonly title: string;
-  /** Beside the title. */
+  /** Small text next to the title. */
   readonly note?: string;
   readonly children: ComponentChildren;
 }
@@ -66,7 +66,7 @@ interface CardProps {
   readonly onOpen: () => void;
 }
 
-/** A line in a list. A click shows it among those around it. */
+/** A message in the search results or the inbox. A click shows it in its room. */
 export function LineCard({ chat, line, onOpen }: CardProps) {
   const { model, navigation } = chat;
   const [nick, room] = [shownNick(line), findRoom(model, line.room)];

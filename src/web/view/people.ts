@@ -1,4 +1,4 @@
-/** The people whom the page knows: those in the person's rooms. */
+/** Lookups among the people whom the web app has loaded: the members of the user's rooms. */
 
 import { fold } from '../../chat/names';
 import type { ChatModel } from '../../client/model/model';
@@ -21,7 +21,7 @@ export function findPerson(model: ChatModel, nick: string): Person | undefined {
   return undefined;
 }
 
-/** Everybody else, those who are here first. */
+/** All members of the user's rooms except the user, with those who are online first. */
 export function knownPeople(model: ChatModel): readonly Person[] {
   const all = new Map(roomsOf(model).flatMap(({ people }) => [...indexOf(people)]));
   all.delete(fold(model.nick));

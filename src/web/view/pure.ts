@@ -1,6 +1,6 @@
 import { Component } from 'preact';
 
-/** Is drawn again only if one of its properties is another one. */
+/** A component that re-renders only if its props or state differ in a shallow comparison. */
 export abstract class Pure<Props extends object, State = object> extends Component<Props, State> {
   override shouldComponentUpdate(props: Props, state: State): boolean {
     return differ(props, this.props) || differ(state as object, this.state);

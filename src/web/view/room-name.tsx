@@ -6,11 +6,11 @@ import { Icon } from './icon';
 interface Props {
   readonly name: string;
   readonly isPrivate?: boolean | undefined;
-  /** Of the other person in a conversation of two. */
+  /** The other person's presence, in a one-to-one conversation. */
   readonly presence?: 'here' | 'away' | undefined;
 }
 
-/** A room with its sign or a lock; a conversation with its people. */
+/** A room's name with a hash or lock icon, or a direct conversation's nicks with an avatar or a group icon. */
 export function RoomName({ name, isPrivate, presence }: Props) {
   const nicks = isConversation(name) ? nicksIn(name) : undefined;
   return (

@@ -1,4 +1,4 @@
-/** The search, and what it has found. */
+/** The search panel: the input, filters and results. */
 
 import { Component, createRef } from 'preact';
 import { NO_ROOM } from '../../client/model/rooms';
@@ -16,7 +16,7 @@ export function showSearch(chat: Chat): void {
 
 export class Search extends Component<{ chat: Chat }> {
   private readonly input = createRef<HTMLInputElement>();
-  /** The search that the input was last filled with. */
+  /** The search text last copied from the model into the input. */
   private filled: string | undefined;
   private drawn: readonly unknown[] = [];
 
@@ -25,7 +25,7 @@ export class Search extends Component<{ chat: Chat }> {
     return [search, preferences, current.key, current.highlighted, document.documentElement.dataset.screen];
   }
 
-  /** There may be a thousand results. */
+  /** Re-renders only when `inputs` change, because there may be a thousand results. */
   override shouldComponentUpdate(): boolean {
     return this.inputs.some((input, at) => input !== this.drawn[at]);
   }
@@ -47,7 +47,7 @@ export class Search extends Component<{ chat: Chat }> {
   private readonly onSubmit = (event: Event) => {
     event.preventDefault();
     this.find(this.input.current?.value.trim() ?? '');
-    // The keyboard would cover the results.
+    // Close the on-screen keyboard, which would cover the results.
     if (isTouch()) this.input.current?.blur();
   };
 

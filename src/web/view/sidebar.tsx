@@ -1,4 +1,4 @@
-/** The person's rooms and conversations, and the ways to all else. */
+/** The sidebar: the user's rooms and direct conversations, and buttons for the inbox, the switcher and the settings. */
 
 import { isConversation } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
@@ -38,7 +38,7 @@ export function SettingsMenu({ chat, near }: { chat: Chat; near: DOMRect }) {
   return <Menu chat={chat} title="Settings" near={near} choices={settingsOf(chat)} />;
 }
 
-/** Rooms, then conversations. */
+/** The sidebar's entries in order: rooms first, then direct conversations. */
 export function listedRooms(model: ChatModel): readonly RoomModel[] {
   return roomsOf(model)
     .filter(({ name }) => name !== NO_ROOM)

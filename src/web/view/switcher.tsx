@@ -1,4 +1,4 @@
-/** Goes anywhere by a few letters: to a room, a person or a sheet. Or it searches for them. */
+/** The quick switcher (Ctrl K): jumps to a room, a person or a dialog by part of its name, or searches for the typed text. */
 
 import { Component, type ComponentChildren } from 'preact';
 import { fold, isConversation, roomLabel } from '../../chat/names';
@@ -19,7 +19,7 @@ import { Count, goTo, listedRooms, settingsOf } from './sidebar';
 const MAX_SHOWN = 9;
 
 interface Target {
-  /** What the typed letters are looked for in. */
+  /** The text that the input is matched against. */
   readonly name: string;
   readonly draw: () => ComponentChildren;
   readonly act: () => void;
@@ -33,7 +33,7 @@ export class Switcher extends Component<{ chat: Chat }> {
     this.props.chat.act((model) => ({ model, effects: [ASK_ALL_ROOMS] }));
   }
 
-  /** Names that begin with the letters come first. */
+  /** The entries that match the input, with prefix matches first. */
   private get targets(): readonly Target[] {
     const { chat } = this.props;
     const typed = this.typed.trim();
@@ -113,7 +113,7 @@ function plain({ icon, label, act }: Choice): Target {
   return { name: label, act, draw: () => [<Icon key="icon" name={icon} />, <span key="label">{label}</span>] };
 }
 
-/** Rooms with something unread come first, then the one before, and the one that is shown comes last of them. */
+/** All entries. Open rooms come first, in this order: those with unread messages, the previous one, the rest, the current one. */
 function allTargets(chat: Chat): readonly Target[] {
   const { model, navigation } = chat;
   const room = (name: string, draw: Target['draw']) => ({ name: roomLabel(name), draw, act: () => goTo(chat, name) });

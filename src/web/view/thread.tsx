@@ -1,4 +1,4 @@
-/** A thread, with an input of its own. */
+/** The thread panel, which has its own message input. */
 
 import { Component, createRef } from 'preact';
 import { roomLabel } from '../../chat/names';
@@ -12,7 +12,7 @@ import { continues, EchoView, LineView } from './message';
 import { lineGestures } from './message-gestures';
 import { Panel } from './panel';
 
-/** This near to the end, in CSS pixels, new lines are followed. */
+/** Within this distance of the bottom, the panel scrolls automatically to show new messages. CSS pixels. */
 const END_PX = 40;
 
 export class ThreadView extends Component<{ chat: Chat; thread: Thread }> {

@@ -2,7 +2,7 @@ import type { Chat } from '../chat';
 import { Icon, IconButton } from './icon';
 import { withLinks } from './markdown';
 
-/** An open dialog has the list inside, as nothing outside of it can be clicked or heard. */
+/** The toasts. An open modal dialog renders them inside itself, because nothing outside it can be clicked or is announced. */
 export function ToastList({ chat: { toasts } }: { chat: Chat }) {
   return (
     <div class="toasts" aria-live="polite">

@@ -1,4 +1,4 @@
-/** A picture as large as the screen allows. The arrows, or a swipe, go through those of the room that are loaded. */
+/** The full-screen image viewer. The arrow keys or a swipe move through the images of the room's loaded messages. */
 
 import { Component } from 'preact';
 import type { Attachment } from '../../chat/attachments';

@@ -1,4 +1,4 @@
-/** The page before somebody is in the chat, and after. */
+/** The screens shown outside a session: accepting an invitation, waiting for a connection, and after the session has ended. */
 
 import type { ComponentChildren } from 'preact';
 import { Avatar, Nick } from './avatar';
@@ -15,7 +15,7 @@ function Card({ title, children }: { title: string; children: ComponentChildren 
   );
 }
 
-/** An invitation is used by a click, never by loading the page: filters of mail open links, too. */
+/** The invitation screen. The single-use link is redeemed by a click and never on load, because mail scanners open links too. */
 export function Joining({ nick, onJoin }: { nick: string; onJoin: () => void }) {
   return (
     <Card title="You are invited">
@@ -39,7 +39,7 @@ export function Joining({ nick, onJoin }: { nick: string; onJoin: () => void }) 
   );
 }
 
-/** The first connection does not come about. The page goes on trying. */
+/** The screen shown while the first connection keeps failing. The web app continues to retry. */
 export function Waiting({ text }: { text: string }) {
   return (
     <Card title="No connection">
@@ -49,7 +49,7 @@ export function Waiting({ text }: { text: string }) {
   );
 }
 
-/** The chat cannot go on. @param unsent what the person has written and not posted */
+/** The screen shown when the session has ended or cannot start. @param unsent the user's unposted text, so that they can copy it */
 export function Ending({ text, unsent }: { text: string; unsent?: string }) {
   const onSubmit = (event: Event) => {
     event.preventDefault();

@@ -1,29 +1,29 @@
-/** Keeps the files of the page, one whole version at a time. What people have sent is not kept: it may be deleted. */
+/** Caches the web app's files for offline use, one whole version at a time. Uploaded files are never cached: they may be deleted. */
 
-/** Set by the build. `version` follows from the contents of the files. */
+/** Injected by the build. `version` is derived from the contents of the files. */
 declare const PAGE: { readonly version: string; readonly files: readonly string[] };
 
-/** A network that takes longer counts as none, milliseconds. */
+/** If the network takes longer than this to load the web app, the cached copy is used. Milliseconds. */
 const PATIENCE_MS = 3000;
 const FOLDER = new URL('.', location.href).pathname;
 
-/** The pages that were opened from the cache. They get the scripts and styles that belong to it, and at once. */
+/** The IDs of the tabs that were loaded from the cache. Their scripts and styles come straight from it too, so the versions match. */
 const fromCache = new Set<string>();
 
 export async function keepVersion(): Promise<void> {
   await (await caches.open(PAGE.version)).addAll(PAGE.files.map((name) => name || '.'));
 }
 
-/** The version before stays, as a page that is still open may load a part of it. */
+/** Deletes old caches, but keeps the previous version, from which a tab that is still open may lazily load code. */
 export async function dropOldVersions(): Promise<void> {
   const others = (await caches.keys()).filter((version) => version !== PAGE.version);
   await Promise.all(others.slice(0, -1).map((version) => caches.delete(version)));
 }
 
-/** @returns undefined: the request is for no file of the page */
+/** Handles a fetch. @returns undefined if the request is not for a file of the web app */
 export function answer({ request, clientId, resultingClientId }: FetchEvent): Promise<Response> | undefined {
   const name = new URL(request.url).pathname.slice(FOLDER.length);
-  // The name of a part follows from its contents.
+  // Lazily loaded bundles have content-hashed names, so a cached copy is never stale.
   if (name.startsWith('part-')) return caches.match(name, { ignoreVary: true }).then((kept) => kept ?? fetch(request));
   if (request.method !== 'GET' || !PAGE.files.includes(name)) return undefined;
   return newest(request, name, clientId).then(({ response, isKept }) => {
@@ -45,7 +45,8 @@ async function newest(
     (resolve) => kept && isOpening && setTimeout(resolve, PATIENCE_MS, Response.error()),
   );
   const response = await Promise.race([fetched, late]);
-  // A proxy answers 502 while the gateway is down. It may also send people to a page where they log in.
+  // Fall back to the cache on errors and 5xx (a proxy's 502 while the gateway is down), but pass on a proxy's login page or
+  // redirect.
   const isDown = response.type === 'error' || response.status >= 500;
   return kept && isDown ? { response: kept, isKept: true } : { response, isKept: false };
 }

@@ -1,4 +1,4 @@
-/** The service worker. It opens the page without a network, and shows notifications. */
+/** The service worker. It serves the web app offline, and shows notifications. */
 import { answer, dropOldVersions, keepVersion } from './cache';
 import { onClick, onLineOfPage, onPush, onSubscriptionChange } from './push';
 

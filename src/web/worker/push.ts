@@ -1,23 +1,23 @@
 /**
- * Shows notifications: of pushes, and of open pages. A line rings once, however often and by whichever way it comes. Browsers end the
- * subscription of a site whose pushes show nothing, so one with nothing new silently shows a line again that is on the screen, or else a
- * note for a moment.
+ * Shows notifications, both from pushes and from open tabs. Each message notifies only once, however often and by whichever route
+ * it arrives. Browsers revoke the subscription of a site whose pushes show nothing. So a push with nothing new silently shows an
+ * existing notification again, or else briefly shows a placeholder.
  */
 import type { Note, PagePush } from '../../client/text/notes';
 
 declare const self: ServiceWorkerGlobalScope;
 
-/** How many tags are remembered, and how many lines of one room are on the screen. */
+/** How many tags are remembered for deduplication, and how many notifications per room are shown at once. */
 const REMEMBERED = 256;
 const SHOWN_OF_ROOM = 8;
-/** Browsers look at the screen when a push is done, and Firefox three seconds after it came. */
+/** How long the placeholder stays. Browsers check for a notification when a push is handled, and Firefox 3 s after it arrived. */
 const MOMENT_MS = 4000;
 const NOTHING_NEW = 'nothing new';
 const icon = 'icon.png';
 
 let last: Promise<unknown> = Promise.resolve();
 
-/** A push and a page may bring the same line at the same time. */
+/** Serializes `work`, because a push and an open tab may deliver the same message at the same time. */
 function inTurn(work: () => Promise<void>): Promise<void> {
   const done = last.then(work);
   last = done.catch(() => {});
@@ -36,7 +36,8 @@ export function onPush(push: PagePush): Promise<void> {
     if (again) await show(again.data, true);
     else await self.registration.showNotification('Nothing new', { tag: NOTHING_NEW, silent: true, icon });
     for (const shown of over) shown.close();
-    // The push has to be done before this, so it cannot wait for it. If the worker is stopped, the next line or page closes it.
+    // Not awaited: the push must finish while the placeholder shows. If the worker stops first, the next notification or tab
+    // closes it.
     setTimeout(() => void inTurn(closeNothingNew), MOMENT_MS);
   });
 }
@@ -60,7 +61,7 @@ async function closeNothingNew(): Promise<void> {
   for (const shown of await self.registration.getNotifications({ tag: NOTHING_NEW })) shown.close();
 }
 
-/** Opens the line, in a page that is open if there is one. */
+/** Opens the notification's message, reusing an open tab if there is one. */
 export async function onClick(notification: Notification): Promise<void> {
   notification.close();
   const link = (notification.data as Note | null)?.link;
@@ -70,7 +71,7 @@ export async function onClick(notification: Notification): Promise<void> {
   else await self.clients.openWindow(address);
 }
 
-/** Only a page can tell the chat of a new subscription. */
+/** Asks an open tab to renew the subscription, which the worker cannot send to the servers. Without a tab, notifies the user. */
 export async function onSubscriptionChange(): Promise<void> {
   const [page] = await self.clients.matchAll({ type: 'window' });
   if (page) return page.postMessage('renew');
@@ -78,7 +79,7 @@ export async function onSubscriptionChange(): Promise<void> {
   await self.registration.showNotification('Notifications have stopped', { body, tag: 'renew', icon });
 }
 
-/** Notes tags for later lives of the worker. @returns whether one of them is new; also if the storage fails */
+/** Stores tags in IndexedDB, so that they survive worker restarts. @returns true if any tag is new, or if the storage fails */
 function remember(tags: readonly string[]): Promise<boolean> {
   return new Promise((resolve) => {
     const opening = indexedDB.open('notifications');
