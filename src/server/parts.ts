@@ -31,7 +31,7 @@ export interface ServerCoreOptions {
   readonly cluster: string;
   /** The IDs of the cluster's founding servers, ascending. `view()` has the current members. */
   readonly servers: readonly number[];
-  /** The membership generation according to the configuration. See `ReplicaOptions`. */
+  /** The membership generation that the cluster is known to have reached. See `ReplicaOptions`. */
   readonly generation?: number | undefined;
   /** The newest protocol version that this server supports. See `RunServerOptions`. */
   readonly speaks?: number | undefined;

@@ -75,5 +75,5 @@ queueMicrotask(() => {
   render(<Joining nick={nick} onJoin={onJoin} />, document.body);
 });
 
-// biome-ignore lint/complexity/noUselessEmptyExport: without it, esbuild bundles the page as CommonJS, which is larger
+// biome-ignore lint/complexity/noUselessEmptyExport: without it, esbuild bundles the app as CommonJS, which is larger
 export {};
