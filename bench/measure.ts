@@ -49,7 +49,7 @@ export async function measure(measurement: Measurement): Promise<Result> {
   const settings = { ...measurement, warmUpSeconds, progress };
   const figures = await ofProduct(measurement, settings);
   // What it could be at most, on the same machine a moment later.
-  const most = STEADY.includes(workload) ? await ceiling(settings) : {};
+  const max = STEADY.includes(workload) ? await ceiling(settings) : {};
   const beside = measurement.peers ? compare(figures, await peers(settings)) : undefined;
   progress('');
   return {
@@ -60,7 +60,7 @@ export async function measure(measurement: Measurement): Promise<Result> {
     ...(!PACED.includes(workload) && { rooms, window }),
     size,
     ...figures,
-    ...most,
+    ...max,
     ...(beside && { peers: beside }),
     runs: workload === 'failover' || workload === 'balancers' ? kills : runs,
     ...measuredHere(),

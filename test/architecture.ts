@@ -24,7 +24,7 @@ const WHAT_IS_SAID: readonly string[] = [
   'queries',
   'limits',
   'digest',
-  'birth',
+  'log-id',
   'epochs',
   'erasure',
   'scrub',
@@ -167,7 +167,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'data-folder': 'all',
     server: ['reports/backup-questions', 'perform', 'round-error'],
   },
-  'gateway/webhooks': { chat: ['text'], client: ['text/emoji', 'text/inert'] },
+  'gateway/webhooks': { chat: ['text'], client: ['text/emoji', 'text/sanitize'] },
   transfer: {
     lib: 'all',
     'gateway/webhooks': ['slack-message'],

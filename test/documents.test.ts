@@ -79,8 +79,8 @@ describe('the table in docs/CONFIGURATION.md', () => {
   test('has the default and the range of each timeout and limit', () => {
     for (const [section, settings] of Object.entries({ timeouts: TIMEOUT_SETTINGS, limits: LIMIT_SETTINGS })) {
       for (const [name, numbers] of Object.entries<readonly number[]>(settings)) {
-        const [least, most, fallback] = numbers.map((number) => number.toLocaleString('en'));
-        expect(table).toContain(`| \`${section}.${name}\` | ${fallback} | ${least} to ${most} |`);
+        const [min, max, fallback] = numbers.map((number) => number.toLocaleString('en'));
+        expect(table).toContain(`| \`${section}.${name}\` | ${fallback} | ${min} to ${max} |`);
       }
     }
   });

@@ -65,7 +65,7 @@ export function openRequest(
     named: false,
     guest: false,
     ...NOTHING_SEEN,
-    birth: '',
+    logId: '',
     resume: false,
     ...fields,
   };

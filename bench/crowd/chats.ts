@@ -11,7 +11,7 @@ import { ChatSession } from '../../src/client/session/chat-session';
 import { loadConfig } from '../../src/config/load';
 import { keyOfPassword } from '../../src/gateway/accounts';
 import { connectOver } from '../../src/gateway/cluster-connection';
-import { GatewayLink } from '../../src/gateway/shared-connection';
+import { GatewayConnection } from '../../src/gateway/shared-connection';
 import { freshRandom, thisMachine } from '../../src/lib/machine';
 import { newKey, signerOfKey } from '../../src/lib/secret-keys';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
@@ -75,18 +75,18 @@ export class Synod extends RealCluster implements Chat {
     const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
     const endpoints = balancers.map(({ clients }) => clients);
     const where = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
-    const sharedLink = new GatewayLink(where);
+    const sharedConnection = new GatewayConnection(where);
     const secret = Buffer.from(readFileSync(path.join(config.keys, 'irc.secret'), 'utf8').trim(), 'hex');
     const register = async (nick: string) => {
       const key = way === 'page' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
-      const connect = connectOver({ ...where, sharedLink });
+      const connect = connectOver({ ...where, sharedConnection });
       const session = new ChatSession((hooks) => connect({ nick, key, guest: false }, hooks), { onEvent: () => {} });
       this.keys.set(nick, key);
       await session.opened;
       await session.close();
     };
     await Promise.all(Array.from({ length: count }, (_, number) => register(`u${number}`)));
-    sharedLink.close();
+    sharedConnection.close();
     await transport.close();
   }
 

@@ -5,7 +5,7 @@ import type { ClientEvent } from '../../src/client/session/events';
 import type { Greeting } from '../../src/gateway/http/web-connection';
 import { thisMachine } from '../../src/lib/machine';
 import type { Signer } from '../../src/lib/signer';
-import type { ClientTransport, Frames, OnLink } from '../../src/protocol/transport/transport';
+import type { ClientTransport, Frames, OnConnectionChange } from '../../src/protocol/transport/transport';
 import type { Seat, Visitor } from './people';
 
 const AGAIN_MS = 200;
@@ -13,7 +13,7 @@ const AGAIN_MS = 200;
 export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer: Signer): Seat {
   let socket: WebSocket;
   let client: Client | undefined;
-  let link: { readonly onFrames: (frames: Frames) => unknown; readonly onLink: OnLink };
+  let connection: { readonly onFrames: (frames: Frames) => unknown; readonly onConnectionChange: OnConnectionChange };
   let [joined, isDropped, onIn] = [0, false, () => {}];
   const onEvent = (event: ClientEvent) => {
     if (event.type === 'message' && event.nick !== nick) onText(event.text);
@@ -22,8 +22,8 @@ export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer:
   const begin = ({ cluster, balancerKey, limits, heartbeatMs }: Greeting) => {
     const transport: ClientTransport = {
       keyAt: () => balancerKey,
-      connectDealer: (_, onFrames, onLink) => {
-        link = { onFrames, onLink };
+      connectDealer: (_, onFrames, onConnectionChange) => {
+        connection = { onFrames, onConnectionChange };
         const send = (frames: Frames) => {
           if (socket.readyState === socket.OPEN)
             socket.send(frames.map((frame) => Buffer.from(frame).toString('base64')).join(' '));
@@ -44,13 +44,13 @@ export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer:
       const line = String(data);
       if (line.startsWith('{')) {
         if (!client) begin(JSON.parse(line));
-        link.onLink('up');
+        connection.onConnectionChange('up');
       } else if (line === 'ping') socket.send('pong');
-      else if (line.includes(' ')) link.onFrames(line.split(' ').map((part) => Buffer.from(part, 'base64')));
+      else if (line.includes(' ')) connection.onFrames(line.split(' ').map((part) => Buffer.from(part, 'base64')));
     });
     socket.on('close', () => {
       if (isDropped) return;
-      if (client) link.onLink('down');
+      if (client) connection.onConnectionChange('down');
       setTimeout(() => isDropped || dial(), AGAIN_MS * (0.5 + Math.random()));
     });
   };

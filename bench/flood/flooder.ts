@@ -53,7 +53,7 @@ const sockets = createZeroMqTransport({
 
 /** What the client's socket sends and hears passes here. */
 let dealer: Dealer;
-let attachment = 0;
+let assignment = 0;
 let session = '';
 let acked = 0;
 let flooding = false;
@@ -64,8 +64,8 @@ let isFull = false;
 const transport: Transport = {
   ...sockets,
   keyAt: (address) => sockets.keyAt(address),
-  connectDealer(address, onMessage, onLink) {
-    dealer = sockets.connectDealer(address, (frames) => heard(frames) ?? onMessage(frames), onLink);
+  connectDealer(address, onMessage, onConnectionChange) {
+    dealer = sockets.connectDealer(address, (frames) => heard(frames) ?? onMessage(frames), onConnectionChange);
     return dealer;
   },
 };
@@ -98,7 +98,7 @@ process.on('disconnect', () => process.exit(0));
 /** @returns a promise while nothing more is to be read */
 function heard([route, payload]: Frames): Promise<void> | undefined {
   const frame = route && decodeToClient(route);
-  if (frame?.type === 'attached') attachment = frame.attachment;
+  if (frame?.type === 'assigned') assignment = frame.assignment;
   if (!flooding) return undefined;
   if (kind === 'unread') return new Promise(() => {});
   if (kind === 'pages' && frame?.type === 'data') ask();
@@ -138,7 +138,7 @@ function send(frame: Uint8Array, payload: Uint8Array = NOTHING): void {
 }
 
 function ask(): void {
-  send(encodeClient({ type: 'data', attachment }), codec.encodeRequest({ type: 'read', after: 0 }));
+  send(encodeClient({ type: 'data', assignment }), codec.encodeRequest({ type: 'read', after: 0 }));
 }
 
 /** Its posts are true, in their order; it waits for nothing but begins again where the cluster is. */
@@ -157,13 +157,13 @@ function posts(): () => void {
       commands: toGroupCommands(commands),
     });
     seq += GROUP;
-    send(encodeClient({ type: 'data', attachment }), codec.encodeRequest({ type: 'submit', group }));
+    send(encodeClient({ type: 'data', assignment }), codec.encodeRequest({ type: 'submit', group }));
   };
 }
 
 function frames(): void {
   const hello = { type: 'hello', version: PROTOCOL_VERSION, cluster: config.cluster, previous: 0 } as const;
-  send(encodeClient({ type: 'ping', attachment, token: 0 }));
+  send(encodeClient({ type: 'ping', assignment, token: 0 }));
   send(encodeClient(hello));
   send(encodeClient({ type: 'info-request' }));
   send(randomBytes(8));
@@ -176,5 +176,5 @@ function compute(): void {
 /** Each frame as large as the port takes. */
 function garbage(): () => void {
   const payload = randomBytes(config.limits.clientIntake.frameBytes);
-  return () => send(encodeClient({ type: 'data', attachment }), payload);
+  return () => send(encodeClient({ type: 'data', assignment }), payload);
 }

@@ -8,7 +8,7 @@ import type { ClusterConfig } from '../../src/config/schema';
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
 import { snapshotChunks } from '../../src/store/data-folder/snapshot-file';
 import { History } from '../../src/store/history/history';
-import { writeVolume } from '../../src/store/history/segment';
+import { writeSegment } from '../../src/store/history/segment';
 import { KINDS } from '../../src/store/journal/files';
 import { openStorage } from '../../src/store/journal/server-storage';
 import type { Storage } from '../../src/store/journal/storage';
@@ -82,8 +82,8 @@ async function write(config: ClusterConfig, settings: Fill): Promise<number> {
     settings.onTexts?.(texts);
     filling.say(said / BATCH, rooms, texts);
     said += texts.length;
-    if (filling.isVolumeDue) {
-      await filling.writeVolume();
+    if (filling.isSegmentDue) {
+      await filling.writeSegment();
       progress(`filling: ${said} of ${messages}`);
     }
   }
@@ -97,7 +97,7 @@ class Filling {
   private readonly history = new History([], 0);
   private readonly seqs = new Map<string, number>();
   private round = 0;
-  /** Bytes of the texts since the last volume. */
+  /** Bytes of the texts since the last segment. */
   private bytes = 0;
 
   constructor(
@@ -108,7 +108,7 @@ class Filling {
   }
 
   open(rooms: number, firstKey: string | undefined): void {
-    this.apply({ type: 'birth', id: '00000000000000ff' });
+    this.apply({ type: 'log-id', id: '00000000000000ff' });
     this.apply({ type: 'limits', limits: this.config.limits.chat });
     for (let speaker = 0; speaker < SPEAKERS; speaker += 1) {
       const session = sessionOf(speaker);
@@ -122,7 +122,7 @@ class Filling {
         guest: false,
         nick: `filler-${speaker}`,
         server: 1,
-        attachment: '',
+        assignment: '',
         resume: false,
         position: 0,
         epoch: '',
@@ -141,23 +141,23 @@ class Filling {
     this.group(sessionOf(Math.floor(batch) % SPEAKERS), commands);
   }
 
-  get isVolumeDue(): boolean {
+  get isSegmentDue(): boolean {
     return this.bytes >= this.config.limits.server.snapshotBytes;
   }
 
-  async writeVolume(): Promise<void> {
-    const events = this.history.takeVolume();
+  async writeSegment(): Promise<void> {
+    const events = this.history.takeSegment();
     this.bytes = 0;
     if (!events) return;
-    this.history.onKept(await finish(writeVolume(events), this.storage));
+    this.history.onKept(await finish(writeSegment(events), this.storage));
   }
 
   /** Writes a snapshot of it all. @returns its round */
   async end(): Promise<number> {
-    await this.writeVolume();
-    const { volumes } = this.history;
+    await this.writeSegment();
+    const { segments } = this.history;
     const { round } = this;
-    const head = { round, position: this.chat.position, size: 0, volumes };
+    const head = { round, position: this.chat.position, size: 0, segments };
     await this.storage.keep('snapshots', round, snapshotChunks(head, this.chat.beginSnapshot()));
     return round;
   }
@@ -170,7 +170,7 @@ class Filling {
 
   private apply(entry: Entry): void {
     const time = TIME + this.round;
-    const { runs } = this.chat.apply(this.round, { time, steady: time, entries: [entry] });
+    const { runs } = this.chat.apply(this.round, { time, monotonicTime: time, entries: [entry] });
     this.history.append(runs);
     for (const { texts } of runs) this.bytes += texts.bytes.length;
     this.round += 1;

@@ -7,7 +7,7 @@ import type { ClusterConfig, ServerConfig } from '../../src/config/schema';
 import { decodeBatch } from '../../src/protocol/wire/batch';
 import { loadStored, type StoredServer } from '../../src/store/data-folder/stored';
 import { runsOf } from '../../src/store/history/block';
-import { readVolume } from '../../src/store/history/segment';
+import { readSegment } from '../../src/store/history/segment';
 import { finish } from '../../src/store/journal/work';
 
 /** Some at a time, each once; those of the history room by room. @throws StorageError, HistoryError */
@@ -18,8 +18,8 @@ export async function* storedEvents(
   const storage = await openFolderOf(config, server);
   try {
     const stored = await loadStored(storage);
-    for (const volume of stored.snapshot?.volumes ?? []) {
-      for (const block of await finish(readVolume(volume), storage)) yield eventsOf(runsOf(block));
+    for (const segment of stored.snapshot?.segments ?? []) {
+      for (const block of await finish(readSegment(segment), storage)) yield eventsOf(runsOf(block));
     }
     yield inLog(stored);
   } finally {

@@ -7,7 +7,7 @@ import type { PeerNodes } from './nodes';
 import { NODES, type PeerClient, type PeerCluster } from './peer';
 
 /** Nodes of some peers take long to come back. */
-const MOST_KILLS = 5;
+const MAX_KILLS = 5;
 const RETRY_MS = 10;
 const GIVE_UP_MS = 60_000;
 
@@ -16,7 +16,7 @@ export async function failover(
   nodes: PeerNodes,
   settings: WorkloadSettings,
 ): Promise<Readonly<Record<string, Figure>>> {
-  const kills = Math.min(settings.kills, MOST_KILLS);
+  const kills = Math.min(settings.kills, MAX_KILLS);
   const gaps: number[] = [];
   const clientGaps: number[] = [];
   for (let kill = 1; kill <= kills; kill += 1) {

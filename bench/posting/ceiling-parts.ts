@@ -35,8 +35,8 @@ const NUMBERED_BYTES = 9;
 const ADDRESSEE_BYTES = 8;
 const ENVELOPE_BYTES = 40;
 const ACK_BYTES = 24;
-/** Before each piece of a batch: who has to acknowledge it to whom, and how many bytes of posts follow. */
-const PIECE_HEAD_BYTES = 12;
+/** Before each chunk of a batch: who has to acknowledge it to whom, and how many bytes of posts follow. */
+const CHUNK_HEAD_BYTES = 12;
 const LEADER = 1;
 const GREETING_MS = 20;
 /** A log that is longer begins again. */
@@ -80,7 +80,7 @@ async function runBalancer({ basePort, keys, servers }: CeilingPart): Promise<vo
   await toServers.bind(address(basePort, 1));
   const serverPeers: Buffer[] = [];
   const clients: Buffer[] = [];
-  const attachments = new Map<string, { readonly server: number; readonly attachment: number }>();
+  const assignments = new Map<string, { readonly server: number; readonly assignment: number }>();
   void listen(toServers, ([peer, route, payload]) => {
     if (!peer || !route || !payload) return;
     if (route[0] === REGISTER) {
@@ -89,26 +89,26 @@ async function runBalancer({ basePort, keys, servers }: CeilingPart): Promise<vo
       return;
     }
     for (let at = 1; at < route.length; at += ADDRESSEE_BYTES) {
-      const attachment = route.readUInt32BE(at);
+      const assignment = route.readUInt32BE(at);
       const head = Buffer.allocUnsafe(NUMBERED_BYTES);
       head[0] = route[0] as number;
-      head.writeUInt32BE(attachment, 1);
-      void toClients.send([clients[attachment] as Buffer, head, payload]);
+      head.writeUInt32BE(assignment, 1);
+      void toClients.send([clients[assignment] as Buffer, head, payload]);
     }
   });
   await listen(toClients, ([peer, route, payload]) => {
     if (!peer || !route || !payload) return;
     const key = peer.toString('latin1');
-    let known = attachments.get(key);
+    let known = assignments.get(key);
     if (!known) {
       // One after the other, from the first server on.
-      known = { server: 1 + (clients.length % servers), attachment: clients.length };
+      known = { server: 1 + (clients.length % servers), assignment: clients.length };
       clients.push(peer);
-      attachments.set(key, known);
+      assignments.set(key, known);
     }
     const head = Buffer.alloc(ROUTE_BYTES);
     head[0] = route[0] as number;
-    head.writeUInt32BE(known.attachment, 1);
+    head.writeUInt32BE(known.assignment, 1);
     void toServers.send([serverPeers[known.server] as Buffer, head, payload]);
   });
 }
@@ -122,7 +122,7 @@ class CeilingServer {
   private readonly file: number | undefined;
   private readonly readers: number[] = [];
   private greeting: NodeJS.Timeout | undefined;
-  /** Pieces that wait to be proposed, or forwarded. */
+  /** Chunks that wait to be proposed, or forwarded. */
   private waiting: Buffer[] = [];
   private flushing = false;
   private forwarding = false;
@@ -164,8 +164,8 @@ class CeilingServer {
     // What is published before somebody subscribes is lost, and here nobody would say it again.
     this.greeting = setInterval(() => void this.publisher.send(Buffer.from([HELLO])), GREETING_MS);
     if (id !== LEADER) this.requester.connect(address(basePort, 2 * LEADER + 1));
-    void listen(this.replier, ([pieces]) => {
-      if (pieces) this.take(pieces);
+    void listen(this.replier, ([chunks]) => {
+      if (chunks) this.take(chunks);
       void this.replier.send(Buffer.alloc(ENVELOPE_BYTES));
     });
     this.toBalancer.connect(address(basePort, 1));
@@ -180,24 +180,24 @@ class CeilingServer {
   }
 
   private onClient(route: Buffer, payload: Buffer): void {
-    const attachment = route.readUInt32BE(1);
+    const assignment = route.readUInt32BE(1);
     clearInterval(this.greeting);
     if (route[0] === HELLO) {
-      this.readers.push(attachment);
-      this.tell(HELLO, [attachment], Buffer.alloc(ACK_BYTES));
+      this.readers.push(assignment);
+      this.tell(HELLO, [assignment], Buffer.alloc(ACK_BYTES));
       return;
     }
-    const piece = Buffer.allocUnsafe(PIECE_HEAD_BYTES + payload.length);
-    piece.writeUInt32BE(this.part.id, 0);
-    piece.writeUInt32BE(attachment, 4);
-    piece.writeUInt32BE(payload.length, 8);
-    payload.copy(piece, PIECE_HEAD_BYTES);
-    this.take(piece);
+    const chunk = Buffer.allocUnsafe(CHUNK_HEAD_BYTES + payload.length);
+    chunk.writeUInt32BE(this.part.id, 0);
+    chunk.writeUInt32BE(assignment, 4);
+    chunk.writeUInt32BE(payload.length, 8);
+    payload.copy(chunk, CHUNK_HEAD_BYTES);
+    this.take(chunk);
   }
 
   /** What comes in one turn of the event loop goes on together. */
-  private take(pieces: Buffer): void {
-    this.waiting.push(pieces);
+  private take(chunks: Buffer): void {
+    this.waiting.push(chunks);
     if (this.flushing) return;
     this.flushing = true;
     setImmediate(() => {
@@ -233,9 +233,9 @@ class CeilingServer {
   private takeBatch(): Buffer {
     let bytes = 0;
     let count = 0;
-    for (const piece of this.waiting) {
-      if (count > 0 && bytes + piece.length > this.part.batchBytes) break;
-      bytes += piece.length;
+    for (const chunk of this.waiting) {
+      if (count > 0 && bytes + chunk.length > this.part.batchBytes) break;
+      bytes += chunk.length;
       count += 1;
     }
     const batch = Buffer.concat(this.waiting.slice(0, count), bytes);
@@ -307,24 +307,24 @@ class CeilingServer {
     for (let at = 0; at < value.length; ) {
       const length = value.readUInt32BE(at + 8);
       if (value.readUInt32BE(at) === this.part.id) {
-        const attachment = value.readUInt32BE(at + 4);
-        bytesOf.set(attachment, (bytesOf.get(attachment) ?? 0) + length);
+        const assignment = value.readUInt32BE(at + 4);
+        bytesOf.set(assignment, (bytesOf.get(assignment) ?? 0) + length);
       }
-      at += PIECE_HEAD_BYTES + length;
+      at += CHUNK_HEAD_BYTES + length;
     }
-    for (const [attachment, bytes] of bytesOf) {
+    for (const [assignment, bytes] of bytesOf) {
       const acknowledged = Buffer.alloc(ACK_BYTES);
       acknowledged.writeUInt32BE(bytes, 0);
-      this.tell(ACKNOWLEDGED, [attachment], acknowledged);
+      this.tell(ACKNOWLEDGED, [assignment], acknowledged);
     }
     if (this.part.deliver && this.readers.length > 0) this.tell(DELIVERED, this.readers, value);
   }
 
-  private tell(kind: number, attachments: readonly number[], payload: Buffer): void {
-    const route = Buffer.alloc(1 + ADDRESSEE_BYTES * attachments.length);
+  private tell(kind: number, assignments: readonly number[], payload: Buffer): void {
+    const route = Buffer.alloc(1 + ADDRESSEE_BYTES * assignments.length);
     route[0] = kind;
-    attachments.forEach((attachment, index) => {
-      route.writeUInt32BE(attachment, 1 + ADDRESSEE_BYTES * index);
+    assignments.forEach((assignment, index) => {
+      route.writeUInt32BE(assignment, 1 + ADDRESSEE_BYTES * index);
     });
     void this.toBalancer.send([route, payload]);
   }
@@ -336,7 +336,7 @@ export function postBytes(value: Buffer): number {
   for (let at = 0; at < value.length; ) {
     const length = value.readUInt32BE(at + 8);
     bytes += length;
-    at += PIECE_HEAD_BYTES + length;
+    at += CHUNK_HEAD_BYTES + length;
   }
   return bytes;
 }

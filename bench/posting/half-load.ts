@@ -6,10 +6,10 @@ import { Pacer } from '../lib/pacer';
 import type { SteadySettings } from '../lib/steady';
 import type { Figures } from '../lib/workload';
 
-/** @param mostPerSec posts that were acknowledged without any pause */
+/** @param maxPerSec posts that were acknowledged without any pause */
 export async function halfLoad(
   load: Load,
-  mostPerSec: number,
+  maxPerSec: number,
   { seconds, warmUpSeconds, runs, progress }: SteadySettings,
 ): Promise<Figures> {
   const seen: (readonly [posts: number, p50: number, p99: number])[] = [];
@@ -17,7 +17,7 @@ export async function halfLoad(
     progress(`half of the load, run ${run} of ${runs}`);
     // Anew for each run: while a million delays are sorted nothing is posted, and what was due then would be
     // posted at once afterwards, into the next run.
-    const pacer = new Pacer(load.posters, mostPerSec / 2);
+    const pacer = new Pacer(load.posters, maxPerSec / 2);
     await sleep(warmUpSeconds * 1000);
     load.reset();
     const startedAt = performance.now();

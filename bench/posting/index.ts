@@ -15,8 +15,8 @@ export function posting(cluster: BenchCluster, settings: WorkloadSettings): Prom
 /** The same, and then half as much of it. */
 export function delivery(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
   return onLoad(cluster, settings, async (load) => {
-    const most = await full(cluster, load, settings);
-    return { ...most, ...(await halfLoad(load, most.postsPerSec.median, settings)) };
+    const max = await full(cluster, load, settings);
+    return { ...max, ...(await halfLoad(load, max.postsPerSec.median, settings)) };
   });
 }
 

@@ -104,11 +104,11 @@ function measure(cluster: BenchCluster, load: Load, onRow: (row: Row) => void): 
     typist.stop();
     pacer?.stop();
   };
-  pty.onData((piece) => {
-    drawn.draws += piece.split(DRAWN).length - 1;
-    tail.push(piece);
+  pty.onData((chunk) => {
+    drawn.draws += chunk.split(DRAWN).length - 1;
+    tail.push(chunk);
     if (tail.length > 20) tail.shift();
-    for (const signal of signals.read(piece)) {
+    for (const signal of signals.read(chunk)) {
       switch (signal.type) {
         case 'phase':
           progress(signal.phase);

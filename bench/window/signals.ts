@@ -33,17 +33,17 @@ export function encodeSignal(signal: Signal): string {
   return START + JSON.stringify(signal) + END;
 }
 
-/** Finds signals in what a window writes, however it is cut into pieces. */
+/** Finds signals in what a window writes, however it is cut into chunks. */
 export class SignalReader {
   private rest = '';
 
-  read(piece: string): readonly Signal[] {
-    const parts = (this.rest + piece).split(START);
+  read(chunk: string): readonly Signal[] {
+    const parts = (this.rest + chunk).split(START);
     const last = parts.pop() ?? '';
     const found = parts.slice(1).map(decode);
     const isWhole = parts.length > 0 && last.includes(END);
     if (isWhole) found.push(decode(last));
-    // The beginning of a signal may be at the end of a piece.
+    // The beginning of a signal may be at the end of a chunk.
     this.rest = parts.length > 0 && !isWhole ? START + last : last.slice(-START.length);
     return found;
   }

@@ -11,7 +11,7 @@
  */
 
 import { NO_SESSION } from '../chat/ids';
-import { isBorn } from '../chat/log-id';
+import { hasLogId } from '../chat/log-id';
 import { ChatMachine } from '../chat/machine';
 import { EXIT, ExitError } from '../lib/exit';
 import { hexOf } from '../lib/format';
@@ -29,7 +29,7 @@ import type { Backup } from './folder';
 
 const ANSWER_MS = 3000;
 /** How often a question is asked while the server answers with nothing (server/peers/peer-requests.ts). */
-const MOST_REPEATS = 10;
+const MAX_REPEATS = 10;
 /** How often each server is tried, and the pause in between, in which they can elect a leader. */
 const PASSES = 4;
 const PASS_PAUSE_MS = 1000;
@@ -82,10 +82,10 @@ export async function copyCluster(backup: Backup, options: CopyOptions): Promise
 
 /** Without a majority nothing says which log is the cluster's. The one with more rounds may be left over from an earlier one. */
 function refuseTwoLogs(statuses: readonly ServerStatus[]): void {
-  const born = statuses.filter(({ birth }) => isBorn(birth));
-  if (born.every(({ birth, differs }) => birth === born[0]?.birth && !born.some(({ id }) => differs.includes(id))))
+  const withLogId = statuses.filter(({ logId }) => hasLogId(logId));
+  if (withLogId.every(({ logId, differs }) => logId === withLogId[0]?.logId && !withLogId.some(({ id }) => differs.includes(id))))
     return;
-  const logs = born.map(({ id, birth, applied }) => `server ${id} has ${applied} rounds of ${birth}`).join(', ');
+  const logs = withLogId.map(({ id, logId, applied }) => `server ${id} has ${applied} rounds of ${logId}`).join(', ');
   const advice = 'stop those that you do not want, and run this again';
   throw new ExitError(EXIT.data, `no backup was made, as the servers have different logs: ${logs}; ${advice}`);
 }
@@ -109,12 +109,12 @@ class Copy {
     private readonly options: CopyOptions,
   ) {}
 
-  async from(source: Source, { birth, leader }: ServerStatus): Promise<Copied> {
+  async from(source: Source, { logId, leader }: ServerStatus): Promise<Copied> {
     const { withoutMajority } = this.options;
-    if (!isBorn(birth)) throw new SourceError('has no log yet');
+    if (!hasLogId(logId)) throw new SourceError('has no log yet');
     if (leader === 0 && !withoutMajority) throw new SourceError('has no leader');
     const start = await this.latestSnapshot(source);
-    const { chat = new ChatMachine(), volumes = [], round: first = 0 } = start ?? {};
+    const { chat = new ChatMachine(), segments = [], round: first = 0 } = start ?? {};
     // Rounds come before volumes, because a busy server soon cuts them off.
     const values = withoutMajority ? [] : await this.valuesToMark(source, first);
     const { applied, digest } = await source.status();
@@ -135,7 +135,7 @@ class Copy {
       throw new SourceError('has another state than its log gives in this version');
     }
     await this.backup.protect(chat, applied);
-    for (const volume of volumes) await this.fetch(source, volume);
+    for (const segment of segments) await this.fetch(source, segment);
     const snapshot = await this.backup.commit(chat, history, applied);
     return { snapshot, server: source.id, fetchedBytes: this.fetchedBytes };
   }
@@ -152,8 +152,8 @@ class Copy {
   private async valuesToMark(source: Source, first: number): Promise<Buffer[]> {
     const { machine } = this.options;
     // There is no such session, so the entry changes nothing.
-    const attachment = `backup ${hexOf(machine.randomBytes(16))}`;
-    const mark = encodeEntry({ type: 'detach', session: NO_SESSION, attachment });
+    const assignment = `backup ${hexOf(machine.randomBytes(16))}`;
+    const mark = encodeEntry({ type: 'unassign', session: NO_SESSION, assignment });
     await source.ask({ type: 'Forward', serial: 0, commands: [mark] }, 'Taken');
     const dueMs = machine.clock.monotonicMs() + MARK_MS;
     const values: Buffer[] = [];
@@ -183,7 +183,7 @@ class Copy {
     const { name } = file;
     if (!this.whole.has(name) && !(await files.complete(file))) {
       for (let offset = 0; offset < file.bytes; ) {
-        const { bytes, waitMs } = await source.ask({ type: 'FetchPiece', name, offset }, 'FilePiece');
+        const { bytes, waitMs } = await source.ask({ type: 'FetchChunk', name, offset }, 'FileChunk');
         if (bytes.length === 0 && waitMs === 0) throw new SourceError(`does not have ${name}`);
         if (bytes.length > 0) await files.receive(name, offset, bytes);
         offset += bytes.length;
@@ -203,7 +203,7 @@ class Source {
   private readonly codec: PeerCodec;
   /** Begins at random, because all backups ask under the same id. */
   private question: number;
-  private birth: string | undefined;
+  private logId: string | undefined;
 
   constructor(
     readonly id: number,
@@ -220,8 +220,8 @@ class Source {
 
   async ask<Type extends Message['type']>(message: Message, type: Type): Promise<Extract<Message, { type: Type }>> {
     this.question += 1;
-    const payload = this.codec.encodePeer({ from: BACKUP, birth: '', question: this.question, wallMs: 0, message });
-    for (let repeats = 0; repeats < MOST_REPEATS; repeats += 1) {
+    const payload = this.codec.encodePeer({ from: BACKUP, logId: '', question: this.question, wallMs: 0, message });
+    for (let repeats = 0; repeats < MAX_REPEATS; repeats += 1) {
       const bytes = await this.requester.ask(payload, ANSWER_MS);
       if (!bytes) throw new SourceError('does not answer');
       if (bytes.length === 0) continue;
@@ -229,8 +229,8 @@ class Source {
       if ('bad' in answer || answer.from !== this.id || answer.message.type !== type) {
         throw new SourceError('gives a wrong answer');
       }
-      this.birth ??= answer.birth;
-      if (answer.birth !== this.birth) throw new SourceError('was restarted');
+      this.logId ??= answer.logId;
+      if (answer.logId !== this.logId) throw new SourceError('was restarted');
       return answer.message as Extract<Message, { type: Type }>;
     }
     throw new SourceError('runs a version without backups, or its disk is stuck');

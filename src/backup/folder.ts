@@ -17,12 +17,13 @@ import type { ChatMachine } from '../chat/machine';
 import { parseJson } from '../config/json';
 import { syncDirectory } from '../lib/directories';
 import { EXIT, ExitError } from '../lib/exit';
-import { checkVolumes } from '../store/data-folder/examine';
+import { upgradeBackupLabel } from '../lib/legacy-names';
+import { checkSegments } from '../store/data-folder/examine';
 import { type Snapshot, snapshotChunks } from '../store/data-folder/snapshot-file';
 import { openStored } from '../store/data-folder/stored';
 import { rewrite } from '../store/history/erasing';
 import type { History } from '../store/history/history';
-import { type VolumeInfo, writeVolume } from '../store/history/segment';
+import { type SegmentInfo, writeSegment } from '../store/history/segment';
 import { systemFailure } from '../store/journal/failures';
 import { KINDS } from '../store/journal/files';
 import { FORMAT, LOCK, OLDEST_FORMAT, OWNER } from '../store/journal/folder';
@@ -41,7 +42,7 @@ const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, APPL
 
 const Label = z.object({
   format: z.int().max(FORMAT),
-  birth: z.string(),
+  logId: z.string(),
   round: z.int(),
   snapshot: z.object({ name: z.string(), bytes: z.int() }),
 });
@@ -85,7 +86,7 @@ export class Backup {
     const file = path.join(this.folder, LABEL);
     if (!existsSync(file)) return undefined;
     const json = parseJson(inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')));
-    const { data } = Label.safeParse('value' in json ? json.value : undefined);
+    const { data } = Label.safeParse('value' in json ? upgradeBackupLabel(json.value) : undefined);
     if (!data) throw new ExitError(EXIT.data, `${file}: damaged, or of a later version of Synod; use another backup`);
     if (data.format >= OLDEST_FORMAT) return data;
     throw new ExitError(
@@ -108,17 +109,17 @@ export class Backup {
     if (!label) return;
     const refusal = (what: string) =>
       new ExitError(EXIT.data, `${this.folder}: the backup there ${what}; keep it, and name another folder`);
-    if (label.birth !== chat.birth) throw refusal('is of another cluster, or from before a restore');
+    if (label.logId !== chat.logId) throw refusal('is of another cluster, or from before a restore');
     if (label.round > round) throw refusal('has more than the cluster');
     const earlier = await openStored(this.files, label.snapshot);
     if ('bad' in earlier || areOfOneLog(earlier.chat, chat)) return;
-    throw refusal('has lines that the cluster lost when it was put back to older copies');
+    throw refusal('has lines that the cluster lost when it was rolled back to older copies');
   }
 
   /** Writes the events that are in no volume yet. */
   async flush(history: History): Promise<void> {
-    const events = history.takeVolume();
-    if (events) history.onKept(await finish(writeVolume(events), this.files));
+    const events = history.takeSegment();
+    if (events) history.onKept(await finish(writeSegment(events), this.files));
   }
 
   /** Makes this the backup, in place of the earlier one, and without all that was deleted. @param round the chat has all rounds below */
@@ -126,8 +127,8 @@ export class Backup {
     const { folder, files } = this;
     await this.flush(history);
     await eraseAll(files, chat, history);
-    const snapshot = await this.check(await keepSnapshot(files, chat, history.volumes, round));
-    const label: Label = { format: FORMAT, birth: chat.birth, round, snapshot: snapshot.file };
+    const snapshot = await this.check(await keepSnapshot(files, chat, history.segments, round));
+    const label: Label = { format: FORMAT, logId: chat.logId, round, snapshot: snapshot.file };
     try {
       writeFileSync(path.join(folder, NEXT_LABEL), `${JSON.stringify(label)}\n`, { flush: true });
       renameSync(path.join(folder, NEXT_LABEL), path.join(folder, LABEL));
@@ -135,7 +136,7 @@ export class Backup {
     } catch (cause) {
       throw systemFailure(folder, 'cannot be written', cause);
     }
-    const needed = new Set([snapshot.file, ...snapshot.volumes].map(({ name }) => name));
+    const needed = new Set([snapshot.file, ...snapshot.segments].map(({ name }) => name));
     for (const kind of KINDS) await files.removeOthers(kind, needed);
     return snapshot;
   }
@@ -145,7 +146,7 @@ export class Backup {
       new ExitError(EXIT.data, `${this.folder}: ${what}; run synod backup again, or use another backup`);
     const snapshot = await openStored(this.files, file);
     if ('bad' in snapshot) throw damage(`${file.name} cannot be used: ${snapshot.bad}`);
-    const { damaged, holes, problems } = await checkVolumes(snapshot, this.files);
+    const { damaged, holes, problems } = await checkSegments(snapshot, this.files);
     const [problem] = [
       ...damaged.map(({ name }) => `${name} is missing or damaged`),
       ...holes.map(({ room, from, to }) => `${room}: lines ${from} to ${to} are missing`),
@@ -168,10 +169,10 @@ export async function eraseAll(files: Storage, chat: ChatMachine, history: Histo
 export function keepSnapshot(
   files: Storage,
   chat: ChatMachine,
-  volumes: readonly VolumeInfo[],
+  segments: readonly SegmentInfo[],
   round: number,
 ): Promise<KeptFile> {
-  const head = { round, position: chat.position, size: 0, volumes };
+  const head = { round, position: chat.position, size: 0, segments };
   return files.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
 }
 

@@ -14,7 +14,7 @@ import { NO_BALLOT } from '../paxos/ballot';
 import type { DurableWrite } from '../paxos/effects';
 import type { Snapshot } from '../store/data-folder/snapshot-file';
 import { loadStored } from '../store/data-folder/stored';
-import { keepVolume, readVolume } from '../store/history/segment';
+import { keepSegment, readSegment } from '../store/history/segment';
 import { createStorage, isFree, openStorage } from '../store/journal/server-storage';
 import { type Storage, StorageError, type StorageIdentity } from '../store/journal/storage';
 import { finish } from '../store/journal/work';
@@ -44,17 +44,17 @@ export async function restoreServer(
  */
 export async function refuseUsedFolder(dataDir: string, identity: StorageIdentity): Promise<void> {
   if (await isFree(dataDir)) return;
-  if (await isUnborn(dataDir, identity)) return;
+  if (await lacksLogId(dataDir, identity)) return;
   throw new StorageError('foreign', `${dataDir}: is not empty; stop its server, and move what is there away`);
 }
 
-async function isUnborn(dataDir: string, identity: StorageIdentity): Promise<boolean> {
+async function lacksLogId(dataDir: string, identity: StorageIdentity): Promise<boolean> {
   let storage: Storage | undefined;
   try {
     storage = await openStorage(dataDir, identity);
     const { log, snapshot } = await loadStored(storage);
     if (log && log.accepted.length > 0) return false;
-    if (snapshot) return isRestored(snapshot.chat.birth);
+    if (snapshot) return isRestored(snapshot.chat.logId);
     return (await storage.list('snapshots')).length + (await storage.list('history')).length === 0;
   } catch (error) {
     if (error instanceof StorageError && error.code !== 'not-permitted') return false;
@@ -71,19 +71,19 @@ export async function restoreInto(
   files: Storage,
   identity: StorageIdentity,
 ): Promise<Snapshot> {
-  const { chat, round, volumes } = snapshot;
+  const { chat, round, segments } = snapshot;
   leaveOldCluster(snapshot, identity);
-  for (const info of volumes) await finish(keepVolume(info, await finish(readVolume(info), files)), storage);
-  const file = await keepSnapshot(storage, chat, volumes, round);
+  for (const info of segments) await finish(keepSegment(info, await finish(readSegment(info), files)), storage);
+  const file = await keepSnapshot(storage, chat, segments, round);
   await storage.write([firstWrite(round, identity)]);
   return { ...snapshot, file };
 }
 
 /** Resets everything in the state that is about the servers of the old cluster, and ends all links and locks. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
-  chat.birth = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex());
+  chat.logId = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex());
   chat.cluster = NEW_CLUSTER;
-  const application = chat.newApplication(round, chat.time, chat.steady);
+  const application = chat.newApplication(round, chat.time, chat.monotonicTime);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
   // They may have been used or taken back since the backup.
   for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));

@@ -7,7 +7,7 @@
  */
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import path from 'node:path';
-import { isBorn } from '../chat/log-id';
+import { hasLogId } from '../chat/log-id';
 import { ChatMachine } from '../chat/machine';
 import { EXIT, ExitError } from '../lib/exit';
 import type { StoredState } from '../paxos/effects';
@@ -18,7 +18,7 @@ import { openStored } from '../store/data-folder/stored';
 import { isDamagedFile, type KeptFile, type Storage } from '../store/journal/storage';
 import { APPLYING, type Backup, inFolder } from './folder';
 
-const PIECE_BYTES = 1024 * 1024;
+const TRANSFER_CHUNK_BYTES = 1024 * 1024;
 const OTHER_SERVER = 'use the folder of another server';
 
 export interface StoppedServer {
@@ -34,7 +34,7 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
   const noLog = new ExitError(EXIT.data, `${dataDir}: has no log yet; ${OTHER_SERVER}, or the last backup`);
   if (!log) throw noLog;
   const start = await startOf(server, log, before);
-  const { chat = new ChatMachine(), volumes = [], round: first = 0 } = start ?? {};
+  const { chat = new ChatMachine(), segments = [], round: first = 0 } = start ?? {};
   const history = historyOf(start);
   const values = new Map(log.accepted.map(({ round, value }) => [round, value]));
   let round = first;
@@ -50,9 +50,9 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
       round += 1;
     }
   });
-  if (!isBorn(chat.birth)) throw noLog;
+  if (!hasLogId(chat.logId)) throw noLog;
   await backup.protect(chat, round);
-  for (const volume of volumes) await copyFile(server, volume, backup.files);
+  for (const segment of segments) await copyFile(server, segment, backup.files);
   return backup.commit(chat, history, round);
 }
 
@@ -66,7 +66,7 @@ async function startOf(
   for (const file of (await storage.list('snapshots')).toReversed()) {
     const snapshot = await openStored(storage, file);
     if ('bad' in snapshot || snapshot.round < log.first || snapshot.round > before) continue;
-    if (snapshot.volumes.every(({ name }) => whole.has(name))) return snapshot;
+    if (snapshot.segments.every(({ name }) => whole.has(name))) return snapshot;
   }
   if (log.first === 0) return undefined;
   if (before < log.first) {
@@ -99,8 +99,8 @@ function withNote({ folder }: Backup, before: number, apply: (note: (round: numb
 async function copyFile({ dataDir, storage }: StoppedServer, file: KeptFile, to: Storage): Promise<void> {
   if (await to.complete(file)) return;
   try {
-    for (let offset = 0; offset < file.bytes; offset += PIECE_BYTES) {
-      await to.receive(file.name, offset, await storage.readPiece(file.name, offset, PIECE_BYTES));
+    for (let offset = 0; offset < file.bytes; offset += TRANSFER_CHUNK_BYTES) {
+      await to.receive(file.name, offset, await storage.readRange(file.name, offset, TRANSFER_CHUNK_BYTES));
     }
   } catch (error) {
     if (!isDamagedFile(error)) throw error;

@@ -44,14 +44,14 @@ export class ClientLifecycle {
     this.placement.assign(client);
   }
 
-  onPing(peer: PeerKey, client: Client | undefined, { attachment, token }: Ping): void {
+  onPing(peer: PeerKey, client: Client | undefined, { assignment, token }: Ping): void {
     const hasRead = this.flow.onToken(client?.account ?? this.flow.of(peer), token);
     // If the client had stopped reading, `onRead` may just have given it a new attachment. Then an answer about the old one is
     // pointless.
     const wasStalled = client?.stalled;
-    if (hasRead) for (const reader of client ? [client] : this.clients.onLink(peer)) this.onRead(reader);
+    if (hasRead) for (const reader of client ? [client] : this.clients.onConnection(peer)) this.onRead(reader);
     if (wasStalled) return;
-    if (client?.attachment === attachment) this.out.token(peer, 'pong');
+    if (client?.assignment === assignment) this.out.token(peer, 'pong');
     else this.out.answer(peer, { type: 'unknown' });
   }
 

@@ -2,7 +2,7 @@
 
 import { addTo, removeFrom } from '../lib/multimap';
 import type { PeerKey } from '../protocol/transport/transport';
-import type { Attachment, AttachReason } from '../protocol/wire/frames';
+import type { Assignment, AssignReason } from '../protocol/wire/frames';
 import type { Account } from './flow-control';
 import { isChannel } from './gateway-connections';
 import { FIRST_RETRY_MS } from './limits';
@@ -11,13 +11,13 @@ export interface Client {
   readonly peer: PeerKey;
   readonly account: Account;
   /** 0 while it waits for a server. */
-  attachment: Attachment;
+  assignment: Assignment;
   /** The id of its server; 0 if it has none. */
   server: number;
   /** The server to attach it to again if that server can serve; 0 for any. */
   home: number;
   /** The reason to give the client for its next attachment. */
-  reason: AttachReason;
+  reason: AssignReason;
   /** For how many milliseconds its last server had not been serving when the client was taken from it. */
   unservedMs: number;
   lastHeardMs: number;
@@ -27,21 +27,21 @@ export interface Client {
   pauseMs: number;
 }
 
-const MAX_ATTACHMENT = 0xffff_ffff;
+const MAX_ASSIGNMENT = 0xffff_ffff;
 
 export class Clients {
   private readonly byPeer = new Map<PeerKey, Client>();
-  private readonly byAttachment = new Map<Attachment, Client>();
+  private readonly byAssignment = new Map<Assignment, Client>();
   /** Those with a connection of their own. The others are here as long as their link is. */
   private readonly connected = new Set<Client>();
-  private readonly byLink = new Map<PeerKey, Set<Client>>();
+  private readonly byConnection = new Map<PeerKey, Set<Client>>();
   private readonly byServer = new Map<number, Set<Client>>();
 
   /**
-   * @param lastAttachment attachments are numbered from the next number on. Each balancer process needs another start: a server
+   * @param lastAssignment attachments are numbered from the next number on. Each balancer process needs another start: a server
    * may still send to attachments of the previous process, and no client of this one may get these messages.
    */
-  constructor(private lastAttachment: Attachment) {}
+  constructor(private lastAssignment: Assignment) {}
 
   get size(): number {
     return this.byPeer.size;
@@ -51,8 +51,8 @@ export class Clients {
     return this.byPeer.get(peer);
   }
 
-  ofAttachment(attachment: Attachment): Client | undefined {
-    return this.byAttachment.get(attachment);
+  ofAssignment(assignment: Assignment): Client | undefined {
+    return this.byAssignment.get(assignment);
   }
 
   /** The number of clients attached to a server. */
@@ -60,16 +60,16 @@ export class Clients {
     return this.byServer.get(server)?.size ?? 0;
   }
 
-  attachedTo(server: number): readonly Client[] {
+  assignedTo(server: number): readonly Client[] {
     return [...(this.byServer.get(server) ?? [])];
   }
 
-  onLink(connection: PeerKey): readonly Client[] {
-    return [...(this.byLink.get(connection) ?? [])];
+  onConnection(connection: PeerKey): readonly Client[] {
+    return [...(this.byConnection.get(connection) ?? [])];
   }
 
   waiting(): readonly Client[] {
-    return [...this.byPeer.values()].filter((client) => client.attachment === 0 && !client.stalled);
+    return [...this.byPeer.values()].filter((client) => client.assignment === 0 && !client.stalled);
   }
 
   /** When the client that has been silent for longest was last heard. */
@@ -94,7 +94,7 @@ export class Clients {
     const client: Client = {
       peer,
       account,
-      attachment: 0,
+      assignment: 0,
       server: 0,
       home: 0,
       reason: 'new',
@@ -104,38 +104,38 @@ export class Clients {
       pauseMs: FIRST_RETRY_MS,
     };
     this.byPeer.set(peer, client);
-    if (isChannel(peer)) addTo(this.byLink, account.peer, client);
+    if (isChannel(peer)) addTo(this.byConnection, account.peer, client);
     else this.connected.add(client);
     return client;
   }
 
   /** Attaches the client to a server, under a number that was not used before. */
-  attach(client: Client, server: number): void {
-    this.detach(client);
-    this.lastAttachment = (this.lastAttachment % MAX_ATTACHMENT) + 1;
-    client.attachment = this.lastAttachment;
+  assign(client: Client, server: number): void {
+    this.unassign(client);
+    this.lastAssignment = (this.lastAssignment % MAX_ASSIGNMENT) + 1;
+    client.assignment = this.lastAssignment;
     client.server = server;
-    this.byAttachment.set(client.attachment, client);
+    this.byAssignment.set(client.assignment, client);
     const others = this.byServer.get(server);
     if (others) others.add(client);
     else this.byServer.set(server, new Set([client]));
   }
 
   /** Ends the client's attachment. @returns its number; 0 if there was none */
-  detach(client: Client): Attachment {
-    const { attachment, server } = client;
-    if (attachment === 0) return 0;
-    this.byAttachment.delete(attachment);
+  unassign(client: Client): Assignment {
+    const { assignment, server } = client;
+    if (assignment === 0) return 0;
+    this.byAssignment.delete(assignment);
     this.byServer.get(server)?.delete(client);
-    client.attachment = 0;
+    client.assignment = 0;
     client.server = 0;
-    return attachment;
+    return assignment;
   }
 
   remove(client: Client): void {
-    this.detach(client);
+    this.unassign(client);
     this.byPeer.delete(client.peer);
     this.connected.delete(client);
-    removeFrom(this.byLink, client.account.peer, client);
+    removeFrom(this.byConnection, client.account.peer, client);
   }
 }

@@ -11,14 +11,14 @@ import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import type { Bundle, Parcel } from '../protocol/wire/bundles';
 import { bytesOf } from '../protocol/wire/bundles';
-import type { Addressee, Attachment, BalancerInfo, ClientFrame, ServerFrame, Token } from '../protocol/wire/frames';
+import type { Addressee, Assignment, BalancerInfo, ClientFrame, ServerFrame, Token } from '../protocol/wire/frames';
 import { decodeClient } from '../protocol/wire/frames';
 import { ClientLifecycle } from './client-lifecycle';
 import { type Client, Clients } from './clients';
 import type { BalancerEffect } from './effects';
 import { EffectQueue } from './effects';
 import { FlowControl, FrameLimiter } from './flow-control';
-import { channelKey, Links } from './gateway-connections';
+import { channelKey, GatewayConnections } from './gateway-connections';
 import {
   type BalancerLimits,
   DROPPED_BYTES,
@@ -61,7 +61,7 @@ export class Balancer {
   private readonly frameLimiter: FrameLimiter;
   /** Limits what each link sends for channels without a client. */
   private readonly newcomers: FrameLimiter;
-  private readonly links = new Links();
+  private readonly connections = new GatewayConnections();
   private readonly out: EffectQueue;
   private readonly servers: Servers;
   private readonly clients: Clients;
@@ -90,7 +90,7 @@ export class Balancer {
       framesPerSec: 4 * limits.framesPerSec,
       framesAtOnce: limits.framesAtOnce + 4 * limits.clients,
     });
-    this.out = new EffectQueue(this.flow, this.links);
+    this.out = new EffectQueue(this.flow, this.connections);
     const { out, flow } = this;
     this.servers = new Servers(cluster, serverIds, instance);
     this.clients = new Clients(Number.parseInt(instance.slice(8), 16));
@@ -116,13 +116,13 @@ export class Balancer {
   /** A message from the link of a gateway. */
   onBundle(connection: PeerKey, bundle: Bundle, nowMs: number): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
-    const { link, number, parcels } = bundle;
-    const isNext = this.links.accepts(connection, bundle, nowMs);
+    const { connectionId, number, parcels } = bundle;
+    const isNext = this.connections.accepts(connection, bundle, nowMs);
     if (isNext && parcels.length > 0) {
-      if (!parcels.every((parcel) => this.onParcel(connection, parcel, nowMs))) this.endLink(connection);
+      if (!parcels.every((parcel) => this.onParcel(connection, parcel, nowMs))) this.endConnection(connection);
       return this.out.take();
     }
-    if (!isNext) this.endLink(connection);
+    if (!isNext) this.endConnection(connection);
     const pace = this.frameLimiter.onFrame(
       connection,
       parcels.reduce((bytes, parcel) => bytes + bytesOf(parcel), 0),
@@ -131,20 +131,20 @@ export class Balancer {
     if (pace !== 'ok') this.onTooFast(connection, NO_PAYLOAD, 'drop', nowMs);
     // A link begins with a heartbeat.
     else if (isNext || (number === 1 && parcels.length === 0)) {
-      if (!isNext) this.links.begin(connection, link, nowMs);
+      if (!isNext) this.connections.begin(connection, connectionId, nowMs);
       this.out.beat(connection);
       if (this.mayBeCutOff(nowMs)) this.out.answer(connection, { type: 'info', info: this.info(nowMs) });
-    } else this.out.refuseLink(connection, link);
+    } else this.out.refuseConnection(connection, connectionId);
     return this.out.take();
   }
 
   /** Whether links have something to get. Then call `flush` at the end of this turn of the event loop. */
   get hasGathered(): boolean {
-    return this.links.hasGathered;
+    return this.connections.hasGathered;
   }
 
   flush(): readonly BalancerEffect[] {
-    return this.links.take().map((one) => ({ type: 'toLink', ...one }));
+    return this.connections.take().map((one) => ({ type: 'toConnection', ...one }));
   }
 
   /** @returns false if the link sends more that is of no client than a gateway would */
@@ -162,9 +162,9 @@ export class Balancer {
     return true;
   }
 
-  private endLink(connection: PeerKey): void {
-    for (const client of this.clients.onLink(connection)) this.clientLifecycle.forget(client);
-    this.links.end(connection);
+  private endConnection(connection: PeerKey): void {
+    for (const client of this.clients.onConnection(connection)) this.clientLifecycle.forget(client);
+    this.connections.end(connection);
   }
 
   private onFrame(peer: PeerKey, frame: ClientFrame | undefined, payload: Uint8Array, nowMs: number): void {
@@ -177,7 +177,7 @@ export class Balancer {
         this.clientLifecycle.onHello(peer, frame, nowMs);
         break;
       case 'data':
-        if (client) this.passToServer(client, frame.attachment, payload);
+        if (client) this.passToServer(client, frame.assignment, payload);
         else this.out.answer(peer, { type: 'unknown' });
         break;
       case 'ping':
@@ -212,7 +212,7 @@ export class Balancer {
     else if (server && frame.type === 'data') this.passToClients(server, frame.to, payload, nowMs);
     else if (server && frame.type === 'leaving') {
       this.serverLifecycle.onGone(server, frame.differs ? 'differs' : 'leaving', nowMs);
-    } else if (server && frame.type === 'detach') this.onDetach(server, frame.attachment);
+    } else if (server && frame.type === 'unassign') this.onUnassign(server, frame.assignment);
     return this.out.take();
   }
 
@@ -223,7 +223,7 @@ export class Balancer {
     reason: 'gone' | 'full',
     nowMs: number,
   ): readonly BalancerEffect[] {
-    if (side === 'client') this.endLink(peer);
+    if (side === 'client') this.endConnection(peer);
     if (side === 'server') {
       // Does nothing for `full`: a server that does not read is soon silent too. Clients repeat requests that get no answer.
       const server = this.servers.ofPeer(peer);
@@ -259,11 +259,11 @@ export class Balancer {
   tick(nowMs: number): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
     this.serverLifecycle.tick(nowMs);
-    for (const connection of this.links.silentSince(nowMs - this.options.limits.clientDeadAfterMs))
-      this.endLink(connection);
+    for (const connection of this.connections.silentSince(nowMs - this.options.limits.clientDeadAfterMs))
+      this.endConnection(connection);
     this.clientLifecycle.tick(nowMs);
     const { deadAfterMs, clientDeadAfterMs } = this.options.limits;
-    const goneMs = Math.min(this.clients.firstHeardMs, this.links.firstHeardMs) + clientDeadAfterMs;
+    const goneMs = Math.min(this.clients.firstHeardMs, this.connections.firstHeardMs) + clientDeadAfterMs;
     const dueInMs = Math.ceil(Math.min(goneMs, this.serverLifecycle.dueMs) - nowMs);
     // A longer sleep could not be told from a pause of this process.
     this.sleepMs = Math.max(TICK_MS, Math.min(dueInMs, 0.4 * deadAfterMs, LONGEST_SLEEP_MS));
@@ -322,15 +322,15 @@ export class Balancer {
     if (pausedMs < this.options.limits.deadAfterMs / 2) return;
     this.servers.ignorePause(pausedMs, nowMs);
     this.clients.ignorePause(pausedMs, nowMs);
-    this.links.ignorePause(pausedMs, nowMs);
+    this.connections.ignorePause(pausedMs, nowMs);
     this.startup.onAway(nowMs);
   }
 
-  private passToServer(client: Client, attachment: Attachment, payload: Uint8Array): void {
+  private passToServer(client: Client, assignment: Assignment, payload: Uint8Array): void {
     const server = this.servers.get(client.server);
     // The client sent this before it knew its current attachment. It will send it again.
-    if (!server || client.attachment !== attachment) return;
-    this.out.push({ type: 'payloadToServer', peer: server.peer, attachment, payload });
+    if (!server || client.assignment !== assignment) return;
+    this.out.push({ type: 'payloadToServer', peer: server.peer, assignment, payload });
   }
 
   private passToClients(
@@ -341,11 +341,11 @@ export class Balancer {
   ): void {
     const readers: [Client, Addressee][] = [];
     for (const addressee of addressees) {
-      const { attachment } = addressee;
-      const client = this.clients.ofAttachment(attachment);
+      const { assignment } = addressee;
+      const client = this.clients.ofAssignment(assignment);
       if (client?.server !== server.id) {
         // The server was told before, but the message may have been lost.
-        this.out.toServer(server.peer, { type: 'gone', attachment });
+        this.out.toServer(server.peer, { type: 'gone', assignment });
       } else if (this.flow.isFull(client.account)) {
         this.clientLifecycle.onFull(client, nowMs);
       } else {
@@ -356,10 +356,10 @@ export class Balancer {
   }
 
   /** The server ended the attachment. The client has to say hello again. */
-  private onDetach(server: ConnectedServer, attachment: Attachment): void {
-    const client = this.clients.ofAttachment(attachment);
+  private onUnassign(server: ConnectedServer, assignment: Assignment): void {
+    const client = this.clients.ofAssignment(assignment);
     if (client?.server !== server.id) return;
-    this.clients.detach(client);
+    this.clients.unassign(client);
     this.clientLifecycle.forget(client);
     this.out.toClient(client.peer, { type: 'unknown' });
   }

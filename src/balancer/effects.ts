@@ -3,11 +3,11 @@
 import { pushTo } from '../lib/multimap';
 import type { PeerKey } from '../protocol/transport/transport';
 import { type Bundle, bytesOf, type Parcel } from '../protocol/wire/bundles';
-import type { Addressee, Attachment, ToClientFrame, ToServerFrame } from '../protocol/wire/frames';
+import type { Addressee, Assignment, ToClientFrame, ToServerFrame } from '../protocol/wire/frames';
 import { encodeToClient } from '../protocol/wire/frames';
 import type { Client } from './clients';
 import type { Account, FlowControl } from './flow-control';
-import { channelOf, connectionOf, isChannel, type Links } from './gateway-connections';
+import { channelOf, connectionOf, isChannel, type GatewayConnections } from './gateway-connections';
 
 export type BalancerEffect =
   | { readonly type: 'toClient'; readonly peer: PeerKey; readonly frame: ToClientFrame }
@@ -16,12 +16,12 @@ export type BalancerEffect =
   | {
       readonly type: 'payloadToServer';
       readonly peer: PeerKey;
-      readonly attachment: Attachment;
+      readonly assignment: Assignment;
       readonly payload: Uint8Array;
     }
   /** A server's message for these clients, unread. */
   | { readonly type: 'payloadToClients'; readonly to: readonly Recipient[]; readonly payload: Uint8Array }
-  | { readonly type: 'toLink'; readonly peer: PeerKey; readonly bundle: Bundle }
+  | { readonly type: 'toConnection'; readonly peer: PeerKey; readonly bundle: Bundle }
   /** Stop reading from clients for a moment, because they sent too much that had to be dropped. */
   | { readonly type: 'rest'; readonly ms: number }
   /** Clients are given servers from now on. */
@@ -40,7 +40,7 @@ export class EffectQueue {
 
   constructor(
     private readonly flow: FlowControl,
-    private readonly links: Links,
+    private readonly connections: GatewayConnections,
   ) {}
 
   push(effect: BalancerEffect): void {
@@ -51,7 +51,7 @@ export class EffectQueue {
     this.flow.onSent(this.flow.of(peer), 0);
     if (!isChannel(peer)) return this.push({ type: 'toClient', peer, frame });
     const routes = [{ channel: channelOf(peer), route: encodeToClient(frame) }];
-    this.links.add(connectionOf(peer), { routes, payload: NO_PAYLOAD });
+    this.connections.add(connectionOf(peer), { routes, payload: NO_PAYLOAD });
   }
 
   /** Answers a request that anybody may repeat at will. A peer that does not read gets no answers. */
@@ -72,17 +72,17 @@ export class EffectQueue {
   /** Sends the same message to all of these clients. Asks those that got much whether they have read it. */
   payload(readers: readonly (readonly [Client, Addressee])[], payload: Uint8Array): void {
     const to: Recipient[] = [];
-    const onLinks = new Map<Account, Parcel['routes'][number][]>();
+    const onConnections = new Map<Account, Parcel['routes'][number][]>();
     for (const [{ peer, account }, addressee] of readers) {
       if (!isChannel(peer)) to.push({ peer, addressee });
       else {
-        pushTo(onLinks, account, { channel: channelOf(peer), route: encodeToClient({ type: 'data', ...addressee }) });
+        pushTo(onConnections, account, { channel: channelOf(peer), route: encodeToClient({ type: 'data', ...addressee }) });
       }
     }
     if (to.length > 0) this.effects.push({ type: 'payloadToClients', to, payload });
     for (const [{ peer, account }] of readers) if (!isChannel(peer)) this.count(account, payload.length);
-    for (const [account, routes] of onLinks) {
-      this.links.add(account.peer, { routes, payload });
+    for (const [account, routes] of onConnections) {
+      this.connections.add(account.peer, { routes, payload });
       this.count(account, bytesOf({ routes, payload }));
     }
   }
@@ -91,15 +91,15 @@ export class EffectQueue {
   beat(connection: PeerKey): void {
     const account = this.flow.of(connection);
     if (this.flow.isFull(account)) return this.token(connection, 'check');
-    this.links.add(connection);
+    this.connections.add(connection);
     this.count(account, 0);
   }
 
   /** Tells a gateway that this link has ended: with a bundle that is out of turn. */
-  refuseLink(peer: PeerKey, link: number): void {
+  refuseConnection(peer: PeerKey, connectionId: number): void {
     // It may have read more than its tokens show.
     if (this.flow.isFull(this.flow.of(peer))) return this.token(peer, 'check');
-    this.effects.push({ type: 'toLink', peer, bundle: { link, number: 0, parcels: [] } });
+    this.effects.push({ type: 'toConnection', peer, bundle: { connectionId, number: 0, parcels: [] } });
     this.count(this.flow.of(peer), 0);
   }
 

@@ -13,7 +13,7 @@ import { TokenBucket } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import { countedFrames, type Token } from '../protocol/wire/frames';
 import { connectionOf } from './gateway-connections';
-import { type BalancerLimits, LINK_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from './limits';
+import { type BalancerLimits, CONNECTION_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from './limits';
 
 export interface Account {
   readonly peer: PeerKey;
@@ -115,7 +115,7 @@ export class FlowControl {
     const owed = sent - read;
     // Shares shrink as others come, but what was sent stays.
     if (this.owedByAll > 2 * allQueuesBytes && owed > checkBytes) return true;
-    if (owed > clientQueueBytes * Math.min(1 + channels, LINK_QUEUES)) return true;
+    if (owed > clientQueueBytes * Math.min(1 + channels, CONNECTION_QUEUES)) return true;
     return (
       this.owedByAll > allQueuesBytes && owed > (allQueuesBytes * (1 + channels)) / (this.accounts.size + this.channels)
     );

@@ -27,7 +27,7 @@ export function connectionOf(peer: PeerKey): PeerKey {
   return isChannel(peer) ? peer.slice(CHANNEL_CHARS) : peer;
 }
 
-interface Link {
+interface GatewayConnection {
   readonly id: number;
   /** The numbers of the last bundles. */
   received: number;
@@ -35,8 +35,8 @@ interface Link {
   heardMs: number;
 }
 
-export class Links {
-  private readonly byConnection = new Map<PeerKey, Link>();
+export class GatewayConnections {
+  private readonly byConnection = new Map<PeerKey, GatewayConnection>();
   /** What is to be sent. */
   private readonly gathered = new Map<PeerKey, Parcel[]>();
 
@@ -45,11 +45,11 @@ export class Links {
   }
 
   /** @returns whether the bundle is the next one of the connection's link */
-  accepts(connection: PeerKey, { link: id, number }: Bundle, nowMs: number): boolean {
-    const link = this.byConnection.get(connection);
-    if (link?.id !== id || number !== nextNumber(link.received)) return false;
-    link.received = number;
-    link.heardMs = nowMs;
+  accepts(connection: PeerKey, { connectionId: id, number }: Bundle, nowMs: number): boolean {
+    const gateway = this.byConnection.get(connection);
+    if (gateway?.id !== id || number !== nextNumber(gateway.received)) return false;
+    gateway.received = number;
+    gateway.heardMs = nowMs;
     return true;
   }
 
@@ -72,11 +72,11 @@ export class Links {
 
   take(): readonly { readonly peer: PeerKey; readonly bundle: Bundle }[] {
     const bundles = [...this.gathered].flatMap(([peer, all]) => {
-      const link = this.byConnection.get(peer);
-      if (!link) return [];
+      const gateway = this.byConnection.get(peer);
+      if (!gateway) return [];
       return inGroups(all, BUNDLE_BYTES).map((parcels) => {
-        link.sent = nextNumber(link.sent);
-        return { peer, bundle: { link: link.id, number: link.sent, parcels } };
+        gateway.sent = nextNumber(gateway.sent);
+        return { peer, bundle: { connectionId: gateway.id, number: gateway.sent, parcels } };
       });
     });
     this.gathered.clear();
@@ -96,6 +96,6 @@ export class Links {
 
   /** The balancer itself was not listening for `ms`. That does not count as silence. */
   ignorePause(ms: number, nowMs: number): void {
-    for (const link of this.byConnection.values()) link.heardMs = Math.min(nowMs, link.heardMs + ms);
+    for (const gateway of this.byConnection.values()) gateway.heardMs = Math.min(nowMs, gateway.heardMs + ms);
   }
 }

@@ -45,7 +45,7 @@ export const DROPPED_BYTES = 2048;
 export const REST_MS = 2;
 export const LONGEST_REST_MS = 8;
 /** The link of a gateway may have as much to read as this many clients. */
-export const LINK_QUEUES = 8;
+export const CONNECTION_QUEUES = 8;
 
 /** The most tokens that a client may leave unanswered. After that it gets the last one again. */
 export const MAX_CHECKS = 64;

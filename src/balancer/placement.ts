@@ -2,7 +2,7 @@
  * Chooses a server for each client: its previous one if it should return there, otherwise the one with the fewest
  * clients. If no server can serve, the client waits and is told why. Servers are told when an attachment ends.
  */
-import type { AttachReason } from '../protocol/wire/frames';
+import type { AssignReason } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
 import type { EffectQueue } from './effects';
 import type { ConnectedServer, Servers } from './servers';
@@ -24,15 +24,15 @@ export class Placement {
   assign(client: Client): void {
     this.void(client);
     const server = this.startup.isOpen ? (this.homeOf(client) ?? this.leastOccupied()) : undefined;
-    if (server) this.attach(client, server);
+    if (server) this.assignTo(client, server);
     else this.out.toClient(client.peer, { type: 'wait', ...this.startup.standing() });
   }
 
   /** Ends the client's attachment, and tells its server. */
   void(client: Client): void {
     const server = this.servers.get(client.server);
-    const attachment = this.clients.detach(client);
-    if (server && attachment !== 0) this.out.toServer(server.peer, { type: 'gone', attachment });
+    const assignment = this.clients.unassign(client);
+    if (server && assignment !== 0) this.out.toServer(server.peer, { type: 'gone', assignment });
   }
 
   /**
@@ -40,8 +40,8 @@ export class Placement {
    * @param unservedMs how long the server has not served them
    * @returns these clients, which need another server now
    */
-  takeClients(server: number, reason: AttachReason, unservedMs: number): readonly Client[] {
-    const displaced = this.clients.attachedTo(server);
+  takeClients(server: number, reason: AssignReason, unservedMs: number): readonly Client[] {
+    const displaced = this.clients.assignedTo(server);
     for (const client of displaced) {
       this.void(client);
       Object.assign(client, { reason, unservedMs: Math.round(unservedMs) });
@@ -62,17 +62,17 @@ export class Placement {
     for (const client of waiting) this.assign(client);
   }
 
-  private attach(client: Client, server: ConnectedServer): void {
-    this.clients.attach(client, server.id);
-    const { attachment, unservedMs } = client;
+  private assignTo(client: Client, server: ConnectedServer): void {
+    this.clients.assign(client, server.id);
+    const { assignment, unservedMs } = client;
     const reason = this.reasonOf(client, server);
     Object.assign(client, { home: 0, reason: 'new', unservedMs: 0 });
-    this.out.toServer(server.peer, { type: 'attach', attachment });
+    this.out.toServer(server.peer, { type: 'assign', assignment });
     const { cluster } = this;
-    this.out.toClient(client.peer, { type: 'attached', attachment, server: server.id, reason, unservedMs, cluster });
+    this.out.toClient(client.peer, { type: 'assigned', assignment, server: server.id, reason, unservedMs, cluster });
   }
 
-  private reasonOf({ reason, home }: Client, { id }: ConnectedServer): AttachReason {
+  private reasonOf({ reason, home }: Client, { id }: ConnectedServer): AssignReason {
     return reason === 'balancer-restarted' && id !== home ? 'moved' : reason;
   }
 
@@ -87,11 +87,11 @@ export class Placement {
 
   /** Of several with as few clients, the leader comes first: it does not have to forward their posts. */
   private leastOccupied(): ConnectedServer | undefined {
-    let least: ConnectedServer | undefined;
+    let emptiest: ConnectedServer | undefined;
     for (const server of this.servers.serving()) {
-      const more = least ? this.occupancy(server) - this.occupancy(least) : -1;
-      if (more < 0 || (more === 0 && server.leads)) least = server;
+      const more = emptiest ? this.occupancy(server) - this.occupancy(emptiest) : -1;
+      if (more < 0 || (more === 0 && server.leads)) emptiest = server;
     }
-    return least;
+    return emptiest;
   }
 }

@@ -141,14 +141,14 @@ function performOne(effect: Performed, clients: Router, toServers: Map<PeerKey, 
     case 'toClient':
       clients.send(effect.peer, [encodeToClient(effect.frame), NO_PAYLOAD]);
       break;
-    case 'toLink':
+    case 'toConnection':
       clients.send(effect.peer, encodeBundle(effect.bundle));
       break;
     case 'toServer':
       pushTo(toServers, effect.peer, [encodeToServer(effect.frame), NO_PAYLOAD]);
       break;
     case 'payloadToServer': {
-      const route = encodeToServer({ type: 'data', attachment: effect.attachment });
+      const route = encodeToServer({ type: 'data', assignment: effect.assignment });
       pushTo(toServers, effect.peer, [route, effect.payload]);
       break;
     }

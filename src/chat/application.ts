@@ -74,7 +74,7 @@ export class Application implements Applied {
     readonly round: number,
     readonly time: number,
     /** Time on the log's steady clock, which measures durations. */
-    readonly steady: number,
+    readonly monotonicTime: number,
   ) {
     this.work = new Work(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
   }
@@ -94,7 +94,7 @@ export class Application implements Applied {
     target?: number,
     details?: string,
   ): void {
-    const { state, round, time, steady } = this;
+    const { state, round, time, monotonicTime } = this;
     const isLine = this.events.lines.has(kind);
     const position = state.position + 1;
     const index = isLine ? room.lines + 1 : room.lines;
@@ -103,10 +103,10 @@ export class Application implements Applied {
     const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
     for (let offset = 0; offset < texts.count; offset += 1) {
       const size = eventBytes + texts.lengthOf(offset);
-      if (hasMarks) markBefore(room, steady, size, kind === 'retain');
+      if (hasMarks) markBefore(room, monotonicTime, size, kind === 'retain');
       state.position += 1;
       room.lastPosition = state.position;
-      room.lastTime = steady;
+      room.lastTime = monotonicTime;
       room.bytes += size;
       if (isLine) room.lines += 1;
     }
@@ -133,12 +133,12 @@ export class Application implements Applied {
   }
 
   /** Adds a piece of a file. It gets the next position, and goes to nobody. */
-  addPiece({ number, author }: { number: number; author: number }, index: number, bytes: Uint8Array): void {
+  addChunk({ number, author }: { number: number; author: number }, index: number, bytes: Uint8Array): void {
     const { state, round, time } = this;
     state.position += 1;
     const where = { position: state.position, round, time, room: keyOfFile(number), index };
     const texts = new Texts(bytes, [bytes.length]);
-    const run = { kind: 'piece', ...where, session: NO_SESSION, nick: '', author, seq: 0, texts } as const;
+    const run = { kind: 'chunk', ...where, session: NO_SESSION, nick: '', author, seq: 0, texts } as const;
     this.runs.push(run);
     this.work.addRun(run);
     this.audiences.push([]);
@@ -211,7 +211,7 @@ export class Application implements Applied {
   goOffline(session: EditableSession): void {
     if (!session.online) return;
     session.online = false;
-    session.lastActive = this.steady;
+    session.lastActive = this.monotonicTime;
     this.noteUse(session);
     for (const table of this.state.tables) table.onSessionOffline?.(session.person);
     if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
@@ -241,7 +241,7 @@ export class Application implements Applied {
     const person = this.state.people.get(key);
     if (!person) return;
     this.onChanged(person);
-    if (person.role === 'guest') this.state.editPerson(key).until = this.steady + GUEST_MS;
+    if (person.role === 'guest') this.state.editPerson(key).until = this.monotonicTime + GUEST_MS;
   }
 
   /** To be called before the person changes. */

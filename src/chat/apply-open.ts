@@ -27,9 +27,9 @@ import type { ChatState } from './state';
 /** The first characters of an attachment's name identify the server process. */
 const PROCESS_CHARS = 8;
 
-const PUT_BACK: Refusal = {
-  code: 'log-put-back',
-  message: 'the servers were put back to an older copy of the log; later lines are lost',
+const ROLLED_BACK: Refusal = {
+  code: 'log-rolled-back',
+  message: 'the servers were rolled back to an older copy of the log; later lines are lost',
 };
 
 /** For the commands of a session that only reads. */
@@ -39,18 +39,18 @@ export const NOBODY: Refusal = {
 };
 
 export function applyOpen(application: Application, open: Open): void {
-  const { state, opened, steady } = application;
-  const { session: id, server, attachment, nick, resume } = open;
+  const { state, opened, monotonicTime } = application;
+  const { session: id, server, assignment, nick, resume } = open;
   // Its server proposes it again.
   if (!application.work.admits(state.personOf(open.key))) return;
-  state.beginEpoch(attachment.slice(0, PROCESS_CHARS));
+  state.beginEpoch(assignment.slice(0, PROCESS_CHARS));
   const before = state.position;
   const refuse = (refusal: Refusal) =>
-    void opened.push({ session: id, server, attachment, position: before, nick, refusal });
+    void opened.push({ session: id, server, assignment, position: before, nick, refusal });
   if (hasSeenMore(state, open)) {
-    refuse(PUT_BACK);
+    refuse(ROLLED_BACK);
     // The client cannot go on with this session, and will open another one.
-    if (isOwn(state.sessions.get(id), open)) application.end(state.edit(id), PUT_BACK);
+    if (isOwn(state.sessions.get(id), open)) application.end(state.edit(id), ROLLED_BACK);
     return;
   }
   const identity = identify(state, open);
@@ -64,17 +64,17 @@ export function applyOpen(application: Application, open: Open): void {
     if (last) application.end(state.edit(last.id));
     const { key: device } = open;
     const read = open.position || before;
-    state.addSession(newSession({ id, person, device, since: before, read, lastActive: steady }));
+    state.addSession(newSession({ id, person, device, since: before, read, lastActive: monotonicTime }));
   }
   const session = state.edit(id);
   session.server = server;
-  session.attachment = attachment;
-  session.lastActive = steady;
+  session.assignment = assignment;
+  session.lastActive = monotonicTime;
   session.read = Math.max(session.read, open.position);
   application.comeOnline(session);
   if (state.people.has(person)) forgetPast(state, state.editPerson(person));
   // If a client repeats the `open` of a new session, it did not get the first answer. It still needs all events since then.
-  opened.push({ session: id, server, attachment, nick, position: resume ? before : session.since });
+  opened.push({ session: id, server, assignment, nick, position: resume ? before : session.since });
 }
 
 /** Whether the client has seen events, or outcomes of its own commands, that this log does not have. */
@@ -215,7 +215,7 @@ function addDevice(application: Application, person: EditablePerson, { key, code
 /** Drops memberships that ended before anything that a client or a consumer of the person still has to read. */
 function forgetPast(state: ChatState, person: EditablePerson): void {
   const handled = Math.min(state.position, ...person.consumers.map(({ position }) => position));
-  const read = state.sessionsOf(person.key).reduce((least, session) => Math.min(least, session.read), handled);
+  const read = state.sessionsOf(person.key).reduce((min, session) => Math.min(min, session.read), handled);
   if (person.past.some(({ to }) => to <= read)) person.past = person.past.filter(({ to }) => to > read);
 }
 

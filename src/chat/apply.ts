@@ -11,7 +11,7 @@ import {
   carriedBy,
   countOf,
   countOfAll,
-  type Detach,
+  type Unassign,
   type Entry,
   type Group,
   GroupCommand,
@@ -25,12 +25,12 @@ import { applyExpire } from './features/locks';
 import { applyLines } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
-import { applyPiece } from './features/uploads';
+import { applyChunk } from './features/uploads';
 import { endRescueLinks, forgetOverdue } from './forgetting';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
-import { isBorn } from './log-id';
+import { hasLogId } from './log-id';
 import { isConversation } from './names';
 import { pushOutcome } from './outcomes';
 import { isBot } from './people';
@@ -59,15 +59,15 @@ export function applyBatch(application: Application, batch: Batch): void {
 
 function applyEntry(application: Application, entry: Entry): void {
   const { state } = application;
-  if (entry.type === 'birth') {
+  if (entry.type === 'log-id') {
     // Only the first birth counts. A leader that did not know it yet may have proposed another.
-    if (isBorn(state.birth)) return;
-    state.birth = entry.id;
+    if (hasLogId(state.logId)) return;
+    state.logId = entry.id;
     if (entry.access) state.setAccess(entry.access);
     return;
   }
   // Paxos follows a change of members even if the birth was lost with its leader.
-  if (!isBorn(state.birth) && entry.type !== 'members') return;
+  if (!hasLogId(state.logId) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
       return applyGroup(application, entry, NO_LINES);
@@ -75,8 +75,8 @@ function applyEntry(application: Application, entry: Entry): void {
       return isStale(state, entry)
         ? skipStale(application, entry.group)
         : applyGroup(application, entry.group, entry.lines);
-    case 'piece':
-      return applyPiece(application, entry);
+    case 'chunk':
+      return applyChunk(application, entry);
     case 'expire':
       return applyExpire(application, entry);
     case 'active':
@@ -101,8 +101,8 @@ function applyEntry(application: Application, entry: Entry): void {
       return applyOpen(application, entry);
     case 'touch':
       return applyTouch(application, entry);
-    case 'detach':
-      return applyDetach(application, entry);
+    case 'unassign':
+      return applyUnassign(application, entry);
     case 'sweep':
       return applySweep(application);
     default:
@@ -118,7 +118,7 @@ function applyEntry(application: Application, entry: Entry): void {
  */
 function applyGroup(application: Application, group: Group, checked: readonly CheckedLine[]): void {
   const { session: id, firstSeq, settled, commands } = group;
-  const { state, outcomes, work, deferred, round, steady } = application;
+  const { state, outcomes, work, deferred, round, monotonicTime } = application;
   const known = state.sessions.get(id);
   const count = countOfAll(commands);
   if (state.lastErasure.round > 0 && mayBeOlder(known, firstSeq, state.lastErasure.round))
@@ -137,7 +137,7 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
     return;
   }
   const session = state.edit(id);
-  session.lastActive = steady;
+  session.lastActive = monotonicTime;
   const repeated = Math.min(count, session.lastSeq - firstSeq + 1);
   if (repeated < count) application.comeOnline(session);
   if (repeated > 0) {
@@ -288,34 +288,34 @@ function isForWebhooks(state: ChatState, command: PlainCommand): boolean {
 }
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {
-  const { state, steady } = application;
+  const { state, monotonicTime } = application;
   for (const id of sessions) {
     if (state.sessions.get(id)?.server !== server) continue;
     const session = state.edit(id);
     application.comeOnline(session);
-    session.lastActive = steady;
+    session.lastActive = monotonicTime;
   }
 }
 
-function applyDetach(application: Application, { session: id, attachment }: Detach): void {
+function applyUnassign(application: Application, { session: id, assignment }: Unassign): void {
   const { state } = application;
-  if (state.sessions.get(id)?.attachment === attachment) application.goOffline(state.edit(id));
+  if (state.sessions.get(id)?.assignment === assignment) application.goOffline(state.edit(id));
 }
 
 /** Checks every session, person and room. With the most that are allowed that takes milliseconds, a few times a minute. */
 function applySweep(application: Application): void {
-  const { state, steady } = application;
+  const { state, monotonicTime } = application;
   for (const session of [...state.sessions.values()]) {
-    if (state.isExpired(session, steady)) application.end(state.edit(session.id));
+    if (state.isExpired(session, monotonicTime)) application.end(state.edit(session.id));
   }
   forgetOverdue(application);
-  for (const table of state.tables) table.onSweep?.(steady);
+  for (const table of state.tables) table.onSweep?.(monotonicTime);
   for (const room of state.roomsByKey.values()) {
-    if (isAbandoned(room, steady)) {
+    if (isAbandoned(room, monotonicTime)) {
       state.removeRoom(room.key);
       continue;
     }
-    const floor = dueFloor(room, steady);
+    const floor = dueFloor(room, monotonicTime);
     if (floor) state.moveFloor(state.editRoom(room.key), floor);
   }
 }

@@ -85,9 +85,9 @@ export function refuseRoom(application: Application, key: string, founder: Perso
     return { code: 'too-many-rooms', message };
   }
   // Anybody can be many guests, so all of them together get only half. Operators can always reach people.
-  const most = founder.role === 'guest' ? Math.floor(limits.rooms / 2) : limits.rooms;
-  if (roomsByKey.size >= most && !state.isOperator(founder.key))
-    return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };
+  const max = founder.role === 'guest' ? Math.floor(limits.rooms / 2) : limits.rooms;
+  if (roomsByKey.size >= max && !state.isOperator(founder.key))
+    return { code: 'too-many-rooms', message: `the cluster is full: it has ${max} rooms and conversations; ${raise}` };
   return refuseTreeShare(application, founder.key, {
     name: 'rooms',
     code: 'too-many-rooms',

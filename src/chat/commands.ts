@@ -31,10 +31,10 @@ import { Expire } from './features/locks';
 import { type Lines, Say } from './features/messages';
 import { Rescue } from './features/people';
 import { Active } from './features/push';
-import { Piece } from './features/uploads';
+import { UploadedChunk } from './features/uploads';
 import { ID, Name, PersonKey, SessionId } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
-import { BirthId, isBorn } from './log-id';
+import { LogId, hasLogId } from './log-id';
 import { Texts } from './text';
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
@@ -166,8 +166,8 @@ export function versionNeededBy({ commands }: Group): number {
 }
 
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
-const Birth = typed('birth', {
-  id: checked(BirthId, isBorn, 'a birth id that is not complete'),
+const LogIdEntry = typed('log-id', {
+  id: checked(LogId, hasLogId, 'a log ID that is not complete'),
   /** The restored folders that begin the log, as their tickets call them. */
   disks: optional(listOf(textLike(ID, 'the name of a folder'), MAX_MEMBERS)),
   /** Who may come in, so that this holds from the first session on. */
@@ -204,7 +204,7 @@ const Open = typed('open', {
   /** The server that serves the session from now on. */
   server: count,
   /** Different for each attachment of a session. The first 8 characters identify the server process. */
-  attachment: text,
+  assignment: text,
   /** Whether the session must exist already: it is refused if it has ended, instead of opened as a new one. */
   resume: flag,
   ...seen,
@@ -217,16 +217,16 @@ const Touch = typed('touch', { server: count, sessions: listOf(SessionId, MAX_TO
 export type Touch = Of<typeof Touch>;
 
 /** A client has disconnected without closing its session, or its server is gone. */
-const Detach = typed('detach', { session: SessionId, attachment: text });
-export type Detach = Of<typeof Detach>;
+const Unassign = typed('unassign', { session: SessionId, assignment: text });
+export type Unassign = Of<typeof Unassign>;
 
 /** One entry of a batch. Add new ones at the end. */
 export const Entry = union(
   Group,
-  Birth,
+  LogIdEntry,
   Open,
   Touch,
-  Detach,
+  Unassign,
   /**
    * Housekeeping: ends sessions that were offline too long, forgets guests and unused
    * invitations, and deletes what rooms need not keep. It is in the log so that all servers do it at the same place, by the log's
@@ -246,7 +246,7 @@ export const Entry = union(
   typed('checked', { group: Group, lines: listOf(CheckedLine, MAX_GROUP_COMMANDS), erasedAt: count }),
   /** After this round every server erases all that was deleted so far (erasure.ts). */
   typed('erase', {}),
-  Piece,
+  UploadedChunk,
   Expire,
   Active,
 );
@@ -260,7 +260,7 @@ export interface LogTime {
    * The log's steady clock, which measures all durations. It starts at `time`, never goes back, and is not affected
    * by wrong clocks.
    */
-  readonly steady: number;
+  readonly monotonicTime: number;
 }
 
 /** The value of a round. A no-op has no entries. */

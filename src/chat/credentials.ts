@@ -30,7 +30,7 @@ export type Identity =
 /** Who opens this session, or why their key and code do not let them in. */
 export function identify(state: ChatState, open: Open): Identity | Refusal {
   const owner = state.people.get(state.personOf(open.key));
-  const invited = state.invitedBy(open.code, state.steady);
+  const invited = state.invitedBy(open.code, state.monotonicTime);
   if (owner && invited && owner !== invited) return otherPerson(owner);
   // A device that has used its code may repeat it.
   const person = invited ?? (owner && hasDevice(owner, open.key) ? owner : undefined);

@@ -40,10 +40,10 @@ export const LastErasure = record({
   /** It covers all that was deleted up to this position. */
   position: count,
   /** On the log's steady clock. */
-  steady: count,
+  monotonicTime: count,
 });
 export type LastErasure = Of<typeof LastErasure>;
-export const NEVER_ERASED: LastErasure = { round: 0, position: 0, steady: 0 };
+export const NEVER_ERASED: LastErasure = { round: 0, position: 0, monotonicTime: 0 };
 
 export class Erasure {
   /** By room and index. */

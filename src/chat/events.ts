@@ -96,7 +96,7 @@ export interface Gap {
 export interface Opened {
   readonly session: SessionId;
   readonly server: number;
-  readonly attachment: string;
+  readonly assignment: string;
   /** The client needs all events after this position, which may be in the same round. */
   readonly position: number;
   /** The nick that was asked for. */

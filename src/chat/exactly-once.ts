@@ -56,7 +56,7 @@ export function applyOnce<Inner>(
 ): Result | number {
   if (person.role === 'guest') return NO_KEYS;
   const usedKeys = state.table(UsedKeys);
-  const used = usedKeys.get(person.key, key, application.steady) ?? usedKeys.get(person.key, alias, application.steady);
+  const used = usedKeys.get(person.key, key, application.monotonicTime) ?? usedKeys.get(person.key, alias, application.monotonicTime);
   if (used) {
     // Its text may be erased already, and the log has it again.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
@@ -67,7 +67,7 @@ export function applyOnce<Inner>(
   const refusal = (state.isLegacy || evicted ? undefined : refuseKey(application, person.key)) ?? run(command);
   if (refusal) return refusal;
   const position = Math.min(state.position, before + 1);
-  const until = application.steady + keepMs;
+  const until = application.monotonicTime + keepMs;
   const entry = { person: person.key, owner: payerOf(state, person.key), key, request, position, until };
   usedKeys.add(entry, state.isLegacy ? usedKeys.legacyEviction(entry) : evicted);
 }
@@ -177,9 +177,9 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
     return [...this.byPerson.values()].flatMap((keys) => [...keys.values()]);
   }
 
-  get(person: PersonKey, key: string, steady: number): UsedKey | undefined {
+  get(person: PersonKey, key: string, monotonicTime: number): UsedKey | undefined {
     const used = this.byPerson.get(person)?.get(key);
-    return used && used.until >= steady ? used : undefined;
+    return used && used.until >= monotonicTime ? used : undefined;
   }
 
   readonly countOf = (person: PersonKey): number => this.byPerson.get(person)?.size ?? 0;
@@ -204,20 +204,20 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
     this.state.note(`keys ${this.size}`);
   }
 
-  isSweepDue(steady: number): boolean {
+  isSweepDue(monotonicTime: number): boolean {
     const isNearLimit = (owner: PersonKey) =>
       2 * this.size >= MAX_USED_KEYS || 2 * this.countOfOwner(owner) >= MAX_KEYS_OF_PERSON;
     for (const keys of this.byPerson.values()) {
       for (const { owner, until } of keys.values())
-        if (until < steady && (until < steady - SWEEP_AFTER_MS || isNearLimit(owner))) return true;
+        if (until < monotonicTime && (until < monotonicTime - SWEEP_AFTER_MS || isNearLimit(owner))) return true;
     }
     return false;
   }
 
   /** Looks at each key: they are kept for different times, so they do not expire in order. */
-  onSweep(steady: number): void {
+  onSweep(monotonicTime: number): void {
     for (const keys of this.byPerson.values())
-      for (const used of keys.values()) if (used.until < steady) this.drop(used);
+      for (const used of keys.values()) if (used.until < monotonicTime) this.drop(used);
   }
 
   private keep(used: UsedKey): void {

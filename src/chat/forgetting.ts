@@ -16,25 +16,25 @@ export const MAX_ORPHANED = 256;
 const MAX_FORGOTTEN = 2000;
 
 /** Whether a sweep would forget the person, or end their code. @param steady now, on the log's steady clock */
-export function isOverdue(state: ChatState, person: Person, steady: number): boolean {
-  if (person.key === HOST_ADMIN) return expiredHostTokens(state, steady).length > 0;
-  if (person.until > 0) return person.until < steady && !state.isOnline(person.key);
-  return person.code !== '' && person.codeUntil < steady;
+export function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {
+  if (person.key === HOST_ADMIN) return expiredHostTokens(state, monotonicTime).length > 0;
+  if (person.until > 0) return person.until < monotonicTime && !state.isOnline(person.key);
+  return person.code !== '' && person.codeUntil < monotonicTime;
 }
 
 export function forgetOverdue(application: Application): void {
-  const { state, steady, work } = application;
-  revokeHostTokens(application, expiredHostTokens(state, steady));
-  const overdue = [...state.people.values()].filter((person) => isOverdue(state, person, steady));
+  const { state, monotonicTime, work } = application;
+  revokeHostTokens(application, expiredHostTokens(state, monotonicTime));
+  const overdue = [...state.people.values()].filter((person) => isOverdue(state, person, monotonicTime));
   for (const { key, role } of overdue.slice(0, MAX_FORGOTTEN)) {
     if (work.isSpent) return;
     if (role === 'guest') forget(application, state.editPerson(key), 'was away for too long');
-    else endLink(application, state.editPerson(key));
+    else endConnection(application, state.editPerson(key));
   }
 }
 
 /** The link that was made for this person stops working. If it made the person and was never used, they are forgotten. */
-export function endLink(application: Application, person: EditablePerson): void {
+export function endConnection(application: Application, person: EditablePerson): void {
   if (person.until > 0) forget(application, person, '');
   else application.state.endCode(person);
 }
@@ -42,7 +42,7 @@ export function endLink(application: Application, person: EditablePerson): void 
 /** Ends all links that a person has made. */
 export function endLinksOf(application: Application, maker: PersonKey): void {
   const { state } = application;
-  for (const key of state.linksOf(maker)) endLink(application, state.editPerson(key));
+  for (const key of state.linksOf(maker)) endConnection(application, state.editPerson(key));
 }
 
 /** Ends the links that the key of a server has made for new operators. `synod run` leaves one in a log, which others may read. */
@@ -50,7 +50,7 @@ export function endRescueLinks(application: Application): void {
   const { state } = application;
   for (const { key, role, state: now, code, codeBy } of [...state.people.values()]) {
     if (role === 'operator' && now === 'invited' && code !== '' && codeBy === '')
-      endLink(application, state.editPerson(key));
+      endConnection(application, state.editPerson(key));
   }
 }
 

@@ -37,18 +37,18 @@ const EXPIRED: Refusal = { code: 'device-removed', message: 'this command has wa
 
 /** @param code the hash of the token's secret */
 export function addHostToken(application: Application, code: string): void {
-  const { state, steady } = application;
+  const { state, monotonicTime } = application;
   if (!state.people.has(HOST_ADMIN)) state.addPerson({ ...newPerson(HOST_ADMIN, HOST_ADMIN_NICK), role: 'operator' });
   const admin = state.editPerson(HOST_ADMIN);
   revokeHostTokens(application, admin.devices.slice(0, 1 - MAX_DEVICES));
   // These devices are never shown, so `since` can use the monotonic clock, by which they expire.
-  state.addDevice(admin, { key: unusedPasswordKey(code), name: code, since: steady, lastUse: 0 });
+  state.addDevice(admin, { key: unusedPasswordKey(code), name: code, since: monotonicTime, lastUse: 0 });
   application.audit(withoutCommand(HOST_ADMIN_NICK), 'was used for a command on the host of a server');
 }
 
 /** @param steady now, on the log's monotonic clock */
-export function expiredHostTokens({ people }: ChatState, steady: number): readonly Device[] {
-  return people.get(HOST_ADMIN)?.devices.filter(({ since }) => since + HOST_TOKEN_MS < steady) ?? [];
+export function expiredHostTokens({ people }: ChatState, monotonicTime: number): readonly Device[] {
+  return people.get(HOST_ADMIN)?.devices.filter(({ since }) => since + HOST_TOKEN_MS < monotonicTime) ?? [];
 }
 
 /** Ends these tokens and their sessions. */

@@ -43,7 +43,7 @@ export function endSlowMode(state: ChatState): void {
 
 /** Refuses a post if the person has to wait in one of these rooms, and otherwise counts it. Admins and webhooks never wait. */
 export function refuseInSlowMode(
-  { state, steady }: Application,
+  { state, monotonicTime }: Application,
   key: PersonKey,
   rooms: Iterable<string>,
 ): Refusal | undefined {
@@ -52,16 +52,16 @@ export function refuseInSlowMode(
   for (const room of rooms) if ((state.roomsByKey.get(room)?.pauseMs ?? 0) > 0) slow.push(state.editRoom(room));
   for (const { name, pauseMs, recentPosts } of slow) {
     const last = recentPosts.findLast((one) => one.key === key);
-    if (!last || last.time <= steady - pauseMs) continue;
-    const leftS = Math.ceil((last.time + pauseMs - steady) / 1000);
+    if (!last || last.time <= monotonicTime - pauseMs) continue;
+    const leftS = Math.ceil((last.time + pauseMs - monotonicTime) / 1000);
     return {
       code: 'slow-mode',
       message: `#${name} is in slow mode: one post every ${pauseMs / 1000} s; wait ${leftS} s`,
     };
   }
   for (const room of slow) {
-    const waiting = room.recentPosts.filter((one) => one.key !== key && one.time > steady - room.pauseMs);
-    room.recentPosts = [...waiting, { key, time: steady }].slice(-MAX_RECENT_POSTS);
+    const waiting = room.recentPosts.filter((one) => one.key !== key && one.time > monotonicTime - room.pauseMs);
+    room.recentPosts = [...waiting, { key, time: monotonicTime }].slice(-MAX_RECENT_POSTS);
   }
   return undefined;
 }

@@ -69,7 +69,7 @@ export const CHAT_BOUNDS = {
   fileQuotaPerPerson: [0, 2 ** 38],
   fileQuota: [0, 2 ** 38],
   /** Bytes of a piece of a file that is begun now. */
-  filePieceBytes: [64, MAX_STRING_BYTES],
+  fileChunkBytes: [64, MAX_STRING_BYTES],
   /** The budget of a round, bytes (work.ts). */
   roundWork: [1024, 4 * 1024 * 1024],
   /** A session counts as offline if its server has not confirmed it for this long, milliseconds of the steady clock. */
@@ -80,7 +80,7 @@ export const CHAT_BOUNDS = {
 
 export type ChatLimits = { readonly [Name in keyof typeof CHAT_BOUNDS]: number };
 /** The limits in an entry of the log. They must be within the bounds. */
-export const ChatLimits = limits(([least, most]) => countFrom(least, most));
+export const ChatLimits = limits(([min, max]) => countFrom(min, max));
 /** The limits in a snapshot. Any whole numbers are valid, so that later bounds do not make old snapshots invalid. */
 export const PresentLimits = limits(() => count);
 
@@ -106,7 +106,7 @@ export const FIRST_LIMITS: ChatLimits = {
   fileBytes: 25 * 2 ** 20,
   fileQuotaPerPerson: 2 ** 30,
   fileQuota: 10 * 2 ** 30,
-  filePieceBytes: MAX_STRING_BYTES,
+  fileChunkBytes: MAX_STRING_BYTES,
   roundWork: 2 * 1024 * 1024,
   offlineAfterMs: 30_000,
   sessionTtlMs: 7 * 24 * 3600 * 1000,

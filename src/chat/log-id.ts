@@ -9,7 +9,7 @@
 import { textLike } from '../lib/schema';
 import type { Epochs } from './epochs';
 
-export const BirthId = textLike(/^([0-9a-f]{16}(-([0-9a-f]{16})?)?)?$/, 'a birth id');
+export const LogId = textLike(/^([0-9a-f]{16}(-([0-9a-f]{16})?)?)?$/, 'a log ID');
 
 /** What a restored folder has until its log is born. @param backup 16 hexadecimal digits */
 export function restoredFrom(backup: string): string {
@@ -17,13 +17,13 @@ export function restoredFrom(backup: string): string {
 }
 
 /** Whether this is of a restored folder whose log is not born yet. */
-export function isRestored(birth: string): boolean {
-  return birth.endsWith('-');
+export function isRestored(logId: string): boolean {
+  return logId.endsWith('-');
 }
 
 /** Whether the id is complete. */
-export function isBorn(birth: string): boolean {
-  return birth !== '' && !isRestored(birth);
+export function hasLogId(logId: string): boolean {
+  return logId !== '' && !isRestored(logId);
 }
 
 /** Whether `later` is the same id as `earlier`, or one that it can become. */
@@ -37,12 +37,12 @@ export function areOtherLogs(one: string, other: string): boolean {
 }
 
 /** The part that a restored folder has already. */
-export function originOf(birth: string): string {
-  return birth.slice(0, 16);
+export function originOf(logId: string): string {
+  return logId.slice(0, 16);
 }
 
 interface Log {
-  readonly birth: string;
+  readonly logId: string;
   readonly epochs: Epochs;
   readonly position: number;
 }
@@ -53,5 +53,5 @@ export function areOfOneLog(one: Log, other: Log): boolean {
     const tip = epochs.tipAt(position);
     return tip && own.epochs.forksFrom(tip, own.position);
   };
-  return !areOtherLogs(one.birth, other.birth) && !forks(one, other) && !forks(other, one);
+  return !areOtherLogs(one.logId, other.logId) && !forks(one, other) && !forks(other, one);
 }

@@ -20,13 +20,13 @@ export interface Edited {
 
 export abstract class LogState {
   /** '' until the log has one. */
-  birth = '';
+  logId = '';
   /** The position of the last event. */
   position = 0;
   /** The log's time in the last batch, milliseconds since the epoch. */
   time = 0;
   /** The log's steady clock in the last batch. */
-  steady = 0;
+  monotonicTime = 0;
   /** The number of the newest person or file. */
   lastNumber = 0;
   limits: ChatLimits = FIRST_LIMITS;
@@ -73,10 +73,10 @@ export abstract class LogState {
 
   /** Hands over all that was deleted since the last time; undefined: nothing was. @param round the next one */
   takeErasure(round: number): Erasure | undefined {
-    const { unerased, position, steady } = this;
+    const { unerased, position, monotonicTime } = this;
     if (unerased.isEmpty) return undefined;
     this.unerased = new Erasure();
-    this.lastErasure = { round, position, steady };
+    this.lastErasure = { round, position, monotonicTime };
     this.note('erasure');
     return unerased;
   }

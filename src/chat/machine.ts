@@ -41,8 +41,8 @@ export class ChatMachine extends ChatState {
     super(TABLES);
     if (!image) return;
     const { head, lists } = image;
-    const { birth, position, time, steady, lastNumber, chain, limits, cluster, access, lastErasure } = head;
-    Object.assign(this, { birth, position, time, steady, lastNumber, chain, limits, cluster, access, lastErasure });
+    const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = head;
+    Object.assign(this, { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure });
     this.epochs = new Epochs(head.epochs);
     this.unerased = new Erasure(head.unerased);
     for (const id of head.ended) this.endedTable.add(id);
@@ -68,13 +68,13 @@ export class ChatMachine extends ChatState {
   }
 
   private image(): ChatImage {
-    const { birth, position, time, steady, lastNumber, chain, limits, cluster, access, lastErasure } = this;
+    const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = this;
     const byName = <Value>(of: (table: Table) => Value) =>
       Object.fromEntries(TABLES.map((Class) => [Class.format.name, of(this.table(Class))]));
     return {
       head: {
         ...byName((table) => table.head?.()),
-        ...{ birth, position, time, steady, lastNumber, chain, limits, cluster, access, lastErasure },
+        ...{ logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure },
         epochs: [...this.epochs],
         ended: [...this.endedTable],
         unerased: this.unerased.stored,
@@ -95,8 +95,8 @@ export class ChatMachine extends ChatState {
     for (const table of this.tables) table.onRoundStart?.();
     // A larger step back means that wrong clocks were corrected.
     this.time = batch.time < this.time - LEADERS_DIFFER_MS ? batch.time : Math.max(this.time, batch.time);
-    this.steady = Math.max(this.steady, batch.steady);
-    const application = this.newApplication(round, this.time, this.steady);
+    this.monotonicTime = Math.max(this.monotonicTime, batch.monotonicTime);
+    const application = this.newApplication(round, this.time, this.monotonicTime);
     const wasLegacy = this.isLegacy;
     applyBatch(application, batch);
     if (wasLegacy && !this.isLegacy) this.restartChain();
@@ -115,8 +115,8 @@ export class ChatMachine extends ChatState {
   }
 
   /** Also for changes that no batch makes: those of an import, or of restoring a backup. */
-  newApplication(round: number, time: number, steady: number): Application {
-    return new Application(this, EVENT_RULES, round, time, steady);
+  newApplication(round: number, time: number, monotonicTime: number): Application {
+    return new Application(this, EVENT_RULES, round, time, monotonicTime);
   }
 
   /** Whether a room still has this event. */
@@ -131,11 +131,11 @@ export class ChatMachine extends ChatState {
    * Whether a sweep would change anything.
    * @param steady the time of the sweep on the log's steady clock
    */
-  sweepDue(steady: number): boolean {
-    for (const session of this.sessions.values()) if (this.isExpired(session, steady)) return true;
-    for (const room of this.roomsByKey.values()) if (dueFloor(room, steady) || isAbandoned(room, steady)) return true;
-    for (const person of this.people.values()) if (isOverdue(this, person, steady)) return true;
-    return this.tables.some((table) => table.isSweepDue?.(steady));
+  sweepDue(monotonicTime: number): boolean {
+    for (const session of this.sessions.values()) if (this.isExpired(session, monotonicTime)) return true;
+    for (const room of this.roomsByKey.values()) if (dueFloor(room, monotonicTime) || isAbandoned(room, monotonicTime)) return true;
+    for (const person of this.people.values()) if (isOverdue(this, person, monotonicTime)) return true;
+    return this.tables.some((table) => table.isSweepDue?.(monotonicTime));
   }
 
   /** A digest for comparing servers. Equal on all that applied the same rounds. */
@@ -169,11 +169,11 @@ function membersOf(people: readonly Person[]): ReadonlyMap<string, readonly Pers
  * only the length of their lists: new items of a list are in the events and outcomes.
  */
 function nextChain(
-  { chain, birth, time, steady, position, limits, cluster }: ChatMachine,
+  { chain, logId, time, monotonicTime, position, limits, cluster }: ChatMachine,
   { round, runs, outcomes, closed }: Applied,
   { people, sessions, rooms, notes }: Edited,
 ): string {
-  const digest = new Digest().row([chain, birth, time, steady, position, round]).row(toRow(PresentLimits, limits));
+  const digest = new Digest().row([chain, logId, time, monotonicTime, position, round]).row(toRow(PresentLimits, limits));
   digest.row(toRow(ClusterRecord, cluster));
   for (const run of runs) addRun(digest, run);
   for (const outcome of outcomes) digest.row(toRow(Outcome, outcome));

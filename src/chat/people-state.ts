@@ -235,9 +235,9 @@ export abstract class PeopleState extends LogState {
   }
 
   /** As whom a code lets a new device in, given its hash; undefined: it is wrong, used or too old. */
-  invitedBy(code: string, steady: number): Person | undefined {
+  invitedBy(code: string, monotonicTime: number): Person | undefined {
     const person = this.people.get(this.codeTable.get(code) ?? '');
-    if (person) return person.codeUntil >= steady ? person : undefined;
+    if (person) return person.codeUntil >= monotonicTime ? person : undefined;
     const unused = unusedPasswordKey(code);
     const owner = this.people.get(this.personOf(unused));
     return owner && hasDevice(owner, unused) ? owner : undefined;
@@ -319,9 +319,9 @@ export abstract class PeopleState extends LogState {
   }
 
   /** Whether a session has been offline for so long that it ends. */
-  isExpired({ online, person, lastActive }: Session, steady: number): boolean {
+  isExpired({ online, person, lastActive }: Session, monotonicTime: number): boolean {
     const { offlineAfterMs, sessionTtlMs } = this.limits;
-    return !online && lastActive < steady - (this.people.has(person) ? sessionTtlMs : offlineAfterMs);
+    return !online && lastActive < monotonicTime - (this.people.has(person) ? sessionTtlMs : offlineAfterMs);
   }
 }
 

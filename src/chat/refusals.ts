@@ -14,7 +14,7 @@ export const RefusalCode = oneOf([
   'too-many-rooms',
   'too-many-sessions',
   'session-gone',
-  'log-put-back',
+  'log-rolled-back',
   'too-many-people',
   'no-such-person',
   'not-operator',

@@ -161,14 +161,14 @@ function isExpired({ retention, lines, bytes }: RetainedRoom, mark: Mark, time: 
 function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
   const hasLimit = isLimited(room.retention);
   let found = 0;
-  let least = Number.POSITIVE_INFINITY;
+  let min = Number.POSITIVE_INFINITY;
   for (let at = 0; at < marks.length - 1; at += 1) {
     const from = at === 0 ? room.floor : (marks[at - 1] as Mark);
     const to = marks[at + 1] as Mark;
     const cost = hasLimit ? gapByLimits(room, from, to) : gapByDistance(room, from, to);
-    if (cost >= least) continue;
+    if (cost >= min) continue;
     found = at;
-    least = cost;
+    min = cost;
   }
   return found;
 }

@@ -176,8 +176,8 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
  * Only a conversation with a forgotten person ends all the same, as its key is never used again (forgetting.ts).
  * @param steady now, on the log's steady clock
  */
-export function isAbandoned({ lines, members, rules, lastTime }: Room, steady: number): boolean {
-  return lines === 0 && members.length === 0 && !rules.includes('auto-join') && lastTime < steady - ABANDONED_MS;
+export function isAbandoned({ lines, members, rules, lastTime }: Room, monotonicTime: number): boolean {
+  return lines === 0 && members.length === 0 && !rules.includes('auto-join') && lastTime < monotonicTime - ABANDONED_MS;
 }
 
 /** The folded names that lead to a room. */

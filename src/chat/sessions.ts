@@ -21,7 +21,7 @@ const facts = {
   /** The position up to which the client had read when it was last attached. */
   read: count,
   server: count,
-  attachment: text,
+  assignment: text,
   online: flag,
   /** The highest sequence that was applied. */
   lastSeq: count,
@@ -50,13 +50,13 @@ export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
 ): Session {
   // The spread comes last, or each session would get a hidden class of its own (findings/node-spread-classes.sh).
-  return { server: 0, attachment: '', online: false, lastSeq: 0, lines: 0, outcomes: new OutcomeList(), ...opened };
+  return { server: 0, assignment: '', online: false, lastSeq: 0, lines: 0, outcomes: new OutcomeList(), ...opened };
 }
 
 /** A copy that can be changed without changing the original. */
 export function editableSession(session: Session, edition: number): EditableSession {
   // Field by field: walking over objects that were made by spreading takes ten times as long.
-  const { id, person, device, since, read, server, attachment, online, lastSeq, lastActive, outcomes } = session;
+  const { id, person, device, since, read, server, assignment, online, lastSeq, lastActive, outcomes } = session;
   return {
     id,
     person,
@@ -64,7 +64,7 @@ export function editableSession(session: Session, edition: number): EditableSess
     since,
     read,
     server,
-    attachment,
+    assignment,
     online,
     lastSeq,
     lastActive,

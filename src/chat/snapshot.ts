@@ -32,10 +32,10 @@ const FORMATS = TABLES.map(({ format }) => format);
 
 /** All of the state that is no long list. */
 export const ChatFacts = record({
-  birth: text,
+  logId: text,
   position: count,
   time: count,
-  steady: count,
+  monotonicTime: count,
   chain: text,
   limits: PresentLimits,
   /** In the order in which they began. */

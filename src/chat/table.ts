@@ -38,8 +38,8 @@ export interface Table<Row = unknown> {
   /** The room is no longer in the state, and another room may get its key. */
   onRoomRemoved?(room: string): void;
   /** Whether the leader should propose a sweep for this table. @param steady now, on the log's monotonic clock */
-  isSweepDue?(steady: number): boolean;
-  onSweep?(steady: number): void;
+  isSweepDue?(monotonicTime: number): boolean;
+  onSweep?(monotonicTime: number): void;
 }
 
 /** How a table is stored in a snapshot. */

@@ -19,17 +19,17 @@ const ENCODER = new TextEncoder();
 /** Reused for measuring texts. Longer ones are rare. */
 const SCRATCH = new Uint8Array(16 * 1024);
 /** The most bytes that one UTF-16 unit takes in UTF-8. */
-const MOST_UNIT_BYTES = 3;
+const MAX_UNIT_BYTES = 3;
 
 /** The length of a text in UTF-8 bytes. */
 export function utf8Length(text: string): number {
-  if (MOST_UNIT_BYTES * text.length > SCRATCH.length) return ENCODER.encode(text).length;
+  if (MAX_UNIT_BYTES * text.length > SCRATCH.length) return ENCODER.encode(text).length;
   return ENCODER.encodeInto(text, SCRATCH).written;
 }
 
 /** Whether a text has more UTF-8 bytes than this. Only measures it if the number of its UTF-16 units does not tell. */
 export function isLongerThan(text: string, bytes: number): boolean {
-  return text.length > bytes || (MOST_UNIT_BYTES * text.length > bytes && utf8Length(text) > bytes);
+  return text.length > bytes || (MAX_UNIT_BYTES * text.length > bytes && utf8Length(text) > bytes);
 }
 
 /** Says why a message is not valid; undefined: it is. */
@@ -47,9 +47,9 @@ export function refuseNote(text: string, limits: ChatLimits): Refusal | undefine
   return refuseAnyText(text, limits.topicBytes, 'the text');
 }
 
-function refuseAnyText(text: string, mostBytes: number, what: string): Refusal | undefined {
-  if (isLongerThan(text, mostBytes)) {
-    return { code: 'text-too-long', message: `${what} is longer than ${mostBytes} bytes` };
+function refuseAnyText(text: string, maxBytes: number, what: string): Refusal | undefined {
+  if (isLongerThan(text, maxBytes)) {
+    return { code: 'text-too-long', message: `${what} is longer than ${maxBytes} bytes` };
   }
   if (PLAIN.test(text)) return undefined;
   if (!text.isWellFormed()) return { code: 'bad-text', message: `${what} is not valid Unicode` };
@@ -174,9 +174,9 @@ export class Texts {
    * Whether each text is printable ASCII with tabs and line breaks, not blank, and at most this long. `refuseText`
    * accepts all such texts; others have to be checked one by one.
    */
-  arePlain(mostBytes: number): boolean {
+  arePlain(maxBytes: number): boolean {
     for (let index = 0; index < this.count; index += 1) {
-      if (this.lengthOf(index) > mostBytes || this.isBlank(index)) return false;
+      if (this.lengthOf(index) > maxBytes || this.isBlank(index)) return false;
     }
     return isPrintable(this.bytes);
   }
@@ -197,7 +197,7 @@ export class Texts {
  * post passes here.
  * @param most how many texts there may be
  */
-export function textsTo(most: number): Schema<Texts> {
+export function textsTo(max: number): Schema<Texts> {
   return custom('texts', {
     width: 2,
     write: (texts, row) => {
@@ -207,8 +207,8 @@ export function textsTo(most: number): Schema<Texts> {
     },
     read: (row, at, name) => {
       const [lengths, bytes] = [row[at], row[at + 1]];
-      if (!Array.isArray(lengths) || lengths.length === 0 || lengths.length > most) {
-        throw new SchemaError(`${name}: not a list of 1 to ${most}`);
+      if (!Array.isArray(lengths) || lengths.length === 0 || lengths.length > max) {
+        throw new SchemaError(`${name}: not a list of 1 to ${max}`);
       }
       if (!(bytes instanceof Uint8Array)) throw new SchemaError(`${name}: not bytes`);
       const ends: number[] = [];

@@ -475,11 +475,11 @@ function usageError(text: string): string {
 }
 
 /** Parses a whole number from `least` to `most`. Anything else is a usage error. */
-function wholeNumber(least: number, most: number): (text: string) => number {
+function wholeNumber(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
-    if (text.trim() === '' || !Number.isInteger(value) || value < least || value > most) {
-      throw new InvalidArgumentError(`Allowed: a whole number from ${least} to ${most}.`);
+    if (text.trim() === '' || !Number.isInteger(value) || value < min || value > max) {
+      throw new InvalidArgumentError(`Allowed: a whole number from ${min} to ${max}.`);
     }
     return value;
   };

@@ -21,7 +21,7 @@ import { MAX_FAN_OUT, MAX_REQUEST_BYTES } from '../protocol/wire/limits';
 import type { ServerLimits } from '../server/limits';
 
 /** A number that a configuration may set: its lowest, its highest and its default value. */
-export type Setting = readonly [least: number, most: number, fallback: number];
+export type Setting = readonly [min: number, max: number, fallback: number];
 
 /** What a configuration may set under `timeouts`, in milliseconds. */
 export const TIMEOUT_SETTINGS = {
@@ -140,7 +140,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       fileBytes: settings.fileBytes,
       fileQuotaPerPerson: settings.fileQuotaPerPerson,
       fileQuota: settings.fileQuota,
-      filePieceBytes: Math.min(FIRST_LIMITS.filePieceBytes, batchBytes - OVERHEAD_BYTES),
+      fileChunkBytes: Math.min(FIRST_LIMITS.fileChunkBytes, batchBytes - OVERHEAD_BYTES),
       rooms: settings.rooms,
       foundedPerPerson: Math.floor((settings.rooms * FIRST_LIMITS.foundedPerPerson) / FIRST_LIMITS.rooms),
       roomsPerPerson: settings.roomsPerPerson,
@@ -170,12 +170,12 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       restoreCreditMs: 50,
       restorePauseMs: 40,
       restorePauseEvents: 200,
-      pieceBytes: MIB,
+      transferChunkBytes: MIB,
       retryMs: Math.max(2000, 2 * questionTimeoutMs),
       pageEvents: 500,
       pageBytes: MIB / 2,
       touchMs: 10_000,
-      detachGraceMs: 2000,
+      unassignGraceMs: 2000,
       noMajorityAfterMs: Math.max(1000, 2 * electionTimeoutMs),
       servingLagRounds: 16 * DEFAULT_PAXOS_LIMITS.windowRounds,
       erasePauseMs: 20_000,
@@ -208,7 +208,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       pingMs: 1000,
       silenceMs: 4000,
       resendMs: 3000,
-      resendMostMs: 30_000,
+      resendMaxMs: 30_000,
     },
     transport: {
       sendHighWaterMark: 2000,
@@ -238,9 +238,9 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
 /** Asserts relations that hold for every valid configuration, such as: what one part sends fits into the next one. */
 function checkRelations({ paxos, chat, server, balancer, clientIntake, client, transport, process }: Limits): void {
   const largest = transport.maxMessageBytes - OVERHEAD_BYTES;
-  for (const [name, [least, most]] of Object.entries(CHAT_BOUNDS)) {
+  for (const [name, [min, max]] of Object.entries(CHAT_BOUNDS)) {
     const limit = chat[name as keyof ChatLimits];
-    invariant(limit >= least && limit <= most, `the log accepts the limit ${name}`);
+    invariant(limit >= min && limit <= max, `the log accepts the limit ${name}`);
   }
   invariant(client.groupCommands <= MAX_GROUP_COMMANDS, 'a group has no more commands than allowed');
   invariant(client.groupBytes <= client.windowBytes, 'a group fits in the window');
@@ -270,7 +270,7 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   invariant(2 * client.questionsAtOnce + 2 <= server.questionsOfClient, 'a server accepts all questions of a client');
   invariant(server.pageBytes <= server.answerBytesAtOnce, 'a server can answer with a whole page at once');
   invariant(server.restoreShare < 1, 'a server has time left while a peer gets its data from it');
-  invariant(server.pieceBytes <= largest, 'a piece of a file fits in a message');
+  invariant(server.transferChunkBytes <= largest, 'a chunk of a file fits in a message');
   invariant(2 * server.beatMs <= balancer.deadAfterMs, 'a server reports twice before it counts as dead');
   invariant(2 * client.pingMs <= client.silenceMs, 'a balancer is heard twice before clients look for it');
   invariant(

@@ -61,10 +61,10 @@ const KNOWN: Readonly<Record<PreferenceName, Preference>> = {
   },
 };
 
-function words(most: number, what: string): Preference {
+function words(max: number, what: string): Preference {
   return {
-    schema: z.array(name).max(most),
-    allowed: `at most ${most} ${what}`,
+    schema: z.array(name).max(max),
+    allowed: `at most ${max} ${what}`,
     read: (text) => text.split(/\s+/).filter((word) => word !== ''),
   };
 }

@@ -60,9 +60,9 @@ const listening = z
   .refine((text) => Number(LISTEN_ADDRESS.exec(text)?.[1]) <= MAX_PORT && !hasMistypedIp(text), TO_LISTEN)
   .optional();
 
-const wholeNumber = (least: number, most: number, unit = '') => {
-  const error = `a whole number${unit} from ${least} to ${most}`;
-  return z.int({ error }).min(least, { error }).max(most, { error });
+const wholeNumber = (min: number, max: number, unit = '') => {
+  const error = `a whole number${unit} from ${min} to ${max}`;
+  return z.int({ error }).min(min, { error }).max(max, { error });
 };
 
 const folder = z
@@ -155,8 +155,8 @@ export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
 
 /** A section with numbers. @param table their names and values */
 function section<Table extends Readonly<Record<string, Setting>>>(table: Table) {
-  const numbers = Object.entries(table).map(([name, [least, most, fallback]]) => {
-    return [name, wholeNumber(least, most, name.endsWith('Ms') ? ' of milliseconds' : '').default(fallback)];
+  const numbers = Object.entries(table).map(([name, [min, max, fallback]]) => {
+    return [name, wholeNumber(min, max, name.endsWith('Ms') ? ' of milliseconds' : '').default(fallback)];
   });
   const shape = Object.fromEntries(numbers) as { [Name in keyof Table]: z.ZodDefault<z.ZodInt> };
   return z.strictObject(shape, { error: 'an object' });
@@ -168,7 +168,7 @@ const limits = section(LIMIT_SETTINGS);
 const SIZES = { error: `a list of ${CLUSTER_SIZES.slice(0, -1).join(', ')} or ${CLUSTER_SIZES.at(-1)} servers` };
 
 /** While members change, the old ones and the new ones are in the file. */
-const MOST_SERVERS = 14;
+const MAX_SERVERS = 14;
 
 function areMembers(ids: readonly number[]): boolean {
   return CLUSTER_SIZES.includes(ids.length) && new Set(ids).size === ids.length;
@@ -179,7 +179,7 @@ export const clusterSchema = z
   .strictObject(
     {
       cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
-      servers: z.array(server, SIZES).max(MOST_SERVERS, SIZES),
+      servers: z.array(server, SIZES).max(MAX_SERVERS, SIZES),
       // `synod members` writes these three. The other two count only with `founders`.
       founders: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
       generation: wholeNumber(0, MAX_ID).default(0),

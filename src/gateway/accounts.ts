@@ -39,7 +39,7 @@ const FREE_HERE = 5;
 /** … and so many for one account from anywhere, and from one address for all accounts. */
 const FREE_IN_ALL = 50;
 const FIRST_WAIT_MS = 1000;
-const MOST_WAIT_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 /** Without a wrong password for this long, all are forgotten. */
 const FORGET_MS = 15 * 60_000;
 
@@ -80,7 +80,7 @@ export class Guesses {
       const place = isKnown ? here : address;
       if (this.waiting.has(place)) return 'too-many';
       this.waiting.add(place);
-      const ms = Math.min(MOST_WAIT_MS, FIRST_WAIT_MS * 2 ** over);
+      const ms = Math.min(MAX_WAIT_MS, FIRST_WAIT_MS * 2 ** over);
       await new Promise<void>((resolve) => this.machine.timers.after(ms, resolve));
       this.waiting.delete(place);
     }

@@ -1,14 +1,14 @@
 /** How a gateway is a client of the cluster: each of its people has a session, and all share one link to a balancer. */
 
-import type { Balancers, SharedLink } from '../client/session/balancers';
+import type { Balancers, SharedConnection } from '../client/session/balancers';
 import type { SessionHooks } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
 import type { ClientLimits } from '../client/session/limits';
 import { signerOfKey } from '../lib/secret-keys';
 import type { Credentials } from './authenticator';
 
-export interface ClusterLink extends Balancers {
-  readonly sharedLink: SharedLink;
+export interface ClusterConnection extends Balancers {
+  readonly sharedConnection: SharedConnection;
   readonly limits: ClientLimits;
   /** What all links to the cluster have (config/keys/invitation-link.ts). */
   readonly wayIn?: () => string;
@@ -17,10 +17,10 @@ export interface ClusterLink extends Balancers {
 /** Connects a client of the chat. */
 export type Connect = (credentials: Credentials, options: SessionHooks) => Client;
 
-export function connectOver(link: ClusterLink): Connect {
+export function connectOver(connection: ClusterConnection): Connect {
   return ({ nick, key, guest, code = '' }, hooks) => {
     const who = { signer: signerOfKey(key), code, nick, guest, named: nick !== '' && !guest };
     // The spreads come last, or each client's options would get a hidden class of their own (findings/node-spread-classes.sh).
-    return new Client({ device: 'IRC', history: 0, tags: true, ...link, ...who, ...hooks });
+    return new Client({ device: 'IRC', history: 0, tags: true, ...connection, ...who, ...hooks });
   };
 }

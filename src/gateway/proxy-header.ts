@@ -43,8 +43,8 @@ function readBinary(bytes: Buffer): ProxyHeader {
   const size = command === PROXY ? ADDRESS_BYTES[bytes.readUInt8(13) >> 4] : undefined;
   const length = HEAD_BYTES + bytes.readUInt16BE(14);
   // Two addresses and two ports.
-  const least = HEAD_BYTES + (size === undefined ? 0 : 2 * size + 4);
-  if ((command !== LOCAL && command !== PROXY) || length < least || length > MAX_BINARY_BYTES) return 'malformed';
+  const min = HEAD_BYTES + (size === undefined ? 0 : 2 * size + 4);
+  if ((command !== LOCAL && command !== PROXY) || length < min || length > MAX_BINARY_BYTES) return 'malformed';
   if (bytes.length < length) return 'incomplete';
   if (size === undefined) return { bytes: length, client: undefined };
   const address = bytes.subarray(HEAD_BYTES, HEAD_BYTES + size);

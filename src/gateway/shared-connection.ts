@@ -2,11 +2,11 @@
  * The one connection from a gateway to a balancer (ADR 41). Each client of the gateway has a channel on it, which looks like a connection of
  * its own. The link has one heartbeat for all. If anything gets lost on it, it begins again, and each client says hello again.
  */
-import { type Balancers, connectBalancers, type SharedLink } from '../client/session/balancers';
+import { type Balancers, connectBalancers, type SharedConnection } from '../client/session/balancers';
 import type { ClientLimits } from '../client/session/limits';
 import type { Cancel } from '../lib/machine';
 import type { RefusalReason } from '../protocol/transport/security';
-import type { Dealer, Frames, OnLink } from '../protocol/transport/transport';
+import type { Dealer, Frames, OnConnectionChange } from '../protocol/transport/transport';
 import { decodeBundle, encodeBundle, inGroups, nextNumber, type Parcel } from '../protocol/wire/bundles';
 import { decodeToClient, encodeClient } from '../protocol/wire/frames';
 
@@ -17,29 +17,29 @@ const BUNDLE_BYTES = 64 * 1024;
 const WAITING_BYTES = 1024 * 1024;
 const ALL_WAITING_BYTES = 64 * 1024 * 1024;
 /** So many messages of the balancer itself may always wait. A later one replaces what an earlier one says. */
-const LEAST_WAITING = 4;
+const MIN_WAITING = 4;
 /** The memory that a waiting message takes besides its payload. */
 const MESSAGE_BYTES = 512;
 
-type OnFrames = Parameters<SharedLink['open']>[0];
+type OnFrames = Parameters<SharedConnection['open']>[0];
 
 interface Channel {
   readonly onFrames: OnFrames;
-  readonly onLink: OnLink;
+  readonly onConnectionChange: OnConnectionChange;
   /** What came while its client does not read; undefined: it reads. */
   waiting: Frames[] | undefined;
   bytes: number;
   hasSpoken: boolean;
 }
 
-export class GatewayLink implements SharedLink {
+export class GatewayConnection implements SharedConnection {
   private readonly channels = new Map<number, Channel>();
   private lastChannel = 0;
   private dealer: Dealer | undefined;
   private stopBeating: Cancel = () => {};
   private isConnected = false;
   /** What the channels were told last. */
-  private state: Parameters<OnLink> = ['down'];
+  private state: Parameters<OnConnectionChange> = ['down'];
   private id = 0;
   /** The numbers of the last bundles. */
   private sent = 0;
@@ -51,14 +51,14 @@ export class GatewayLink implements SharedLink {
 
   constructor(private readonly balancers: Balancers & { readonly limits: ClientLimits }) {}
 
-  open(onFrames: OnFrames, onLink: OnLink): Dealer {
+  open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer {
     this.connect();
     this.lastChannel = nextNumber(this.lastChannel);
     const [number, { state }] = [this.lastChannel, this];
-    const channel: Channel = { onFrames, onLink, waiting: undefined, bytes: 0, hasSpoken: false };
+    const channel: Channel = { onFrames, onConnectionChange, waiting: undefined, bytes: 0, hasSpoken: false };
     const isOpen = () => this.channels.has(number);
     this.channels.set(number, channel);
-    this.balancers.machine.timers.soon(() => isOpen() && state === this.state && onLink(...state));
+    this.balancers.machine.timers.soon(() => isOpen() && state === this.state && onConnectionChange(...state));
     return {
       send: ([route = NOTHING, payload = NOTHING]) => {
         channel.hasSpoken = true;
@@ -111,11 +111,11 @@ export class GatewayLink implements SharedLink {
     this.tell('up');
   }
 
-  private tell(...state: Parameters<OnLink>): void {
+  private tell(...state: Parameters<OnConnectionChange>): void {
     this.state = state;
     for (const channel of [...this.channels.values()]) {
       this.dropWaiting(channel);
-      channel.onLink(...state);
+      channel.onConnectionChange(...state);
     }
   }
 
@@ -140,7 +140,7 @@ export class GatewayLink implements SharedLink {
 
   private sendBundle(parcels: readonly Parcel[]): void {
     this.sent = nextNumber(this.sent);
-    this.dealer?.send(encodeBundle({ link: this.id, number: this.sent, parcels }));
+    this.dealer?.send(encodeBundle({ connectionId: this.id, number: this.sent, parcels }));
   }
 
   /** Never waits, so a client that does not read holds up no other. */
@@ -149,8 +149,8 @@ export class GatewayLink implements SharedLink {
     const bundle = decodeBundle(frames);
     const frame = !bundle && frames[0] ? decodeToClient(frames[0]) : undefined;
     if (frame?.type === 'check')
-      this.dealer?.send([encodeClient({ type: 'ping', attachment: 0, token: frame.token }), NOTHING]);
-    if (bundle?.link !== this.id || !this.isConnected) return;
+      this.dealer?.send([encodeClient({ type: 'ping', assignment: 0, token: frame.token }), NOTHING]);
+    if (bundle?.connectionId !== this.id || !this.isConnected) return;
     if (!this.isUp || bundle.number !== nextNumber(this.received)) return this.begin();
     this.received = bundle.number;
     for (const { routes, payload } of bundle.parcels) {
@@ -175,7 +175,7 @@ export class GatewayLink implements SharedLink {
     this.count(channel, frames, 1);
     while (channel.bytes > (this.waitingBytes > ALL_WAITING_BYTES ? 0 : WAITING_BYTES)) {
       const [first, last] = [waiting.findIndex(hasPayload), waiting.findLastIndex(hasPayload)];
-      if (first === last && waiting.length <= LEAST_WAITING) return;
+      if (first === last && waiting.length <= MIN_WAITING) return;
       const oldest = first < last ? first : waiting.findIndex((one) => !hasPayload(one));
       this.count(channel, waiting.splice(oldest, 1)[0] as Frames, -1);
     }

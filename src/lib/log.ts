@@ -38,9 +38,9 @@ export interface Logger {
  * @param part who speaks, such as `server 1`
  * @param least lower levels are dropped
  */
-export function createLogger(part: string, least: LogLevel, write: (line: string) => void): Logger {
+export function createLogger(part: string, min: LogLevel, write: (line: string) => void): Logger {
   const at = (level: LogLevel) => {
-    if (ORDER.indexOf(level) < ORDER.indexOf(least)) return () => {};
+    if (ORDER.indexOf(level) < ORDER.indexOf(min)) return () => {};
     const prefix = level === 'info' ? part : `${part} ${level}`;
     return (text: string) => write(lineOf(part, level, singleLine(text), prefix));
   };

@@ -17,7 +17,7 @@
 /** The most items in a list whose description sets no limit. */
 const MAX_ITEMS = 256 * 1024;
 /** ZeroMQ keeps short messages together in pieces of 8 KiB. */
-const LEAST_VIEWED = 4096;
+const MIN_VIEWED = 4096;
 
 /** A row does not match its description. The message names the field and is safe to print. */
 export class SchemaError extends Error {
@@ -45,12 +45,12 @@ export type Of<Described> = Described extends Schema<infer Value> ? Value : neve
 
 /** What a description says, for tests and documents. */
 export type Holds =
-  | { readonly kind: 'count'; readonly least: number; readonly most: number }
-  | { readonly kind: 'text'; readonly pattern?: RegExp; readonly most?: number }
+  | { readonly kind: 'count'; readonly min: number; readonly max: number }
+  | { readonly kind: 'text'; readonly pattern?: RegExp; readonly max?: number }
   | { readonly kind: 'flag' }
   | { readonly kind: 'bytes'; readonly length?: number }
   | { readonly kind: 'one of'; readonly names: readonly string[] }
-  | { readonly kind: 'list'; readonly item: Schema<unknown>; readonly most: number }
+  | { readonly kind: 'list'; readonly item: Schema<unknown>; readonly max: number }
   | { readonly kind: 'record'; readonly fields: Fields }
   | { readonly kind: 'union'; readonly members: readonly Schema<unknown>[]; readonly numbers: readonly number[] }
   | { readonly kind: 'converted'; readonly inner: Schema<unknown>; readonly from: (inner: unknown) => unknown }
@@ -119,15 +119,15 @@ export function isCount(value: unknown): value is number {
 }
 
 /** A whole number from `least` to `most`, both included. */
-export function countFrom(least: number, most = Number.MAX_SAFE_INTEGER): Schema<number> {
-  return leaf({ kind: 'count', least, most }, (value, name) => {
-    if (isCount(value) && value >= least && value <= most) return value;
-    throw new SchemaError(`${name}: not a whole number from ${least} to ${most}`);
+export function countFrom(min: number, max = Number.MAX_SAFE_INTEGER): Schema<number> {
+  return leaf({ kind: 'count', min, max }, (value, name) => {
+    if (isCount(value) && value >= min && value <= max) return value;
+    throw new SchemaError(`${name}: not a whole number from ${min} to ${max}`);
   });
 }
 
-export function countTo(most: number): Schema<number> {
-  return countFrom(0, most);
+export function countTo(max: number): Schema<number> {
+  return countFrom(0, max);
 }
 
 export const count = countFrom(0);
@@ -139,10 +139,10 @@ export const text: Schema<string> = leaf({ kind: 'text' }, (value, name) => {
 });
 
 /** @param most UTF-16 units */
-export function textTo(most: number): Schema<string> {
-  return leaf({ kind: 'text', most }, (value, name) => {
-    if (typeof value === 'string' && value.length <= most) return value;
-    throw new SchemaError(`${name}: not a text of at most ${most} characters`);
+export function textTo(max: number): Schema<string> {
+  return leaf({ kind: 'text', max }, (value, name) => {
+    if (typeof value === 'string' && value.length <= max) return value;
+    throw new SchemaError(`${name}: not a text of at most ${max} characters`);
   });
 }
 
@@ -175,7 +175,7 @@ export function bytesOf(length: number): Schema<Uint8Array> {
  */
 function readBytes(value: unknown, name: string): Uint8Array {
   if (!(value instanceof Uint8Array)) throw new SchemaError(`${name}: not bytes`);
-  return value.length < LEAST_VIEWED ? Uint8Array.prototype.slice.call(value) : value;
+  return value.length < MIN_VIEWED ? Uint8Array.prototype.slice.call(value) : value;
 }
 
 /** One of these names. A row holds its index in the list, so add new names at the end. */
@@ -204,11 +204,11 @@ function leaf<Value>(holds: Holds, read: (value: unknown, name: string) => Value
 
 // ---- Several values -----------------------------------------------------------------------------------------------
 
-export function listOf<Item>(item: Schema<Item>, most = MAX_ITEMS): Schema<readonly Item[]> {
+export function listOf<Item>(item: Schema<Item>, max = MAX_ITEMS): Schema<readonly Item[]> {
   const { width } = item;
   return {
     width: 1,
-    holds: { kind: 'list', item, most },
+    holds: { kind: 'list', item, max },
     write: (items, row) => {
       const all: unknown[] = [];
       for (const one of items) item.write(one, all);
@@ -216,8 +216,8 @@ export function listOf<Item>(item: Schema<Item>, most = MAX_ITEMS): Schema<reado
     },
     read: (row, at, name) => {
       const all = row[at];
-      if (!Array.isArray(all) || all.length > most * width || all.length % width !== 0) {
-        throw new SchemaError(`${name}: not a list of at most ${most}`);
+      if (!Array.isArray(all) || all.length > max * width || all.length % width !== 0) {
+        throw new SchemaError(`${name}: not a list of at most ${max}`);
       }
       const items = new Array<Item>(all.length / width);
       for (let index = 0; index < items.length; index += 1) items[index] = item.read(all, index * width, name);

@@ -7,7 +7,7 @@ import { VERSION } from '../lib/version';
 import { answered, lookUp } from '../protocol/transport/lookup';
 import { firstToAccept, type HostAndPort, isName, partsOf, troubleOf } from '../protocol/transport/names';
 import type { Domain, RefusalReason } from '../protocol/transport/security';
-import type { OnLink, Transport } from '../protocol/transport/transport';
+import type { OnConnectionChange, Transport } from '../protocol/transport/transport';
 import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Checkup, Reach } from '../protocol/wire/peer';
 import type { DiskProbe } from './disk';
@@ -90,10 +90,10 @@ async function tryPort(port: Port, transport: Transport): Promise<Reach> {
 
 function tryHandshake({ address, publishes }: Port, transport: Transport): Promise<Reach> {
   return new Promise((resolve) => {
-    const onLink: OnLink = (state, refused) => {
+    const onConnectionChange: OnConnectionChange = (state, refused) => {
       if (state === 'up' || refused) done(refused ? REACH_OF_REFUSAL[refused] : 'open');
     };
-    const socket = transport[publishes ? 'connectSubscriber' : 'connectDealer'](address, () => {}, onLink);
+    const socket = transport[publishes ? 'connectSubscriber' : 'connectDealer'](address, () => {}, onConnectionChange);
     const timer = setTimeout(() => done('no-handshake'), CONNECT_MS);
     const done = (reach: Reach) => {
       clearTimeout(timer);

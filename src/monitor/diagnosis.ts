@@ -191,7 +191,7 @@ function ofCluster(problems: readonly string[], hosts: readonly Host[]): readonl
   const silent = hosts.filter(({ checkup }) => checkup === 'silent');
   const texts = [...problems, ...(silent.length > 0 ? [`${names(silent)} could not be checked`] : [])];
   if (texts.length === 0) return [ok('all servers are up and in step')];
-  return [problem(texts.join('; '), 'mend what is named above, and try again. If that is nothing, read their logs')];
+  return [problem(texts.join('; '), 'repair what is named above, and try again. If that is nothing, read their logs')];
 }
 
 function ofPage({ url, status }: NonNullable<GatewayCheck['page']>): Verdict {

@@ -37,9 +37,9 @@ export class Plots {
     const points = this.points.slice(-width);
     const plot = (name: string, read: (point: Look & Rates) => number | undefined, unit = '') => {
       const values = points.map(read);
-      const most = Math.max(0, ...values.map((value) => value ?? 0));
-      const bars = values.map((value) => (value === undefined ? ' ' : barOf(value, most))).join('');
-      const figures = `${figure(values.at(-1), unit).padEnd(11)} max ${figure(most, unit)}`;
+      const max = Math.max(0, ...values.map((value) => value ?? 0));
+      const bars = values.map((value) => (value === undefined ? ' ' : barOf(value, max))).join('');
+      const figures = `${figure(values.at(-1), unit).padEnd(11)} max ${figure(max, unit)}`;
       return `${name.padEnd(NAME_COLUMNS)}${bars.padStart(width)}  ${figures}`;
     };
     return [
@@ -62,8 +62,8 @@ function ratesBetween(before: Look['traffic'], now: Look['traffic']): Rates {
 }
 
 /** Only 0 gets the lowest bar. */
-function barOf(value: number, most: number): string {
-  return BARS.charAt(Math.ceil((BARS.length - 1) * (value / (most || 1))));
+function barOf(value: number, max: number): string {
+  return BARS.charAt(Math.ceil((BARS.length - 1) * (value / (max || 1))));
 }
 
 function figure(value: number | undefined, unit: string): string {

@@ -162,7 +162,7 @@ export class PhaseOne {
 }
 
 /** The most time that a candidate gets, in election timeouts. */
-const MOST_TIMEOUTS = 64;
+const MAX_TIMEOUTS = 64;
 
 /**
  * How long a candidate may take, this server or another one. It follows from earlier elections, because a promise is
@@ -183,7 +183,7 @@ export class CandidateTime {
   onTimeout(): void {
     if (this.sinceMs === undefined) return;
     this.sinceMs = undefined;
-    this.timeouts = Math.min(2 * this.timeouts, MOST_TIMEOUTS);
+    this.timeouts = Math.min(2 * this.timeouts, MAX_TIMEOUTS);
   }
 
   /** There is a leader. The next candidate gets as long as this election took. */

@@ -97,7 +97,7 @@ export class CatchUp {
   /** A peer whose connection has closed is probably down. If it answers later all the same, its values are used. */
   private patienceMs(peer: ServerId): number {
     const { peers, limits } = this.parts;
-    return peers.get(peer).linked ? limits.questionTimeoutMs : limits.heartbeatMs;
+    return peers.get(peer).connected ? limits.questionTimeoutMs : limits.heartbeatMs;
   }
 
   private onNoProgress(): void {

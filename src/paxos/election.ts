@@ -103,7 +103,7 @@ export class Election {
   }
 
   /** The connection to a peer closed. If that was the leader, there is no need to wait for the election timeout. */
-  onLinkDown(peer: ServerId): void {
+  onConnectionDown(peer: ServerId): void {
     if (this.role !== 'follower' || this.leader.server !== peer) return;
     const { nowMs, options, limits } = this.parts;
     this.dueMs = Math.min(this.dueMs, nowMs + options.random.next() * limits.heartbeatMs);
@@ -233,14 +233,14 @@ export class Election {
     if (this.role === 'leader') return !this.heartbeats.hasQuorum;
     const { server } = this.followed;
     // If the leader itself asks, it does not lead any more.
-    if (server === 0 || server === from || !peers.get(server).linked) return true;
+    if (server === 0 || server === from || !peers.get(server).connected) return true;
     return nowMs - this.leaderHeardMs >= limits.electionTimeoutMs;
   }
 
   private mayFollow(from: ServerId, leader: Ballot): boolean {
     const { memory, peers, membership } = this.parts;
     if (!membership.peers.includes(leader.server) || compareBallots(leader, memory.promised) < 0) return false;
-    return leader.server === from || peers.get(leader.server).linked;
+    return leader.server === from || peers.get(leader.server).connected;
   }
 
   /**

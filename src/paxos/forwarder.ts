@@ -16,7 +16,7 @@ import type { ServerId } from './ballot';
 import type { Parts } from './parts';
 
 /** The leader counts as unreachable after this many question timeouts without an answer. */
-const MOST_TIMEOUTS = 2;
+const MAX_TIMEOUTS = 2;
 
 export class Forwarder {
   readonly backlog: Backlog;
@@ -60,7 +60,7 @@ export class Forwarder {
   /** Whether the leader answers what this server forwards. */
   get reachesLeader(): boolean {
     const { nowMs, limits } = this.parts;
-    return !this.out || nowMs - this.answeredMs < MOST_TIMEOUTS * limits.questionTimeoutMs;
+    return !this.out || nowMs - this.answeredMs < MAX_TIMEOUTS * limits.questionTimeoutMs;
   }
 
   /** Whether this answers the last batch, and comes from the server that it was sent to. */

@@ -77,7 +77,7 @@ export class Identity {
   }
 
   /** The connection to a peer is new. The peer may know more about this server than the disk does. */
-  onLinkUp(peer: ServerId): void {
+  onConnectionUp(peer: ServerId): void {
     if (this.mayVote) this.questions.ask(peer);
     else this.onSign(peer);
   }
@@ -157,8 +157,8 @@ export class Identity {
     }
     const voters = answers.filter(({ standing }) => standing === 'voter');
     // Whoever knows that it lost its memory is not new, even if all who answer have lost theirs.
-    const least = memory.standing === 'recovering' ? memory.firstIncarnation : 0;
-    const known = Math.max(least, this.parts.incarnationOf(me), ...answers.map((answer) => answer.known));
+    const min = memory.standing === 'recovering' ? memory.firstIncarnation : 0;
+    const known = Math.max(min, this.parts.incarnationOf(me), ...answers.map((answer) => answer.known));
     if (known > 0 && (all || voters.length >= membership.majority)) this.startAs(this.becoming, known + 1);
     else if (known === 0 && all) this.startAs('new', 1);
   }

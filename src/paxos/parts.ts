@@ -142,7 +142,7 @@ export interface Peer {
   /** When this leader sent the latest of its messages that the peer has answered: check-quorum counts this. */
   answeredMs: number;
   /** False: the transport reported that its connection closed. */
-  linked: boolean;
+  connected: boolean;
 }
 
 export class Peers {
@@ -162,7 +162,7 @@ export class Peers {
     const known = this.peers.get(id);
     if (known) return known;
     const never = Number.NEGATIVE_INFINITY;
-    const peer = { id, committed: 0, clients: 0, voting: true, lastHeardMs: never, answeredMs: never, linked: true };
+    const peer = { id, committed: 0, clients: 0, voting: true, lastHeardMs: never, answeredMs: never, connected: true };
     this.peers.set(id, peer);
     return peer;
   }

@@ -18,11 +18,11 @@ export const NOP = new Uint8Array(0);
 
 /** An Accept is repeated after this many times the usual round trip. The wait doubles with each repeat. */
 const REPEAT_TRIPS = 2;
-const MOST_DOUBLINGS = 4;
+const MAX_DOUBLINGS = 4;
 /**
  * The longest wait between repeats, in election timeouts. So a fault that lost messages is overcome soon after it ends.
  */
-const MOST_TIMEOUTS = 4;
+const MAX_TIMEOUTS = 4;
 /** The weight of the latest round trip in the average, as in TCP (RFC 6298). */
 const TRIP_SHARE = 1 / 8;
 
@@ -135,10 +135,10 @@ export class Proposer {
   tick(): void {
     const { memory, nowMs, limits } = this.parts;
     const patienceMs = Math.max(limits.retransmitMs, REPEAT_TRIPS * this.tripMs);
-    const mostMs = MOST_TIMEOUTS * limits.electionTimeoutMs;
+    const maxMs = MAX_TIMEOUTS * limits.electionTimeoutMs;
     for (let round = memory.committed; round < this.next; round += 1) {
       const flight = this.flight(round);
-      const lateMs = Math.min(mostMs, patienceMs * 2 ** Math.min(flight.repeats, MOST_DOUBLINGS));
+      const lateMs = Math.min(maxMs, patienceMs * 2 ** Math.min(flight.repeats, MAX_DOUBLINGS));
       const waitedMs = nowMs - flight.sentMs;
       const wasMissed = this.hasNewListener && (flight.repeats > 0 || waitedMs >= limits.heartbeatMs);
       if (waitedMs < lateMs && !wasMissed) continue;
@@ -158,7 +158,7 @@ export class Proposer {
     this.listening.add(peer);
   }
 
-  onLinkDown(peer: ServerId): void {
+  onConnectionDown(peer: ServerId): void {
     this.listening.delete(peer);
   }
 

@@ -197,15 +197,15 @@ export class Replica {
   }
 
   /** Optional: the connection to a peer opened or closed. Makes elections and catching up faster. */
-  onLink(id: ServerId, state: 'up' | 'down', nowMs: number): Effect[] {
+  onConnectionChange(id: ServerId, state: 'up' | 'down', nowMs: number): Effect[] {
     this.parts.nowMs = nowMs;
     if (!this.isPeer(id)) return [];
-    this.parts.peers.get(id).linked = state === 'up';
+    this.parts.peers.get(id).connected = state === 'up';
     if (state === 'down') {
-      this.election.onLinkDown(id);
-      this.proposer.onLinkDown(id);
+      this.election.onConnectionDown(id);
+      this.proposer.onConnectionDown(id);
     } else {
-      if (this.votesWith(id)) this.identity.onLinkUp(id);
+      if (this.votesWith(id)) this.identity.onConnectionUp(id);
       this.catchUp.check(id);
     }
     return this.finish();
@@ -311,7 +311,7 @@ export class Replica {
     if (generation !== undefined && this.awaited.delete(from)) {
       this.election.onArrived(from);
       // A voter asks as well: its whole machine may have been put back to a time before the change.
-      this.identity.onLinkUp(from);
+      this.identity.onConnectionUp(from);
     }
     if (isBroadcast(message)) this.onBroadcast(from, message);
     else if (!isQuestion(message)) this.onAnswer(from, message);

@@ -13,7 +13,7 @@ export interface PeerView {
   /** False: it last said that it does not vote. */
   readonly voting: boolean;
   /** False: the transport reported that its connection closed. */
-  readonly linked: boolean;
+  readonly connected: boolean;
   /** On the clock that you pass to `tick`; minus infinity: never. */
   readonly lastHeardMs: number;
 }
@@ -60,8 +60,8 @@ export function viewOf(parts: Parts, election: Election, reachesLeader: boolean,
     first: memory.log.first,
     majority: election.majority && (role === 'leader' || reachesLeader),
     behind,
-    peers: [...peers.all()].map(({ id, committed: theirs, clients, voting, linked, lastHeardMs }) => {
-      return { id, committed: theirs, clients, voting, linked, lastHeardMs };
+    peers: [...peers.all()].map(({ id, committed: theirs, clients, voting, connected, lastHeardMs }) => {
+      return { id, committed: theirs, clients, voting, connected, lastHeardMs };
     }),
   };
 }

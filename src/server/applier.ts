@@ -18,7 +18,7 @@ import { type DecodedBatch, decodeBatch } from '../protocol/wire/batch';
 import type { ServerMessage, WireRun } from '../protocol/wire/client';
 import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Bad } from '../protocol/wire/msgpack';
-import { type AttachedClient, address } from './clients/assigned';
+import { type AssignedClient, address } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
 import type { PresenceNews } from './clients/presence-updates';
 import { payerFor } from './clients/tree-rate';
@@ -138,7 +138,7 @@ export class Applier {
 
   private onOpened(opened: Opened): void {
     const client = this.parts.clients.ofSession(opened.session);
-    if (opened.server !== this.parts.options.id || client?.openId !== opened.attachment) {
+    if (opened.server !== this.parts.options.id || client?.openId !== opened.assignment) {
       if (client && !client.opening && !opened.refusal) this.onTakenOver(client);
       return;
     }
@@ -159,7 +159,7 @@ export class Applier {
       server: options.id,
       nick: chat.nickOf(session.person),
       position: opened.position,
-      birth: chat.birth,
+      logId: chat.logId,
       time: chat.time,
       lastSeq: session.lastSeq,
       rooms: listOwnRooms(chat, session.person),
@@ -168,10 +168,10 @@ export class Applier {
   }
 
   /** The session continues on another server, so its attachment here ends. */
-  private onTakenOver(client: AttachedClient): void {
+  private onTakenOver(client: AssignedClient): void {
     this.parts.pending.forget(client.session);
-    this.parts.clients.detach(client.attachment);
-    this.parts.send({ type: 'toBalancer', frame: { type: 'detach', attachment: client.attachment } });
+    this.parts.clients.unassign(client.assignment);
+    this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment: client.assignment } });
   }
 
   /**
@@ -180,7 +180,7 @@ export class Applier {
    */
   private acknowledge({ outcomes, runs: events }: Applied): void {
     const now = this.parts.options.clock.monotonicMs();
-    const told = new Map<AttachedClient, Outcome[]>();
+    const told = new Map<AssignedClient, Outcome[]>();
     const linesOf = linesBySession(events);
     for (const outcome of outcomes) {
       const { session, firstSeq, count, refusal } = outcome;
@@ -236,7 +236,7 @@ export class Applier {
     this.parts.clients.release(client);
   }
 
-  private toClient(client: AttachedClient, message: ServerMessage): void {
+  private toClient(client: AssignedClient, message: ServerMessage): void {
     this.parts.send({ type: 'toClients', to: [address(client)], message });
   }
 }

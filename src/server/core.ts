@@ -22,14 +22,14 @@ import type { Change } from '../paxos/members';
 import { Replica } from '../paxos/replica';
 import { changeIn, encodeBatch, encodeEntry } from '../protocol/wire/batch';
 import type { ClientRequest } from '../protocol/wire/client';
-import type { Attachment, ToServerFrame } from '../protocol/wire/frames';
+import type { Assignment, ToServerFrame } from '../protocol/wire/frames';
 import type { MemberReport, MessageOfServer, ServerStatus } from '../protocol/wire/peer';
 import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
 import type { StoredServer } from '../store/data-folder/stored';
 import type { StorageError } from '../store/journal/storage';
 import type { IndexResult } from '../store/search/tasks';
 import { Applier } from './applier';
-import { AttachedClients, attachmentOf } from './clients/assigned';
+import { AssignedClients, assignmentOf } from './clients/assigned';
 import { Balancers } from './clients/balancers';
 import { ClientRequests } from './clients/client-requests';
 import { Pending } from './clients/pending';
@@ -61,7 +61,7 @@ import { RoundError } from './round-error';
 import { Indexer } from './search/indexer';
 
 /** The answers by which a server gets what is committed. */
-const CATCHING_UP: readonly MessageOfServer['type'][] = ['Values', 'LatestSnapshot', 'FilePiece'];
+const CATCHING_UP: readonly MessageOfServer['type'][] = ['Values', 'LatestSnapshot', 'FileChunk'];
 
 /** What servers say to each other while nothing happens. */
 const AT_REST: readonly MessageOfServer['type'][] = ['Heartbeat', 'Alive', 'Forward', 'Taken', 'StateDigest'];
@@ -78,7 +78,7 @@ export class ServerCore {
   readonly members: Members;
   private readonly replica: Replica;
   private readonly parts: ServerParts;
-  private readonly clients = new AttachedClients();
+  private readonly clients = new AssignedClients();
   private readonly pending: Pending;
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
@@ -134,7 +134,7 @@ export class ServerCore {
     );
     const { servers } = this.replica.view();
     this.logClock.members = servers.length;
-    this.files = new FileWork(send, limits.server, (file) => this.mend(file));
+    this.files = new FileWork(send, limits.server, (file) => this.repair(file));
     this.parts = {
       options,
       chat,
@@ -197,27 +197,27 @@ export class ServerCore {
     if (snapshot) this.carry(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster.change));
     // What was applied again is not new.
     this.counters.posts = 0;
-    for (const file of missing) this.restoring.mend(file);
+    for (const file of missing) this.restoring.repair(file);
     return this.take();
   }
 
   /** A message from a peer of this cluster. `question` is set if it came over REQ/REP and needs one answer. */
   onPeer(
     from: number,
-    birth: string,
+    logId: string,
     message: MessageOfServer,
     question?: QuestionId,
     tip?: Tip,
   ): readonly ServerEffect[] {
     const { logs, founding } = this;
     if (!AT_REST.includes(message.type)) this.isStirred = true;
-    logs.onHeard(from, birth, tip, message);
-    if (message.type === 'Unborn') founding.onUnborn(from, birth, message.disk);
+    logs.onHeard(from, logId, tip, message);
+    if (message.type === 'NoLogId') founding.onNoLogId(from, logId, message.disk);
     if (message.type === 'Values' && founding.isWaiting) {
-      founding.onValues(birth, message);
+      founding.onValues(logId, message);
       if (this.mayHear(from, message) && message.first > this.replica.view().committed) this.restoring.start(from);
     }
-    if (this.held.size > 0 && this.birth !== '') this.takeHeld();
+    if (this.held.size > 0 && this.logId !== '') this.takeHeld();
     if (this.mayHear(from, message)) this.onAdmitted(from, message, question);
     else if (question !== undefined) {
       // Without an answer the socket would wait, and the questions of all other peers with it.
@@ -227,7 +227,7 @@ export class ServerCore {
         question,
         message: { type: 'Declined', isForked: logs.isForked(from) },
       });
-    } else if (this.birth === '') this.held.set(`${from} ${message.type}`, { from, message });
+    } else if (this.logId === '') this.held.set(`${from} ${message.type}`, { from, message });
     return this.take();
   }
 
@@ -238,11 +238,11 @@ export class ServerCore {
   }
 
   /** The transport reports that the connection to a peer opened or closed. This is only a hint. */
-  onLink(peer: number, state: 'up' | 'down'): readonly ServerEffect[] {
+  onConnectionChange(peer: number, state: 'up' | 'down'): readonly ServerEffect[] {
     this.isStirred = true;
-    this.members.onLink(peer, state);
-    if (state === 'down') this.logs.onLinkDown(peer);
-    this.carry(this.replica.onLink(peer, state, this.nowMs()));
+    this.members.onConnectionChange(peer, state);
+    if (state === 'down') this.logs.onConnectionDown(peer);
+    this.carry(this.replica.onConnectionChange(peer, state, this.nowMs()));
     return this.take();
   }
 
@@ -318,12 +318,12 @@ export class ServerCore {
       case 'beat':
         this.balancers.onBeat(balancer, frame.instance, this.nowMs());
         break;
-      case 'attach':
-        this.clients.attach(attachmentOf(balancer, frame.attachment));
-        this.housekeeping.onAttached(attachmentOf(balancer, frame.attachment));
+      case 'assign':
+        this.clients.assign(assignmentOf(balancer, frame.assignment));
+        this.housekeeping.onAssigned(assignmentOf(balancer, frame.assignment));
         break;
       case 'gone':
-        this.housekeeping.onGone(attachmentOf(balancer, frame.attachment));
+        this.housekeeping.onGone(assignmentOf(balancer, frame.assignment));
         break;
       case 'refused':
         this.balancers.onRefused(balancer, frame.reason);
@@ -337,9 +337,9 @@ export class ServerCore {
   }
 
   /** A client's request, or the reason why it could not be decoded. */
-  onClient(attachment: Attachment, request: ClientRequest | { readonly bad: string }): readonly ServerEffect[] {
+  onClient(assignment: Assignment, request: ClientRequest | { readonly bad: string }): readonly ServerEffect[] {
     this.isStirred = true;
-    this.requests.onRequest(attachment, request);
+    this.requests.onRequest(assignment, request);
     return this.take();
   }
 
@@ -400,8 +400,8 @@ export class ServerCore {
   }
 
   /** The birth id of the log on this server; '' if there is none yet. Every envelope to a peer carries it. */
-  get birth(): string {
-    return this.logs.birth;
+  get logId(): string {
+    return this.logs.logId;
   }
 
   /** Where the log on this server ends. Every envelope to a peer carries it. */
@@ -423,7 +423,7 @@ export class ServerCore {
       applied: this.applier.applied,
       clients: this.clients.size,
       uptimeMs: Math.round(this.nowMs() - this.parts.startedAtMs),
-      birth: this.parts.chat.birth,
+      logId: this.parts.chat.logId,
       position: this.parts.chat.position,
       digest: this.parts.chat.digest(),
       differs: this.parts.differing(),
@@ -491,20 +491,20 @@ export class ServerCore {
       return this.divergence.onDigest(from, message);
     }
     if (message.type === 'Typing') return this.typing.tell(message);
-    if (message.type === 'Unborn' || message.type === 'Declined') return;
+    if (message.type === 'NoLogId' || message.type === 'Declined') return;
     this.agreementTimer.onMessage(message, this.nowMs());
     switch (message.type) {
       case 'FindSnapshot':
         if (question !== undefined) this.fileSender.onFindSnapshot(from, question);
         break;
-      case 'FetchPiece':
-        if (question !== undefined) this.fileSender.onFetchPiece(from, message, question);
+      case 'FetchChunk':
+        if (question !== undefined) this.fileSender.onFetchChunk(from, message, question);
         break;
       case 'LatestSnapshot':
         this.restoring.onLatestSnapshot(from, message);
         break;
-      case 'FilePiece':
-        this.restoring.onPiece(from, message);
+      case 'FileChunk':
+        this.restoring.onChunk(from, message);
         break;
       default:
         this.carry(this.replica.step(from, message, this.nowMs(), question));
@@ -518,10 +518,10 @@ export class ServerCore {
   }
 
   /** Gets a damaged file from a peer, if it still counts. */
-  private mend(name: string): void {
+  private repair(name: string): void {
     const file = this.checkpoints.find(name);
-    if (file) this.restoring.mend(file);
-    else this.files.onMended(name);
+    if (file) this.restoring.repair(file);
+    else this.files.onRepaired(name);
   }
 
   /** Runs several times per `retryMs`, so that late commands are found soon. */
@@ -604,9 +604,9 @@ export class ServerCore {
     if (this.replica.view().committed >= round) return this.checkpoints.adopt(snapshot);
     // The clients reconnect and send again whatever was not confirmed.
     this.pending.clear();
-    for (const attachment of this.clients.attachments()) {
-      this.clients.detach(attachment);
-      this.out.push({ type: 'toBalancer', frame: { type: 'detach', attachment } });
+    for (const assignment of this.clients.assignments()) {
+      this.clients.unassign(assignment);
+      this.out.push({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
     }
     this.parts.chat = chat;
     this.parts.history = historyOf(snapshot);

@@ -6,17 +6,17 @@
 
 import { sameRules } from '../chat/access';
 import { differingLimits } from '../chat/limits';
-import { isBorn } from '../chat/log-id';
+import { hasLogId } from '../chat/log-id';
 import { randomInt } from '../lib/prng';
 import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../protocol/wire/batch';
 import type { ServerMessage } from '../protocol/wire/client';
-import type { Attachment } from '../protocol/wire/frames';
+import type { Assignment } from '../protocol/wire/frames';
 import { address } from './clients/assigned';
 import type { ServerParts } from './parts';
 
 /** The most sessions that are put right at a time. */
-const MOST_SESSIONS = 4000;
+const MAX_SESSIONS = 4000;
 
 const NO_MAJORITY = 'too few servers; what you post waits';
 const NO_LEADER = 'this server cannot reach the leader; what you post waits';
@@ -43,7 +43,7 @@ export class Housekeeping {
     this.parts.logClock.tick();
     this.watchMajority(now);
     if (now >= this.touchDueMs) this.touch(now);
-    this.detachVanished(now);
+    this.unassignVanished(now);
   }
 
   /** The first leader of a new cluster gives the log its birth id. If the log gets a second one, it is ignored. */
@@ -51,9 +51,9 @@ export class Housekeeping {
     const { options, chat, propose } = this.parts;
     this.leaderSinceMs = this.nowMs();
     if (ballot.server !== options.id) return;
-    if (!isBorn(chat.birth)) {
+    if (!hasLogId(chat.logId)) {
       const digits = Array.from({ length: 16 }, () => randomInt(options.random, 0, 16).toString(16));
-      propose([encodeEntry({ type: 'birth', id: chat.birth + digits.join(''), access: options.access })]);
+      propose([encodeEntry({ type: 'log-id', id: chat.logId + digits.join(''), access: options.access })]);
     }
     this.proposeConfigured();
   }
@@ -66,7 +66,7 @@ export class Housekeeping {
 
   private proposeAccess(): void {
     const { options, chat, propose, send } = this.parts;
-    if (!isBorn(chat.birth) || sameRules(chat.access, options.access)) return;
+    if (!hasLogId(chat.logId) || sameRules(chat.access, options.access)) return;
     send({ type: 'log', level: 'info', text: 'applies the configured access rules' });
     propose([encodeEntry({ type: 'access', rules: options.access })]);
   }
@@ -82,17 +82,17 @@ export class Housekeeping {
   }
 
   /** Without a majority a new client gets no session. Tells it why. */
-  onAttached(attachment: Attachment): void {
-    const client = this.parts.clients.get(attachment);
+  onAssigned(assignment: Assignment): void {
+    const client = this.parts.clients.get(assignment);
     if (!client || this.told === '') return;
     const message: ServerMessage = { type: 'state', majority: false, reason: this.told };
     this.parts.send({ type: 'toClients', to: [address(client)], message });
   }
 
-  onGone(attachment: Attachment): void {
-    const client = this.parts.clients.detach(attachment);
+  onGone(assignment: Assignment): void {
+    const client = this.parts.clients.unassign(assignment);
     if (!client || client.session === '') return;
-    const dueMs = this.nowMs() + this.parts.options.limits.server.detachGraceMs;
+    const dueMs = this.nowMs() + this.parts.options.limits.server.unassignGraceMs;
     this.vanished.set(client.openId, { session: client.session, dueMs });
   }
 
@@ -103,7 +103,7 @@ export class Housekeeping {
     const { majority, behind } = this.parts.view();
     const { servingLagRounds } = this.parts.options.limits.server;
     const keepsUp = behind <= servingLagRounds && !this.parts.isOverloaded();
-    return majority && keepsUp && isBorn(this.parts.chat.birth);
+    return majority && keepsUp && hasLogId(this.parts.chat.logId);
   }
 
   private touch(now: number): void {
@@ -111,45 +111,45 @@ export class Housekeeping {
     this.touchDueMs = now + options.limits.server.touchMs;
     const isWrong = (id: string) =>
       chat.sessions.get(id)?.online === false && chat.sessions.get(id)?.server === options.id;
-    const sessions = clients.openSessions().filter(isWrong).slice(0, MOST_SESSIONS);
+    const sessions = clients.openSessions().filter(isWrong).slice(0, MAX_SESSIONS);
     if (sessions.length > 0) propose([encodeEntry({ type: 'touch', server: options.id, sessions })]);
     // Before any session expires, all servers get the time to say which sessions are alive. They could not do that
     // without a leader, or while no server was running.
     const sinceMs = Math.max(this.leaderSinceMs, logClock.downtimeAddedAtMs);
     const leads = this.parts.view().role === 'leader' && now - sinceMs >= 2 * options.limits.server.touchMs;
-    this.detachMissed(now, leads);
+    this.unassignMissed(now, leads);
     if (leads) this.proposeConfigured();
-    if (leads && chat.sweepDue(logClock.now.steady)) propose([encodeEntry({ type: 'sweep' })]);
+    if (leads && chat.sweepDue(logClock.now.monotonicTime)) propose([encodeEntry({ type: 'sweep' })]);
   }
 
   /**
    * While nobody comes or goes, nothing is written to the log. So somebody has to notice the sessions of a process that is gone: the
    * next process of that server does, or else the leader.
    */
-  private detachMissed(now: number, leads: boolean): void {
+  private unassignMissed(now: number, leads: boolean): void {
     const { options, chat, clients, propose, view } = this.parts;
     const { peers, majority } = view();
     const heardAfterMs = now - options.limits.server.touchMs;
     const serving = peers.filter((peer) => peer.lastHeardMs > heardAfterMs && peer.clients > 0).map(({ id }) => id);
     const missed = new Map<string, number>();
     const entries: Uint8Array[] = [];
-    for (const { id, online, server, attachment } of majority ? chat.sessions.values() : []) {
+    for (const { id, online, server, assignment } of majority ? chat.sessions.values() : []) {
       if (!online || (server === options.id ? clients.ofSession(id) : !leads || serving.includes(server))) continue;
-      const sinceMs = this.missed.get(attachment) ?? heardAfterMs;
-      missed.set(attachment, sinceMs);
-      if (now - sinceMs >= chat.limits.offlineAfterMs && entries.length < MOST_SESSIONS)
-        entries.push(encodeEntry({ type: 'detach', session: id, attachment }));
+      const sinceMs = this.missed.get(assignment) ?? heardAfterMs;
+      missed.set(assignment, sinceMs);
+      if (now - sinceMs >= chat.limits.offlineAfterMs && entries.length < MAX_SESSIONS)
+        entries.push(encodeEntry({ type: 'unassign', session: id, assignment }));
     }
     this.missed = missed;
     propose(entries);
   }
 
-  private detachVanished(now: number): void {
-    for (const [attachment, { session, dueMs }] of this.vanished) {
+  private unassignVanished(now: number): void {
+    for (const [assignment, { session, dueMs }] of this.vanished) {
       if (now < dueMs) break;
-      this.vanished.delete(attachment);
-      if (this.parts.chat.sessions.get(session)?.attachment !== attachment) continue;
-      this.parts.propose([encodeEntry({ type: 'detach', session, attachment })]);
+      this.vanished.delete(assignment);
+      if (this.parts.chat.sessions.get(session)?.assignment !== assignment) continue;
+      this.parts.propose([encodeEntry({ type: 'unassign', session, assignment })]);
     }
   }
 

@@ -8,7 +8,7 @@ import type { ServerParts } from './parts';
 
 const LOOK_MS = 100;
 /** The most ends that are proposed at a time. The others wait for the next look. */
-const MOST_AT_ONCE = 256;
+const MAX_AT_ONCE = 256;
 
 export class Leases {
   /** When the end of each is proposed. A renewal makes a new claim object. So does any other change, which only makes a lease longer. */
@@ -26,7 +26,7 @@ export class Leases {
     for (const { name: lock, claims } of locks.values()) {
       for (const claim of claims.filter(({ leaseMs }) => leaseMs > 0)) {
         const dueMs = this.dueMs.get(claim) ?? nowMs + claim.leaseMs;
-        const isOver = nowMs >= dueMs && entries.length < MOST_AT_ONCE;
+        const isOver = nowMs >= dueMs && entries.length < MAX_AT_ONCE;
         this.dueMs.set(claim, isOver ? nowMs + options.limits.server.retryMs : dueMs);
         if (isOver)
           entries.push(

@@ -38,7 +38,7 @@ export interface ServerLimits extends RateLimits, PendingLimits {
    */
   readonly restorePauseEvents: number;
   /** Bytes of a file that a peer gets at once, half of it while people post. Each piece takes a round trip. */
-  readonly pieceBytes: number;
+  readonly transferChunkBytes: number;
   /** A command that is not committed after this long is proposed again, milliseconds. */
   readonly retryMs: number;
   /** Events in one page of a `read` or `history` answer. */
@@ -48,7 +48,7 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   /** How often a server looks whether the log is right about who is here, milliseconds. Much shorter than `offlineAfterMs`. */
   readonly touchMs: number;
   /** How long a client may be gone before its session is marked offline, milliseconds. */
-  readonly detachGraceMs: number;
+  readonly unassignGraceMs: number;
   /** How long there may be no majority before clients are told, milliseconds. */
   readonly noMajorityAfterMs: number;
   /** A server that is more rounds than this behind the cluster takes no clients. */

@@ -30,7 +30,7 @@ interface WrongClock {
 
 export class LogClock {
   private time = 0;
-  private steady = 0;
+  private monotonicTime = 0;
   /** When `time` and `steady` were last set. This and all times below are on the monotonic clock. */
   private atMs = 0;
   private compareDueMs = 0;
@@ -69,7 +69,7 @@ export class LogClock {
   /** The time for a batch that is made now. */
   get now(): LogTime {
     const passedMs = this.nowMs - this.atMs;
-    return { time: Math.floor(this.time + passedMs), steady: Math.floor(this.steady + passedMs) };
+    return { time: Math.floor(this.time + passedMs), monotonicTime: Math.floor(this.monotonicTime + passedMs) };
   }
 
   /** How far this server's clock is ahead of most others, milliseconds; negative: behind; 0: it is right. */
@@ -87,13 +87,13 @@ export class LogClock {
   }
 
   /** A batch was applied. Followers adopt its times; the leader made them, unless an earlier leader did. */
-  onApplied({ time, steady }: LogTime): void {
+  onApplied({ time, monotonicTime }: LogTime): void {
     // The log's steady clock would stand still until this one has caught up.
-    if (this.leads) this.steady += Math.max(0, steady - this.now.steady);
+    if (this.leads) this.monotonicTime += Math.max(0, monotonicTime - this.now.monotonicTime);
     if (this.leads) return;
     this.isFromLog = true;
     this.time = time;
-    this.steady = steady;
+    this.monotonicTime = monotonicTime;
     this.atMs = this.nowMs;
   }
 
@@ -131,7 +131,7 @@ export class LogClock {
     const time = median([...clocks.values()], expected);
     const isNew = this.time === 0;
     const jumpMs = !isNew && Math.abs(time - expected) >= JUMP_MS ? time - expected : 0;
-    this.steady = isNew ? time : this.steady + time - this.time - jumpMs;
+    this.monotonicTime = isNew ? time : this.monotonicTime + time - this.time - jumpMs;
     this.time = time;
     this.atMs = nowMs;
     this.countDowntime(jumpMs);
@@ -156,7 +156,7 @@ export class LogClock {
     this.downtimeMs = Math.max(0, this.isFromLog ? jumpMs : this.downtimeMs + Math.min(0, jumpMs));
     this.isFromLog = false;
     if (!this.leads || this.downtimeMs === 0 || this.nowMs - this.leadsSinceMs < CONFIRM_MS) return;
-    this.steady += this.downtimeMs;
+    this.monotonicTime += this.downtimeMs;
     this.downtimeMs = 0;
     this.downtimeAddedAtMs = this.nowMs;
   }

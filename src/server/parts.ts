@@ -12,12 +12,12 @@ import type { PaxosLimits } from '../paxos/options';
 import type { ReplicaView } from '../paxos/replica';
 import type { ServerMessage } from '../protocol/wire/client';
 import type { Addressee, ServerFrame } from '../protocol/wire/frames';
-import type { Declined, RestoreMessage, ServerStatus, StateDigest, Typing, Unborn } from '../protocol/wire/peer';
+import type { Declined, RestoreMessage, ServerStatus, StateDigest, Typing, NoLogId } from '../protocol/wire/peer';
 import type { Snapshot } from '../store/data-folder/snapshot-file';
 import type { History } from '../store/history/history';
 import type { FileTask } from '../store/journal/work';
 import type { IndexTask } from '../store/search/tasks';
-import type { AttachedClients } from './clients/assigned';
+import type { AssignedClients } from './clients/assigned';
 import type { Pending } from './clients/pending';
 import type { QuestionQueue } from './clients/query-queue';
 import type { RateLimiter } from './clients/rate-limiter';
@@ -59,7 +59,7 @@ export interface ServerParts {
   history: History;
   readonly files: FileWork;
   readonly questions: QuestionQueue;
-  readonly clients: AttachedClients;
+  readonly clients: AssignedClients;
   readonly pending: Pending;
   readonly rateLimiter: RateLimiter;
   readonly counters: Counters;
@@ -99,7 +99,7 @@ export type ServerEffect =
   | { readonly type: 'index'; readonly id: number; readonly task: IndexTask }
   /** Call `Storage.raiseFormat`. */
   | { readonly type: 'raiseFormat' }
-  | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | Unborn | Typing }
+  | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | NoLogId | Typing }
   | { readonly type: 'ask'; readonly to: number; readonly message: Question | RestoreMessage }
   | {
       readonly type: 'reply';

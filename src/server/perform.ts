@@ -132,9 +132,9 @@ export class Performer {
   }
 
   private toBalancer(frame: ServerFrame, named: number | undefined): void {
-    const isDetach = frame.type === 'detach';
-    const only = isDetach ? balancerOf(frame.attachment) : named;
-    const route = encodeServer(isDetach ? { ...frame, attachment: onWire(frame.attachment) } : frame);
+    const isUnassign = frame.type === 'unassign';
+    const only = isUnassign ? balancerOf(frame.assignment) : named;
+    const route = encodeServer(isUnassign ? { ...frame, assignment: onWire(frame.assignment) } : frame);
     for (const at of this.options.sockets.balancers.keys()) {
       if (only === undefined || only === at) pushTo(this.toBalancers, at, [route, NO_PAYLOAD]);
     }
@@ -151,7 +151,7 @@ export class Performer {
 
   private encode(message: PeerEnvelope['message'], question: number): Uint8Array {
     const { id: from, core, peerCodec } = this.options;
-    const envelope = { from, birth: core.birth, question, wallMs: core.logClock.wallMs, message, tip: core.tip };
+    const envelope = { from, logId: core.logId, question, wallMs: core.logClock.wallMs, message, tip: core.tip };
     return peerCodec.encodePeer(envelope, core.members.version);
   }
 
@@ -183,8 +183,8 @@ export class Performer {
 
 function addresseesAt(balancer: number, all: readonly Addressee[]): readonly Addressee[] {
   return all
-    .filter(({ attachment }) => balancerOf(attachment) === balancer)
-    .map(({ attachment, number }) => ({ attachment: onWire(attachment), number }));
+    .filter(({ assignment }) => balancerOf(assignment) === balancer)
+    .map(({ assignment, number }) => ({ assignment: onWire(assignment), number }));
 }
 
 function kindOf(to: number, { type }: PeerEnvelope['message']): string {

@@ -11,7 +11,7 @@ import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
 import { senderGeneration } from '../paxos/members';
 import type { RefusalReason } from '../protocol/transport/security';
-import type { Closable, Dealer, Frames, LinkState, Requester, Transport } from '../protocol/transport/transport';
+import type { Closable, Dealer, Frames, ConnectionState, Requester, Transport } from '../protocol/transport/transport';
 import { unbundled } from '../protocol/wire/bundles';
 import { createClientCodec } from '../protocol/wire/client';
 import { decodeToServer } from '../protocol/wire/frames';
@@ -20,7 +20,7 @@ import { loadStored, type StoredServer } from '../store/data-folder/stored';
 import { HistoryError } from '../store/history/bytes';
 import { type Storage, StorageError } from '../store/journal/storage';
 import type { SearchIndex } from '../store/search/tasks';
-import { attachmentOf } from './clients/assigned';
+import { assignmentOf } from './clients/assigned';
 import { ServerCore } from './core';
 import { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
@@ -218,12 +218,12 @@ class ServerProcess implements RunningServer {
   private subscribe(peer: ServerConfig): Closable {
     const onMessage = (payload: Uint8Array) => this.onPublished(peer.id, payload);
     this.unreached.set(`server ${peer.id}`, peer.pub);
-    const onLink = (state: LinkState, refused?: RefusalReason) => {
+    const onConnectionChange = (state: ConnectionState, refused?: RefusalReason) => {
       this.questions.forget(peer.id);
       if (state === 'up') this.unreached.delete(`server ${peer.id}`);
-      if (this.core && !refused) this.perform(this.core.onLink(peer.id, state));
+      if (this.core && !refused) this.perform(this.core.onConnectionChange(peer.id, state));
     };
-    return this.options.transport.connectSubscriber(peer.pub, onMessage, onLink);
+    return this.options.transport.connectSubscriber(peer.pub, onMessage, onConnectionChange);
   }
 
   private disconnect(peer: number): void {
@@ -232,7 +232,7 @@ class ServerProcess implements RunningServer {
       sockets.delete(peer);
     }
     this.unreached.delete(`server ${peer}`);
-    if (this.core) this.perform(this.core.onLink(peer, 'down'));
+    if (this.core) this.perform(this.core.onConnectionChange(peer, 'down'));
   }
 
   /** Helps people to find a wrong address when they start a cluster for the first time. */
@@ -286,7 +286,7 @@ class ServerProcess implements RunningServer {
     if (question !== undefined) this.toCore(envelope, question);
   }
 
-  private toCore({ from, birth, wallMs, message, tip }: PeerEnvelope, question?: number): void {
+  private toCore({ from, logId, wallMs, message, tip }: PeerEnvelope, question?: number): void {
     if (!this.core || this.ended || isOfTools(message)) return;
     const servers = this.options.config.founders;
     if ('vector' in message && message.vector.length !== servers.length && senderGeneration(message) === 0) {
@@ -296,7 +296,7 @@ class ServerProcess implements RunningServer {
       return this.onBadInput(`server ${from}`, why);
     }
     this.core.logClock.onHeard(from, wallMs);
-    this.perform(this.core.onPeer(from, birth, message, question, tip));
+    this.perform(this.core.onPeer(from, logId, message, question, tip));
     // A follower at rest is awake now anyway. So its own timer only rings if a heartbeat is missing.
     if (message.type === 'Heartbeat' && this.core.isResting && !this.ended) this.alarm?.ring();
   }
@@ -307,8 +307,8 @@ class ServerProcess implements RunningServer {
     if (this.core && asked.type === 'RescueRequest') this.perform(this.core.proposeRescue(asked.rescue));
     const message = this.core && this.tools.answer(asked, this.core);
     if (!this.core || !message) return NO_ANSWER;
-    const { birth, logClock } = this.core;
-    return this.peerCodec.encodePeer({ from: this.self.id, birth, question, wallMs: logClock.wallMs, message });
+    const { logId, logClock } = this.core;
+    return this.peerCodec.encodePeer({ from: this.self.id, logId, question, wallMs: logClock.wallMs, message });
   }
 
   /** Nothing is queued while there is no connection: a balancer may stay away for days. `onBalancerBack` makes up for it. */
@@ -316,7 +316,7 @@ class ServerProcess implements RunningServer {
     const { config, transport } = this.options;
     const name = balancerName(id, config.balancers.length);
     let isUp = false;
-    const onLink = (state: LinkState) => {
+    const onConnectionChange = (state: ConnectionState) => {
       isUp = state === 'up';
       if (!isUp || !this.core) return;
       this.unreached.delete(name);
@@ -325,7 +325,7 @@ class ServerProcess implements RunningServer {
     const onFrames = (all: Frames) =>
       this.perform(unbundled(all).flatMap((frames) => this.onBalancer(at, name, frames)));
     this.unreached.set(name, address);
-    const dealer = transport.connectDealer(address, onFrames, onLink);
+    const dealer = transport.connectDealer(address, onFrames, onConnectionChange);
     return { send: (frames) => isUp && dealer.send(frames), close: () => dealer.close() };
   }
 
@@ -337,7 +337,7 @@ class ServerProcess implements RunningServer {
     if (frame.type !== 'data') return this.core.onBalancer(frame, at);
     const request = this.clientCodec.decodeRequest(payload);
     if ('bad' in request) this.onBadInput('a client', request.bad);
-    return this.core.onClient(attachmentOf(at, frame.attachment), request);
+    return this.core.onClient(assignmentOf(at, frame.assignment), request);
   }
 
   /** Drops bad input. Logs it at most once a second, with a count. */

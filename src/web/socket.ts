@@ -3,7 +3,7 @@
 import { randomBytes } from '#crypto';
 import type { Greeting } from '../gateway/http/web-connection';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
-import type { ClientTransport, Dealer, Frames, OnLink } from '../protocol/transport/transport';
+import type { ClientTransport, Dealer, Frames, OnConnectionChange } from '../protocol/transport/transport';
 import { Heartbeat } from './heartbeat';
 
 const FIRST_PAUSE_MS = 200;
@@ -39,7 +39,7 @@ export class GatewaySocket implements ClientTransport {
   );
   private cancelReconnect = () => {};
   private onMessage: (frames: Frames) => unknown = () => {};
-  private onLink: OnLink = () => {};
+  private onConnectionChange: OnConnectionChange = () => {};
 
   constructor(private readonly news?: SocketNews) {
     this.connect();
@@ -52,10 +52,10 @@ export class GatewaySocket implements ClientTransport {
   }
 
   /** For one client. */
-  connectDealer(_: string, onMessage: (frames: Frames) => unknown, onLink: OnLink): Dealer {
+  connectDealer(_: string, onMessage: (frames: Frames) => unknown, onConnectionChange: OnConnectionChange): Dealer {
     this.onMessage = onMessage;
-    this.onLink = onLink;
-    queueMicrotask(() => onLink(this.greeting ? 'up' : 'down'));
+    this.onConnectionChange = onConnectionChange;
+    queueMicrotask(() => onConnectionChange(this.greeting ? 'up' : 'down'));
     return {
       send: (frames) => {
         if (this.greeting) this.socket?.send(frames.map(toBase64).join(' '));
@@ -68,7 +68,7 @@ export class GatewaySocket implements ClientTransport {
   close(): void {
     removeEventListener('online', this.connect);
     for (const type of RETURNS) removeEventListener(type, this.onActivity);
-    this.onLink = () => {};
+    this.onConnectionChange = () => {};
     this.disconnect();
   }
 
@@ -100,7 +100,7 @@ export class GatewaySocket implements ClientTransport {
     if (socket) socket.onopen = socket.onmessage = socket.onclose = null;
     socket?.close();
     this.greeting = undefined;
-    if (greeting) this.onLink('down');
+    if (greeting) this.onConnectionChange('down');
   }
 
   private onLine(line: string): void {
@@ -114,10 +114,10 @@ export class GatewaySocket implements ClientTransport {
     if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));
     const greeting: Greeting = JSON.parse(line);
     // The gateway greets again when it has gone to another balancer.
-    if (this.greeting) this.onLink('down');
+    if (this.greeting) this.onConnectionChange('down');
     this.greeting = greeting;
     this.pauseMs = FIRST_PAUSE_MS;
-    this.onLink('up');
+    this.onConnectionChange('up');
     this.news?.onGreeting(greeting);
   }
 

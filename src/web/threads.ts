@@ -36,7 +36,7 @@ export class Threads {
         if (!found.has(target)) found.set(target, answeredBy(room, { target }));
     }
     const lines = [...found.values()].filter((one) => one !== undefined).sort((a, b) => a.index - b.index);
-    this.show(atMost(lines, false));
+    this.show(capped(lines, false));
     const id = `thread ${line.position}`;
     this.asked = lines.length < found.size ? { id, meanwhile: [] } : undefined;
     const question = ask({ type: 'thread', room: room.name, index: line.index }, id);
@@ -73,12 +73,12 @@ function after(thread: Thread, event: Later): Thread {
     event.type === 'message' &&
     lines.some((line) => line.index === event.target && isInSameRoom(line, event)) &&
     !lines.some((line) => line.index === event.index);
-  if (isAnswer) return atMost([...lines, event], thread.more);
+  if (isAnswer) return capped([...lines, event], thread.more);
   return lines === thread.lines ? thread : { lines, more: thread.more };
 }
 
 /** Keeps the first line and the latest ones. */
-function atMost(lines: readonly MessageEvent[], more: boolean): Thread {
+function capped(lines: readonly MessageEvent[], more: boolean): Thread {
   const dropped = lines.length - MAX_THREAD_LINES;
   return dropped > 0 ? { lines: lines.toSpliced(1, dropped), more: true } : { lines, more };
 }

@@ -32,13 +32,13 @@ beforeAll(async () => {
   cluster = await LocalCluster.start(3, noLoss, undefined, { snapshotBytes: 65_536 });
   client = cluster.client('alice', () => {});
   client.post({ type: 'join', room: 'lobby' });
-  // A large round that follows an almost full volume makes that volume twice as large.
+  // A large round that follows an almost full segment makes that segment twice as large.
   await post(20);
   await post(60);
 });
 afterAll(() => Promise.all([cluster.stop(), transport.close()]));
 
-/** About twenty lines fill a volume. */
+/** About twenty lines fill a segment. */
 async function post(count: number): Promise<void> {
   for (let left = count; left > 0; left -= 1) {
     posted.push(`${posted.length} ${'x'.repeat(3000)}`);
@@ -73,20 +73,20 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
 
 const textsIn = async (folder: string) => (await linesIn(folder)).map(({ text }) => text);
 
-test('a later backup gets only volumes that are new or damaged, and keeps nothing that it does not need', async () => {
+test('a later backup gets only segments that are new or damaged, and keeps nothing that it does not need', async () => {
   const folder = newFolder();
-  const [first, ...others] = (await copy(folder)).snapshot.volumes.map(({ name }) => name);
+  const [first, ...others] = (await copy(folder)).snapshot.segments.map(({ name }) => name);
   expect(await textsIn(folder)).toEqual(posted);
   damage(folder, first);
   await post(40);
   const asked: string[] = [];
   const { snapshot } = await copy(folder, (message, pass) => {
-    if (message.type === 'FetchPiece') asked.push(message.name);
+    if (message.type === 'FetchChunk') asked.push(message.name);
     return pass();
   });
   expect([first, ...others].filter((name) => asked.includes(name as string))).toEqual([first]);
   expect(await textsIn(folder)).toEqual(posted);
-  expect(readdirSync(path.join(folder, 'history'))).toHaveLength(snapshot.volumes.length);
+  expect(readdirSync(path.join(folder, 'history'))).toHaveLength(snapshot.segments.length);
   expect(readdirSync(path.join(folder, 'snapshots'))).toHaveLength(1);
 });
 
@@ -107,7 +107,7 @@ test('a backup that is interrupted sooner or later leaves the earlier one', asyn
 test.each<[string, (answer: Message) => Message | undefined]>([
   ['dies', (answer) => (answer.type === 'Values' ? undefined : answer)],
   ['has cut off its log', (answer) => (answer.type === 'Values' ? { ...answer, values: [], first: 1e9 } : answer)],
-  ['lacks a file', (answer) => (answer.type === 'FilePiece' ? { ...answer, bytes: Buffer.of(), waitMs: 0 } : answer)],
+  ['lacks a file', (answer) => (answer.type === 'FileChunk' ? { ...answer, bytes: Buffer.of(), waitMs: 0 } : answer)],
   ['has a damaged file', (answer) => ('bytes' in answer ? { ...answer, bytes: answer.bytes.toReversed() } : answer)],
   [
     'has another digest',
@@ -137,7 +137,7 @@ test('servers that get nothing committed may be behind: their backup needs --wit
 test('a backup does not replace that of another cluster, or one that has more, or other files', async () => {
   await expect(copy(await backupOf(World.withTwo()))).rejects.toThrow('is of another cluster');
   const ahead = new World();
-  ahead.state.birth = (await copy(newFolder())).snapshot.chat.birth;
+  ahead.state.logId = (await copy(newFolder())).snapshot.chat.logId;
   ahead.round = 1e9;
   await expect(copy(await backupOf(ahead))).rejects.toThrow('has more than the cluster');
   const folder = newFolder();

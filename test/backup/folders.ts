@@ -14,7 +14,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 export const newFolder = () => mkdtempSync(path.join(root, 'folder-'));
 export const load = (folder: string) => withBackup(folder, 'read', (backup) => backup.load());
 
-/** A backup with a volume for each few runs. */
+/** A backup with a segment for each few runs. */
 export function backupOf({ state, runs, round }: World): Promise<string> {
   return withBackup(newFolder(), 'write', async (backup) => {
     const history = new History([], 0);

@@ -40,10 +40,10 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   expect(await examine(storage)).toMatchObject({ problems: [], lost: [] });
   await storage.close();
   expect(log).toMatchObject({ first: world.round, accepted: [], state: { committed: world.round } });
-  expect(snapshot?.chat.birth).not.toBe(world.state.birth);
+  expect(snapshot?.chat.logId).not.toBe(world.state.logId);
   expect([world.state.cluster.used, snapshot?.chat.cluster.used]).toEqual([[9], []]);
   expect(snapshot?.chat.sessions.size).toBe(0);
-  expect(snapshot?.volumes).toEqual((await load(backup)).volumes);
+  expect(snapshot?.segments).toEqual((await load(backup)).segments);
   // The devices were last used when their sessions ended, and the lines of these count for their people.
   for (const who of [ALICE, BOB]) world.does(who, { type: 'close' });
   for (const list of ['people', 'roomsByKey'] as const) {
@@ -63,13 +63,13 @@ test('a restore ends all links and codes, but no password', async () => {
     { type: 'add-password', name: '', code: code('password') },
   );
   const { chat } = await restore(await backupOf(world));
-  const works = ['device', 'eve', 'carol', 'password'].filter((one) => chat.invitedBy(code(one), chat.steady));
+  const works = ['device', 'eve', 'carol', 'password'].filter((one) => chat.invitedBy(code(one), chat.monotonicTime));
   expect([works, chat.linksOf(keyFor(ALICE))]).toEqual([['password'], []]);
 });
 
 /** Alice opens a new session in a restored chat, at the time of the backup. */
 function worldOf({ chat, round }: Snapshot): World {
-  chat.birth += id(1);
+  chat.logId += id(1);
   const world = Object.assign(new World(), { state: chat, round, timeMs: chat.time });
   world.open(id(5), 'alice', { key: keyFor(ALICE) });
   return world;
@@ -91,25 +91,25 @@ test('fencing numbers continue above the number that the operator gives, whateve
   const backup = await backupOf(talked());
   const [plain, raised] = [await restore(backup), await restore(backup, newFolder(), 4, 5e12)];
   // Hosts that were given different numbers must not form one cluster.
-  expect(raised.chat.birth).not.toBe(plain.chat.birth);
+  expect(raised.chat.logId).not.toBe(plain.chat.logId);
   const later = worldOf(raised);
   later.does(id(5), lock('staging'));
   expect(later.state.table(Locks).byName.get('staging')?.claims[0]?.fence).toBeGreaterThan(5e12);
 });
 
-test('hosts get the same files from the same backup, and another birth from another one', async () => {
+test('hosts get the same files from the same backup, and another log ID from another one', async () => {
   const world = talked();
   const backup = await backupOf(world);
   const { file, chat } = await restore(backup);
   expect((await restore(backup, newFolder(), 5)).file).toEqual(file);
   world.say(BOB, 'lobby', 'later');
-  expect((await restore(await backupOf(world))).chat.birth).not.toBe(chat.birth);
+  expect((await restore(await backupOf(world))).chat.logId).not.toBe(chat.logId);
 });
 
 test('any damaged file of a backup is noticed before anything is written', async () => {
   const [backup, folder] = [await backupOf(talked()), newFolder()];
-  const { file, volumes } = await load(backup);
-  for (const { name } of [{ name: 'backup.json' }, file, ...volumes]) {
+  const { file, segments } = await load(backup);
+  for (const { name } of [{ name: 'backup.json' }, file, ...segments]) {
     damage(backup, name);
     await expect(restore(backup, folder)).rejects.toMatchObject({ status: 65, message: expect.stringContaining(name) });
     // This undoes it.
@@ -139,7 +139,7 @@ test('a restore replaces a folder only until a log has begun in it', async () =>
   const storage = await openStorage(folder, identityOf(4));
   await expect(restore(backup, folder)).rejects.toThrow('stop its server');
   await storage.load();
-  await storage.write([{ accepted: [{ round, ballot: { counter: 0, server: 0 }, value: Buffer.from('birth') }] }]);
+  await storage.write([{ accepted: [{ round, ballot: { counter: 0, server: 0 }, value: Buffer.from('log-id') }] }]);
   await storage.close();
   await expect(restore(backup, folder)).rejects.toThrow('is not empty');
   await expect(restore(folder)).rejects.toThrow('make one of it with synod backup FOLDER --id');

@@ -3,7 +3,7 @@ import { withBackup } from '../../src/backup/folder';
 import { copyStopped } from '../../src/backup/stopped';
 import { snapshotChunks } from '../../src/store/data-folder/snapshot-file';
 import { History } from '../../src/store/history/history';
-import { type Events, writeVolume } from '../../src/store/history/segment';
+import { type Events, writeSegment } from '../../src/store/history/segment';
 import { finish } from '../../src/store/journal/work';
 import { BALLOT, played, roundsOf, STATE } from '../server/rounds';
 import { storageOn } from '../server/storage';
@@ -18,9 +18,9 @@ async function stopped() {
   const history = new History([], 0);
   for (const round of [10, 20]) {
     const { chat, runs } = played(rounds.slice(0, round));
-    history.append(runs.filter(({ position }) => position > (history.volumes.at(-1)?.through ?? 0)));
-    history.onKept(await finish(writeVolume(history.takeVolume() as Events), storage));
-    const head = { round, position: chat.position, size: 0, volumes: [...history.volumes] };
+    history.append(runs.filter(({ position }) => position > (history.segments.at(-1)?.through ?? 0)));
+    history.onKept(await finish(writeSegment(history.takeSegment() as Events), storage));
+    const head = { round, position: chat.position, size: 0, segments: [...history.segments] };
     await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
   }
   const accepted = rounds
@@ -59,7 +59,7 @@ test('a backup with lines that the cluster has lost is not replaced, though the 
   const folder = newFolder();
   const { chat: earlier } = await copy(folder);
   const { chat } = played(rounds.slice(0, 20));
-  chat.beginEpoch('put back');
+  chat.beginEpoch('rolled back');
   chat.position = earlier.position + 10;
-  await expect(withBackup(folder, 'write', (backup) => backup.protect(chat, 99))).rejects.toThrow('was put back');
+  await expect(withBackup(folder, 'write', (backup) => backup.protect(chat, 99))).rejects.toThrow('was rolled back');
 });

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import type { BalancerEffect } from '../../src/balancer/effects';
 import type { PeerKey } from '../../src/protocol/transport/transport';
-import type { Attachment } from '../../src/protocol/wire/frames';
+import type { Assignment } from '../../src/protocol/wire/frames';
 import { type FakeClient, type FakeServer, NOTHING, World } from './world';
 
 const SERVERS = 3;
@@ -17,7 +17,7 @@ const STEPS = {
   join: (world: World, pick: number) => void world.join(`client ${world.clients.size}`, pick % (SERVERS + 2)),
   hello: onClient((world, client) => world.hello(client, { previous: client.server })),
   bye: onClient((world, client) => {
-    world.fromClient(client, { type: 'bye', attachment: client.attachment });
+    world.fromClient(client, { type: 'bye', assignment: client.assignment });
     Object.assign(client, { runs: false, connected: false });
   }),
   killClient: onClient((world, client) => world.killClient(client)),
@@ -31,16 +31,16 @@ const STEPS = {
     );
     if (client) resume(world, client);
   },
-  send: onClient((world, client) => world.fromClient(client, { type: 'data', attachment: client.attachment })),
+  send: onClient((world, client) => world.fromClient(client, { type: 'data', assignment: client.assignment })),
   deliver: onServer((world, server) => {
-    const to = [...server.attached].map((attachment) => ({ attachment, number: 1 }));
+    const to = [...server.assigned].map((assignment) => ({ assignment, number: 1 }));
     world.fromServer(server, { type: 'data', to }, NOTHING);
   }),
-  detach: onServer((world, server, pick) => {
-    const attachment = pickOne([...server.attached], pick);
-    if (attachment === undefined) return;
-    server.attached.delete(attachment);
-    world.fromServer(server, { type: 'detach', attachment });
+  unassign: onServer((world, server, pick) => {
+    const assignment = pickOne([...server.assigned], pick);
+    if (assignment === undefined) return;
+    server.assigned.delete(assignment);
+    world.fromServer(server, { type: 'unassign', assignment });
   }),
   /** This may happen while another server has the id. Then one of the two is refused in the end. */
   startServer: (world: World, pick: number) => void world.startServer((pick % SERVERS) + 1),
@@ -140,61 +140,61 @@ function settle(world: World): void {
   }
 }
 
-/** The numbers of all attachments so far. */
+/** The numbers of all assignments so far. */
 function givenNumbers(effects: readonly BalancerEffect[]): readonly number[] {
   return effects.flatMap((effect) =>
-    effect.type === 'toServer' && effect.frame.type === 'attach' ? [effect.frame.attachment] : [],
+    effect.type === 'toServer' && effect.frame.type === 'assign' ? [effect.frame.assignment] : [],
   );
 }
 
 /**
- * Each registered server has the attachments that the balancer thinks it has, and no client has two.
- * @returns the attachment of each client, according to the balancer
+ * Each registered server has the assignments that the balancer thinks it has, and no client has two.
+ * @returns the assignment of each client, according to the balancer
  */
-function checkServers(world: World): ReadonlyMap<PeerKey, Attachment> {
+function checkServers(world: World): ReadonlyMap<PeerKey, Assignment> {
   const numbers = givenNumbers(world.effects);
-  const byPeer = new Map<PeerKey, Attachment>();
+  const byPeer = new Map<PeerKey, Assignment>();
   for (const server of world.servers) {
     const held = world.held(server, numbers);
     if (!held) continue;
-    for (const [attachment, peer] of held) {
+    for (const [assignment, peer] of held) {
       expect(byPeer.has(peer)).toBe(false);
-      byPeer.set(peer, attachment);
+      byPeer.set(peer, assignment);
     }
-    if (server.runs) expect([...server.attached].sort()).toEqual([...held.keys()].sort());
+    if (server.runs) expect([...server.assigned].sort()).toEqual([...held.keys()].sort());
   }
   return byPeer;
 }
 
 /**
- * A client with an attachment has been told its number, because it could not understand messages under an unknown one.
+ * A client with an assignment has been told its number, because it could not understand messages under an unknown one.
  */
 function checkClients(world: World): void {
   const byPeer = checkServers(world);
-  for (const { runs, peer, attachment } of clientsOf(world)) {
+  for (const { runs, peer, assignment } of clientsOf(world)) {
     const given = byPeer.get(peer);
-    if (runs && given !== undefined) expect(attachment).toBe(given);
+    if (runs && given !== undefined) expect(assignment).toBe(given);
   }
 }
 
 const step = fc.constantFrom(...(Object.keys(STEPS) as Step['what'][]), 'join' as const, 'join' as const);
 const steps = fc.array(fc.record({ what: step, pick: fc.nat(999) }), { maxLength: 60 });
 
-test('servers, clients and the balancer always agree on who is attached where', () => {
+test('servers, clients and the balancer always agree on who is assigned where', () => {
   fc.assert(
     fc.property(steps, (taken) => void run(taken, checkClients)),
     { numRuns: 150 },
   );
 });
 
-test('each attachment has a new number, and the server learns it before the client', () => {
+test('each assignment has a new number, and the server learns it before the client', () => {
   const check = ({ effects }: World) => {
     const numbers = givenNumbers(effects);
     expect(new Set(numbers).size).toBe(numbers.length);
     effects.forEach((effect, index) => {
-      if (effect.type !== 'toServer' || effect.frame.type !== 'attach') return;
-      const { attachment } = effect.frame;
-      expect(effects[index + 1]).toMatchObject({ type: 'toClient', frame: { type: 'attached', attachment } });
+      if (effect.type !== 'toServer' || effect.frame.type !== 'assign') return;
+      const { assignment } = effect.frame;
+      expect(effects[index + 1]).toMatchObject({ type: 'toClient', frame: { type: 'assigned', assignment } });
     });
   };
   fc.assert(
@@ -209,7 +209,7 @@ test('in the end every living client is served, and nobody else is remembered', 
     const living = clientsOf(world).filter(({ runs }) => runs);
     const byPeer = checkServers(world);
     expect(world.info()).toMatchObject({ phase: 'serving', connected: [1, 2, 3], clients: living.length });
-    expect(living.map(({ peer }) => byPeer.get(peer))).toEqual(living.map(({ attachment }) => attachment));
+    expect(living.map(({ peer }) => byPeer.get(peer))).toEqual(living.map(({ assignment }) => assignment));
     expect(byPeer.size).toBe(living.length);
   };
   fc.assert(

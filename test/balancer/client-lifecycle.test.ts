@@ -8,11 +8,11 @@ const BYTES = Uint8Array.of(1, 2, 3);
 const types = ({ told }: FakeClient) => told.map(({ type }) => type);
 
 describe('when a client leaves', () => {
-  test('its goodbye ends its attachment', () => {
+  test('its goodbye ends its assignment', () => {
     const world = World.open();
     const client = world.join('alice');
-    world.fromClient(client, { type: 'bye', attachment: client.attachment });
-    expect(world.server(1).attached.size).toBe(0);
+    world.fromClient(client, { type: 'bye', assignment: client.assignment });
+    expect(world.server(1).assigned.size).toBe(0);
     expect(world.info().clients).toBe(0);
   });
 
@@ -24,7 +24,7 @@ describe('when a client leaves', () => {
     expect(world.info().clients).toBe(1);
     world.pass(200);
     expect(world.info().clients).toBe(0);
-    expect(world.server(1).attached.size).toBe(0);
+    expect(world.server(1).assigned.size).toBe(0);
     client.runs = true;
     world.ping(client);
     expect(client.told.at(-1)).toEqual({ type: 'unknown' });
@@ -37,9 +37,9 @@ describe('when a client leaves', () => {
     expect(world.info().clients).toBe(9);
     world.tick();
     expect(world.info().clients).toBe(8);
-    expect(world.server(killed.server).attached.size).toBe(2);
+    expect(world.server(killed.server).assigned.size).toBe(2);
     // The others get one message that means nothing to them.
-    expect(others.every((client) => types(client).join() === 'attached,pong')).toBe(true);
+    expect(others.every((client) => types(client).join() === 'assigned,pong')).toBe(true);
     world.effects.length = 0;
     world.tick();
     expect(world.effects).toEqual([]);
@@ -71,7 +71,7 @@ describe('when a client leaves', () => {
     const [first, second, third] = world.joinMany(3) as [FakeClient, FakeClient, FakeClient];
     world.killClient(first);
     second.connected = false;
-    for (const client of [first, second]) world.fromClient(client, { type: 'bye', attachment: 0 });
+    for (const client of [first, second]) world.fromClient(client, { type: 'bye', assignment: 0 });
     for (const expected of [[first.peer, second.peer, third.peer], []]) {
       world.effects.length = 0;
       world.tick();
@@ -90,32 +90,32 @@ describe('when a client leaves', () => {
       world.tick();
     }
     expect(
-      world.balancer.onClient((clients.at(-1) as FakeClient).peer, { type: 'ping', attachment: 1, token: 0 }, BYTES, 0),
+      world.balancer.onClient((clients.at(-1) as FakeClient).peer, { type: 'ping', assignment: 1, token: 0 }, BYTES, 0),
     ).toEqual([expect.objectContaining({ frame: { type: 'unknown' } })]);
   });
 
-  test('and only its server ended the attachment, it has to say hello again', () => {
+  test('and only its server ended the assignment, it has to say hello again', () => {
     const world = World.open();
     const client = world.join('alice');
-    const { attachment } = client;
-    world.fromServer(world.server(2), { type: 'detach', attachment }); // This is not its server.
-    expect(client.attachment).toBe(attachment);
+    const { assignment } = client;
+    world.fromServer(world.server(2), { type: 'unassign', assignment }); // This is not its server.
+    expect(client.assignment).toBe(assignment);
     world.effects.length = 0;
-    world.fromServer(world.server(1), { type: 'detach', attachment });
+    world.fromServer(world.server(1), { type: 'unassign', assignment });
     expect(world.effects).toEqual([{ type: 'toClient', peer: client.peer, frame: { type: 'unknown' } }]);
     world.hello(client);
-    expect(client.attachment).not.toBe(0);
+    expect(client.assignment).not.toBe(0);
     expect(world.info().clients).toBe(1);
   });
 
-  test('and pings for an attachment that has ended, it is told so', () => {
+  test('and pings for an assignment that has ended, it is told so', () => {
     const world = World.open();
     const client = world.join('alice');
-    const { attachment } = client;
+    const { assignment } = client;
     world.ping(client);
     expect(client.told.at(-1)).toEqual({ type: 'pong', token: client.token });
     world.hello(client);
-    world.fromClient(client, { type: 'ping', attachment, token: 0 });
+    world.fromClient(client, { type: 'ping', assignment, token: 0 });
     expect(client.told.at(-1)).toEqual({ type: 'unknown' });
   });
 });
@@ -125,40 +125,40 @@ describe('a client that does not read', () => {
     client.runs = false;
     world.fromServer(
       world.server(client.server),
-      { type: 'data', to: [{ attachment: client.attachment, number: 1 }] },
+      { type: 'data', to: [{ assignment: client.assignment, number: 1 }] },
       BYTES,
     );
   };
   const attempts = (world: World, { peer }: FakeClient) =>
     world.effects.filter((effect) => effect.type === 'toClient' && effect.peer === peer).length;
 
-  test('loses its attachment, and nothing more is queued for it', () => {
+  test('loses its assignment, and nothing more is queued for it', () => {
     const world = World.open();
     const client = world.join('alice');
-    const { attachment } = client;
+    const { assignment } = client;
     stall(world, client);
-    expect(world.server(1).attached.size).toBe(0);
+    expect(world.server(1).assigned.size).toBe(0);
     world.effects.length = 0;
-    world.fromServer(world.server(1), { type: 'data', to: [{ attachment, number: 2 }] }, BYTES);
+    world.fromServer(world.server(1), { type: 'data', to: [{ assignment, number: 2 }] }, BYTES);
     world.ping(client);
     expect(world.effects.map(({ type }) => type)).toEqual(['toServer']); // The server is told again that the client is gone.
     expect(world.info().clients).toBe(1);
   });
 
-  test('gets a new attachment on its server when it can be written to again', () => {
+  test('gets a new assignment on its server when it can be written to again', () => {
     const world = World.open();
     world.join('somebody');
     const client = world.join('alice');
-    const { attachment } = client;
+    const { assignment } = client;
     stall(world, client);
     world.join('in its place');
     world.pass(FIRST_RETRY_MS);
     client.runs = true;
     world.pass(1000);
     expect(client.told.at(-1)?.type).toBe('pong');
-    expect(lastOf(client, 'attached')).toMatchObject({ server: 2, reason: 'lagged' });
-    expect(client.attachment).not.toBe(attachment);
-    expect(world.server(2).attached.has(client.attachment)).toBe(true);
+    expect(lastOf(client, 'assigned')).toMatchObject({ server: 2, reason: 'lagged' });
+    expect(client.assignment).not.toBe(assignment);
+    expect(world.server(2).assigned.has(client.assignment)).toBe(true);
   });
 
   test('gets another server if its own has died', () => {
@@ -168,10 +168,10 @@ describe('a client that does not read', () => {
     world.killServer(1);
     client.runs = true;
     world.pass(1000);
-    expect(lastOf(client, 'attached')).toMatchObject({ server: 2, reason: 'lagged' });
-    // The next attachment does not get the reason of an earlier one.
+    expect(lastOf(client, 'assigned')).toMatchObject({ server: 2, reason: 'lagged' });
+    // The next assignment does not get the reason of an earlier one.
     world.killServer(2);
-    expect(lastOf(client, 'attached')).toMatchObject({ server: 3, reason: 'lost' });
+    expect(lastOf(client, 'assigned')).toMatchObject({ server: 3, reason: 'lost' });
   });
 
   test('gets another server if its own cannot serve', () => {
@@ -192,7 +192,7 @@ describe('a client that does not read', () => {
     world.pass(1000);
     expect(client.server).toBe(1);
     world.hello(client);
-    expect(client.told.at(-1)).toMatchObject({ type: 'attached', server: 1, reason: 'new' });
+    expect(client.told.at(-1)).toMatchObject({ type: 'assigned', server: 1, reason: 'new' });
     world.killServer(1);
     expect(client.server).toBe(2);
     world.startServer(1);
@@ -212,7 +212,7 @@ describe('a client that does not read', () => {
     expect(attempts(world, client)).toBe(0);
     for (let second = 0; second < 60; second += 1) {
       world.pass(1000);
-      world.ping(client); // It has not read what it was told, but it has lost its attachment anyway.
+      world.ping(client); // It has not read what it was told, but it has lost its assignment anyway.
     }
     expect(attempts(world, client)).toBeLessThan(20);
   });
@@ -236,8 +236,8 @@ describe('a client that does not read', () => {
     expect(triedWithin(10 * LAST_RETRY_MS)).toBe(10);
     client.runs = true;
     world.pass(LAST_RETRY_MS);
-    expect(lastOf(client, 'attached')?.reason).toBe('lagged');
-    world.pass(1000); // It pings with the new attachment, so it has read.
+    expect(lastOf(client, 'assigned')?.reason).toBe('lagged');
+    world.pass(1000); // It pings with the new assignment, so it has read.
     stall(world, client);
     expect(triedWithin(1000)).toBe(3);
   });
@@ -276,20 +276,20 @@ describe('a client that does not read', () => {
     stall(world, client);
     client.runs = true;
     world.hello(client);
-    expect(client.told.at(-1)).toMatchObject({ type: 'attached', server: 1, reason: 'lagged' });
-    const { attachment } = client;
+    expect(client.told.at(-1)).toMatchObject({ type: 'assigned', server: 1, reason: 'lagged' });
+    const { assignment } = client;
     world.pass(1000);
-    expect(client.attachment).toBe(attachment);
+    expect(client.assignment).toBe(assignment);
   });
 
   test('is not tried again after it said goodbye', () => {
     const world = World.open();
     const client = world.join('alice');
     stall(world, client);
-    world.fromClient(client, { type: 'bye', attachment: 0 });
+    world.fromClient(client, { type: 'bye', assignment: 0 });
     world.effects.length = 0;
     world.pass(2 * LAST_RETRY_MS);
     expect(world.effects.filter(({ type }) => type === 'toClient')).toEqual([]);
-    expect(world.server(1).attached.size).toBe(0);
+    expect(world.server(1).assigned.size).toBe(0);
   });
 });

@@ -7,7 +7,7 @@ const types = ({ told }: FakeClient) => told.map(({ type }) => type);
 const waits = ({ told }: FakeClient) =>
   told.flatMap((frame) => (frame.type === 'wait' ? [`${frame.reason} ${frame.connected} of ${frame.needed}`] : []));
 
-describe('an attachment', () => {
+describe('an assignment', () => {
   test('spreads thirty clients evenly over three servers', () => {
     const world = World.open();
     world.joinMany(30);
@@ -18,7 +18,7 @@ describe('an attachment', () => {
     const world = World.open();
     const [first, second, third, fourth] = world.joinMany(4);
     expect([first, second, third, fourth].map((client) => client?.server)).toEqual([1, 2, 3, 1]);
-    world.fromClient(third as FakeClient, { type: 'bye', attachment: third?.attachment ?? 0 });
+    world.fromClient(third as FakeClient, { type: 'bye', assignment: third?.assignment ?? 0 });
     expect(world.join('fifth').server).toBe(3);
   });
 
@@ -31,31 +31,31 @@ describe('an attachment', () => {
   test('is announced to the server before the client, with the same number', () => {
     const world = World.open();
     world.effects.length = 0;
-    const { peer, attachment } = world.join('alice');
+    const { peer, assignment } = world.join('alice');
     const fresh = { reason: 'new', unservedMs: 0, cluster: 'test' };
     expect(world.effects).toEqual([
-      { type: 'toServer', peer: world.server(1).peer, frame: { type: 'attach', attachment } },
-      { type: 'toClient', peer, frame: { type: 'attached', attachment, server: 1, ...fresh } },
+      { type: 'toServer', peer: world.server(1).peer, frame: { type: 'assign', assignment } },
+      { type: 'toClient', peer, frame: { type: 'assigned', assignment, server: 1, ...fresh } },
     ]);
   });
 
   test('is replaced by a new one if the client says hello again', () => {
     const world = World.open();
     const client = world.join('alice');
-    const { attachment } = client;
+    const { assignment } = client;
     world.hello(client);
-    expect(client.attachment).not.toBe(attachment);
-    expect(lastOf(world.server(1), 'gone')).toEqual({ type: 'gone', attachment });
-    expect(world.server(1).attached).toEqual(new Set([client.attachment]));
+    expect(client.assignment).not.toBe(assignment);
+    expect(lastOf(world.server(1), 'gone')).toEqual({ type: 'gone', assignment });
+    expect(world.server(1).assigned).toEqual(new Set([client.assignment]));
     expect(world.info().clients).toBe(1);
   });
 
   test('stays on the same server then, even if that one has more clients', () => {
     const world = World.open();
     const [first, second, third, fourth] = world.joinMany(4) as [FakeClient, FakeClient, FakeClient, FakeClient];
-    for (const client of [second, third]) world.fromClient(client, { type: 'bye', attachment: 0 });
+    for (const client of [second, third]) world.fromClient(client, { type: 'bye', assignment: 0 });
     world.hello(fourth, { previous: 1 });
-    expect(fourth.told.at(-1)).toMatchObject({ type: 'attached', server: 1 });
+    expect(fourth.told.at(-1)).toMatchObject({ type: 'assigned', server: 1 });
     expect(first.server).toBe(1);
   });
 
@@ -68,10 +68,10 @@ describe('an attachment', () => {
 
   test('has a number that no earlier balancer process used', () => {
     const world = World.open();
-    const first = world.join('alice').attachment;
+    const first = world.join('alice').assignment;
     world.restartBalancer();
     world.pass(500);
-    expect(Math.abs(world.join('bob').attachment - first)).toBeGreaterThan(1000);
+    expect(Math.abs(world.join('bob').assignment - first)).toBeGreaterThan(1000);
   });
 });
 
@@ -92,17 +92,17 @@ describe('a hello is refused', () => {
     const third = world.join('third');
     expect(third.told).toEqual([{ type: 'refused', reason: 'the cluster is full: 2 clients' }]);
     world.hello(first as FakeClient);
-    expect(first?.told.at(-1)?.type).toBe('attached');
-    world.fromClient(first as FakeClient, { type: 'bye', attachment: 0 });
+    expect(first?.told.at(-1)?.type).toBe('assigned');
+    world.fromClient(first as FakeClient, { type: 'bye', assignment: 0 });
     world.hello(third);
-    expect(third.told.at(-1)?.type).toBe('attached');
+    expect(third.told.at(-1)?.type).toBe('assigned');
   });
 
   test('but not if the client does not know the name of the cluster', () => {
     const world = World.open();
     const client = world.join('alice');
     world.hello(client, { cluster: '' });
-    expect(lastOf(client, 'attached')?.cluster).toBe('test');
+    expect(lastOf(client, 'assigned')?.cluster).toBe('test');
   });
 });
 
@@ -118,7 +118,7 @@ describe('before clients can connect', () => {
     expect(waits(client)).toEqual(['starting 0 of 3', 'starting 1 of 3', 'starting 2 of 3', 'starting 1 of 3']);
     world.startServer(2);
     world.startServer(3);
-    expect(client.told.at(-1)).toMatchObject({ type: 'attached', server: 1, reason: 'new' });
+    expect(client.told.at(-1)).toMatchObject({ type: 'assigned', server: 1, reason: 'new' });
   });
 
   test('a new cluster waits until all servers can serve', () => {

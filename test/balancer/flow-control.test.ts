@@ -13,17 +13,17 @@ const ROOM = LIMITS.clientQueueBytes + PAGE.length + MESSAGE_BYTES;
 /** Its server sends it this many pages, one after the other. */
 function sendPages(world: World, client: FakeClient, count: number): void {
   for (let page = 1; page <= count; page += 1) {
-    const [attachment] = world.servers.flatMap(({ attached }) => [...attached].filter((one) => one === of(client)));
-    if (attachment === undefined) return;
-    const server = world.servers.find(({ attached }) => attached.has(attachment));
-    if (server) world.fromServer(server, { type: 'data', to: [{ attachment, number: page }] }, PAGE);
+    const [assignment] = world.servers.flatMap(({ assigned }) => [...assigned].filter((one) => one === of(client)));
+    if (assignment === undefined) return;
+    const server = world.servers.find(({ assigned }) => assigned.has(assignment));
+    if (server) world.fromServer(server, { type: 'data', to: [{ assignment, number: page }] }, PAGE);
   }
 }
 
-/** Its latest attachment, whether it has read that or not. */
+/** Its latest assignment, whether it has read that or not. */
 function of(client: FakeClient): number {
-  const unread = client.unread?.findLast((frame) => frame.type === 'attached');
-  return unread?.type === 'attached' ? unread.attachment : client.attachment;
+  const unread = client.unread?.findLast((frame) => frame.type === 'assigned');
+  return unread?.type === 'assigned' ? unread.assignment : client.assignment;
 }
 
 function silent(world: World, name: string): FakeClient {
@@ -33,34 +33,34 @@ function silent(world: World, name: string): FakeClient {
 }
 
 const waiting = ({ unread = [], unreadBytes }: FakeClient) => unreadBytes + unread.length * MESSAGE_BYTES;
-const attachedTo = (world: World) => world.servers.reduce((sum, { attached }) => sum + attached.size, 0);
+const assignedTo = (world: World) => world.servers.reduce((sum, { assigned }) => sum + assigned.size, 0);
 
 describe('a client that reads nothing', () => {
-  test('is sent a limited number of bytes, and then loses its attachment', () => {
+  test('is sent a limited number of bytes, and then loses its assignment', () => {
     const world = World.open();
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);
     expect(client.unreadBytes).toBeGreaterThan(LIMITS.clientQueueBytes / 2);
     expect(client.unreadBytes).toBeLessThanOrEqual(ROOM);
-    expect(attachedTo(world)).toBe(0);
+    expect(assignedTo(world)).toBe(0);
     expect(world.info().clients).toBe(1);
   });
 
-  test('gets no attachment, whatever it says', () => {
+  test('gets no assignment, whatever it says', () => {
     const world = World.open();
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);
     for (let round = 0; round < 50; round += 1) {
       world.pass(1000); // It pings.
       world.hello(client);
-      world.fromClient(client, { type: 'ping', attachment: of(client), token: 0 });
-      if (round % 3 === 0) world.fromClient(client, { type: 'bye', attachment: of(client) });
+      world.fromClient(client, { type: 'ping', assignment: of(client), token: 0 });
+      if (round % 3 === 0) world.fromClient(client, { type: 'bye', assignment: of(client) });
       world.hello(client, { previous: 1 });
       world.fromClient(client, { type: 'info-request' });
-      world.fromClient(client, { type: 'data', attachment: of(client) });
+      world.fromClient(client, { type: 'data', assignment: of(client) });
       world.hello(client, { cluster: 'another' });
       sendPages(world, client, 100);
-      expect(attachedTo(world)).toBe(0);
+      expect(assignedTo(world)).toBe(0);
     }
     expect(client.unreadBytes).toBeLessThanOrEqual(ROOM);
     expect(waiting(client)).toBeLessThanOrEqual(ROOM + 100 * MESSAGE_BYTES);
@@ -74,29 +74,29 @@ describe('a client that reads nothing', () => {
     const token = first?.type === 'check' ? first.token : 0;
     expect(token).toBeGreaterThan(0);
     for (const guess of [0, 1, 2 ** 53 - 1, token - 1, token + 1000]) {
-      world.fromClient(client, { type: 'ping', attachment: 0, token: guess });
+      world.fromClient(client, { type: 'ping', assignment: 0, token: guess });
     }
-    expect(attachedTo(world)).toBe(0);
+    expect(assignedTo(world)).toBe(0);
     // The account of another peer is not affected.
     const other = silent(world, 'bob');
     sendPages(world, other, 1000);
-    world.fromClient(other, { type: 'ping', attachment: 0, token });
-    expect(attachedTo(world)).toBe(0);
+    world.fromClient(other, { type: 'ping', assignment: 0, token });
+    expect(assignedTo(world)).toBe(0);
     expect(waiting(other)).toBeLessThanOrEqual(ROOM + 20 * MESSAGE_BYTES);
   });
 
-  test('gets a new attachment once it has read everything', () => {
+  test('gets a new assignment once it has read everything', () => {
     const world = World.open();
     const client = silent(world, 'alice');
-    const before = client.attachment;
+    const before = client.assignment;
     sendPages(world, client, 1000);
     world.pass(20_000);
-    expect(attachedTo(world)).toBe(0);
+    expect(assignedTo(world)).toBe(0);
     world.readAll(client);
-    expect(lastOf(client, 'attached')).toMatchObject({ server: 1, reason: 'lagged' });
-    expect(client.attachment).not.toBe(before);
+    expect(lastOf(client, 'assigned')).toMatchObject({ server: 1, reason: 'lagged' });
+    expect(client.assignment).not.toBe(before);
     sendPages(world, client, 1000);
-    expect(attachedTo(world)).toBe(1);
+    expect(assignedTo(world)).toBe(1);
   });
 
   test('gets none if it has read only a part', () => {
@@ -104,10 +104,10 @@ describe('a client that reads nothing', () => {
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);
     const checks = (client.unread ?? []).flatMap((frame) => (frame.type === 'check' ? [frame.token] : []));
-    for (const token of checks.slice(0, -3)) world.fromClient(client, { type: 'ping', attachment: 0, token });
-    expect(attachedTo(world)).toBe(0);
-    world.fromClient(client, { type: 'ping', attachment: 0, token: checks.at(-1) ?? 0 });
-    expect(attachedTo(world)).toBe(1);
+    for (const token of checks.slice(0, -3)) world.fromClient(client, { type: 'ping', assignment: 0, token });
+    expect(assignedTo(world)).toBe(0);
+    world.fromClient(client, { type: 'ping', assignment: 0, token: checks.at(-1) ?? 0 });
+    expect(assignedTo(world)).toBe(1);
   });
 
   test('is asked again if the first question was lost', () => {
@@ -118,8 +118,8 @@ describe('a client that reads nothing', () => {
     world.pass(10_000);
     expect(client.unread.some(({ type }) => type === 'check')).toBe(true);
     world.readAll(client);
-    expect(client.attachment).not.toBe(0);
-    expect(attachedTo(world)).toBe(1);
+    expect(client.assignment).not.toBe(0);
+    expect(assignedTo(world)).toBe(1);
   });
 
   test('is forgotten when its connection closes, with everything that was queued for it', () => {
@@ -136,7 +136,7 @@ describe('a client that reads nothing', () => {
     for (let other = 0; other < 5; other += 1) sendPages(world, silent(world, `other ${other}`), 1);
     sendPages(world, alone, 16);
     expect(alone.unreadBytes).toBe(16 * PAGE.length);
-    expect(attachedTo(world)).toBe(6);
+    expect(assignedTo(world)).toBe(6);
   });
 });
 
@@ -149,13 +149,13 @@ describe('many clients that read nothing', () => {
     expect(sum).toBeGreaterThan(LIMITS.allQueuesBytes / 2);
     expect(sum).toBeLessThanOrEqual(2 * LIMITS.allQueuesBytes);
     const reader = world.join('reader');
-    const { attachment } = reader;
+    const { assignment } = reader;
     sendPages(world, reader, 1000);
-    expect(reader.attachment).toBe(attachment);
-    expect(attachedTo(world)).toBe(1);
+    expect(reader.assignment).toBe(assignment);
+    expect(assignedTo(world)).toBe(1);
   });
 
-  test('do not cost a client its attachment that has little to read', () => {
+  test('do not cost a client its assignment that has little to read', () => {
     const world = World.open();
     const modest = silent(world, 'modest');
     sendPages(world, modest, 1);
@@ -163,20 +163,20 @@ describe('many clients that read nothing', () => {
     for (const client of greedy) sendPages(world, client, 1000);
     sendPages(world, modest, 1);
     expect(modest.unreadBytes).toBe(2 * PAGE.length);
-    expect(attachedTo(world)).toBe(1);
+    expect(assignedTo(world)).toBe(1);
   });
 });
 
 describe('a client that reads', () => {
-  test('keeps its attachment, however much it gets', () => {
+  test('keeps its assignment, however much it gets', () => {
     const world = World.open();
     const client = world.join('alice');
-    const { attachment } = client;
+    const { assignment } = client;
     for (let round = 0; round < 20; round += 1) {
       sendPages(world, client, 500);
       world.pass(300);
     }
-    expect(client.attachment).toBe(attachment);
+    expect(client.assignment).toBe(assignment);
     expect(client.told.filter(({ type }) => type === 'check').length).toBeGreaterThan(100);
   });
 

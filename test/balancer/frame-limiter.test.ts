@@ -45,7 +45,7 @@ describe('a client that sends too fast', () => {
     const payload = new Uint8Array(9 * frameBytes + 1);
     world.effects.length = 0;
     for (let frame = 0; frame < framesAtOnce; frame += 1) {
-      world.fromClient(client, { type: 'data', attachment: client.attachment }, payload);
+      world.fromClient(client, { type: 'data', assignment: client.assignment }, payload);
     }
     const passed = world.effects.filter(({ type }) => type === 'payloadToServer');
     expect(passed).toHaveLength(Math.floor((framesAtOnce - 1) / 10));
@@ -60,7 +60,7 @@ describe('a client that sends too fast', () => {
     answered(world, client, 10 * DROPS_BEFORE_REST);
     expect(rests()).toBe(10);
     const large = new Uint8Array(3 * DROPS_BEFORE_REST * DROPPED_BYTES);
-    world.fromClient(client, { type: 'data', attachment: client.attachment }, large);
+    world.fromClient(client, { type: 'data', assignment: client.assignment }, large);
     expect(world.effects.at(-1)).toEqual({ type: 'rest', ms: 3 * REST_MS });
     world.fromClient(client, undefined, new Uint8Array(100 * DROPS_BEFORE_REST * DROPPED_BYTES));
     expect(world.effects.at(-1)).toEqual({ type: 'rest', ms: LONGEST_REST_MS });
@@ -88,8 +88,8 @@ describe('a client that sends too fast', () => {
       }
       return effects;
     };
-    const most = framesAtOnce + 2; // What it is told about this, and what is logged.
-    expect(count('one', { type: 'data', attachment: 7 })).toBeLessThanOrEqual(most);
+    const max = framesAtOnce + 2; // What it is told about this, and what is logged.
+    expect(count('one', { type: 'data', assignment: 7 })).toBeLessThanOrEqual(max);
     world.nowMs += 5000;
     expect(count('two', undefined)).toBe(3); // Two log lines, and one message to the client.
     // It reads none of them.

@@ -1,17 +1,17 @@
-/** Messages reach the right clients and servers, unread. Messages for an attachment that has ended reach nobody. */
+/** Messages reach the right clients and servers, unread. Messages for an assignment that has ended reach nobody. */
 import { type FakeClient, World } from './world';
 
 const BYTES = Uint8Array.of(1, 2, 3);
 
 describe('messages', () => {
-  test('go unread to the server of the attachment', () => {
+  test('go unread to the server of the assignment', () => {
     const world = World.open();
     const client = world.join('alice');
     world.effects.length = 0;
-    const { attachment } = client;
-    world.fromClient(client, { type: 'data', attachment }, BYTES);
+    const { assignment } = client;
+    world.fromClient(client, { type: 'data', assignment }, BYTES);
     expect(world.effects).toEqual([
-      { type: 'payloadToServer', peer: world.server(1).peer, attachment, payload: BYTES },
+      { type: 'payloadToServer', peer: world.server(1).peer, assignment, payload: BYTES },
     ]);
     const [effect] = world.effects;
     expect(effect?.type === 'payloadToServer' && effect.payload).toBe(BYTES);
@@ -21,7 +21,7 @@ describe('messages', () => {
     const world = World.open({ servers: 1 });
     const [first, second] = world.joinMany(2) as [FakeClient, FakeClient];
     world.effects.length = 0;
-    const to = [first, second].map(({ attachment }, index) => ({ attachment, number: 7 + index }));
+    const to = [first, second].map(({ assignment }, index) => ({ assignment, number: 7 + index }));
     world.fromServer(world.server(1), { type: 'data', to }, BYTES);
     expect(world.effects).toEqual([
       {
@@ -35,44 +35,44 @@ describe('messages', () => {
     ]);
   });
 
-  test('on an attachment that has ended are dropped, because the client learns of its next one', () => {
+  test('on an assignment that has ended are dropped, because the client learns of its next one', () => {
     const world = World.open();
     const client = world.join('alice');
-    const { attachment } = client;
+    const { assignment } = client;
     world.hello(client);
     world.effects.length = 0;
-    world.fromClient(client, { type: 'data', attachment }, BYTES);
+    world.fromClient(client, { type: 'data', assignment }, BYTES);
     expect(world.effects).toEqual([]);
   });
 
   test('from an unknown client are answered with `unknown`', () => {
     const world = World.open();
     const client = world.join('alice');
-    world.fromClient(client, { type: 'bye', attachment: client.attachment });
-    world.fromClient(client, { type: 'data', attachment: client.attachment }, BYTES);
+    world.fromClient(client, { type: 'bye', assignment: client.assignment });
+    world.fromClient(client, { type: 'data', assignment: client.assignment }, BYTES);
     expect(client.told.at(-1)).toEqual({ type: 'unknown' });
   });
 
-  test('for an attachment that has ended reach nobody, and the server is told', () => {
+  test('for an assignment that has ended reach nobody, and the server is told', () => {
     const world = World.open();
     const client = world.join('alice');
     const [one, two] = [world.server(1), world.server(2)];
-    const { attachment } = client;
+    const { assignment } = client;
     world.effects.length = 0;
-    world.fromServer(two, { type: 'data', to: [{ attachment, number: 1 }] }, BYTES); // A client of another server.
-    world.fromServer(one, { type: 'data', to: [{ attachment: attachment + 9, number: 1 }] }, BYTES);
+    world.fromServer(two, { type: 'data', to: [{ assignment, number: 1 }] }, BYTES); // A client of another server.
+    world.fromServer(one, { type: 'data', to: [{ assignment: assignment + 9, number: 1 }] }, BYTES);
     expect(world.effects).toEqual([
-      { type: 'toServer', peer: two.peer, frame: { type: 'gone', attachment } },
-      { type: 'toServer', peer: one.peer, frame: { type: 'gone', attachment: attachment + 9 } },
+      { type: 'toServer', peer: two.peer, frame: { type: 'gone', assignment } },
+      { type: 'toServer', peer: one.peer, frame: { type: 'gone', assignment: assignment + 9 } },
     ]);
   });
 
   test('from a server that is not registered reach nobody', () => {
     const world = World.open();
-    const { attachment } = world.join('alice');
-    const to = [{ attachment, number: 1 }];
+    const { assignment } = world.join('alice');
+    const to = [{ assignment, number: 1 }];
     expect(world.balancer.onServer('a stranger', { type: 'data', to }, BYTES, 0)).toEqual([]);
     expect(world.balancer.onServer('a stranger', { type: 'leaving', differs: false }, BYTES, 0)).toEqual([]);
-    expect(world.balancer.onServer('a stranger', { type: 'detach', attachment }, BYTES, 0)).toEqual([]);
+    expect(world.balancer.onServer('a stranger', { type: 'unassign', assignment }, BYTES, 0)).toEqual([]);
   });
 });

@@ -11,7 +11,7 @@ import type { Dealer, Frames, Transport } from '../../src/protocol/transport/tra
 import { unbundled } from '../../src/protocol/wire/bundles';
 import {
   type Addressee,
-  type Attachment,
+  type Assignment,
   type ClientFrame,
   decodeToClient,
   decodeToServer,
@@ -29,7 +29,7 @@ const NEVER_MS = 600_000;
 const BEAT_MS = 50;
 const NOTHING = bytes('');
 
-type Attached = Extract<ToClientFrame, { readonly type: 'attached' }>;
+type Assigned = Extract<ToClientFrame, { readonly type: 'assigned' }>;
 
 describe('the balancer on sockets', () => {
   const transports: Transport[] = [];
@@ -55,7 +55,7 @@ describe('the balancer on sockets', () => {
   class RawServer {
     readonly told: ToServerFrame[] = [];
     readonly payloads: string[] = [];
-    readonly attached = new Set<Attachment>();
+    readonly assigned = new Set<Assignment>();
     private readonly dealer: Dealer;
     private readonly timer: NodeJS.Timeout;
     private balancer = '';
@@ -96,18 +96,18 @@ describe('the balancer on sockets', () => {
 
     private beat(): void {
       const { id: server, instance } = this;
-      const state = { serving: true, leads: false, majority: true, established: true, clients: this.attached.size };
+      const state = { serving: true, leads: false, majority: true, established: true, clients: this.assigned.size };
       this.send({ type: 'beat', version: PROTOCOL_VERSION, cluster: config.cluster, server, instance, ...state });
     }
 
     private onFrames([route, payload]: Frames): void {
       const frame = decodeToServer(route as Uint8Array) as ToServerFrame;
       this.told.push(frame);
-      if (frame.type === 'data') this.payloads.push(`${frame.attachment} ${text(payload)}`);
-      else if (frame.type === 'attach') this.attached.add(frame.attachment);
-      else if (frame.type === 'gone') this.attached.delete(frame.attachment);
+      if (frame.type === 'data') this.payloads.push(`${frame.assignment} ${text(payload)}`);
+      else if (frame.type === 'assign') this.assigned.add(frame.assignment);
+      else if (frame.type === 'gone') this.assigned.delete(frame.assignment);
       else if (frame.type === 'beat' && frame.instance !== this.balancer) {
-        if (this.balancer !== '') this.attached.clear();
+        if (this.balancer !== '') this.assigned.clear();
         this.balancer = frame.instance;
       }
     }
@@ -117,7 +117,7 @@ describe('the balancer on sockets', () => {
   class RawClient {
     readonly told: ToClientFrame[] = [];
     readonly payloads: string[] = [];
-    attached: Attached | undefined;
+    assigned: Assigned | undefined;
     private readonly dealer: Dealer;
     /** While this is set, nothing is read. */
     private busy: Promise<void> | undefined;
@@ -137,7 +137,7 @@ describe('the balancer on sockets', () => {
     }
 
     get server(): number {
-      return this.attached?.server ?? 0;
+      return this.assigned?.server ?? 0;
     }
 
     send(frame: ClientFrame, payload: Uint8Array = NOTHING): void {
@@ -166,8 +166,8 @@ describe('the balancer on sockets', () => {
     private onFrames([route, payload]: Frames): void {
       const frame = decodeToClient(route as Uint8Array) as ToClientFrame;
       this.told.push(frame);
-      if (frame.type === 'attached') this.attached = frame;
-      else if (frame.type === 'check') this.send({ type: 'ping', attachment: 0, token: frame.token });
+      if (frame.type === 'assigned') this.assigned = frame;
+      else if (frame.type === 'check') this.send({ type: 'ping', assignment: 0, token: frame.token });
       else if (frame.type === 'data') this.payloads.push(`${frame.number} ${text(payload)}`);
     }
   }
@@ -271,13 +271,13 @@ describe('the balancer on sockets', () => {
     await startBalancer();
     const [one] = await startServers();
     const clients = (await joinMany(4)).filter(({ server }) => server === 1);
-    const to: Addressee[] = clients.map(({ attached }, index) => ({
-      attachment: attached?.attachment ?? 0,
+    const to: Addressee[] = clients.map(({ assigned }, index) => ({
+      assignment: assigned?.assignment ?? 0,
       number: index + 7,
     }));
-    clients[0]?.send({ type: 'data', attachment: to[0]?.attachment ?? 0 }, bytes('up'));
+    clients[0]?.send({ type: 'data', assignment: to[0]?.assignment ?? 0 }, bytes('up'));
     await until('the server has it', () => one.payloads.length > 0);
-    expect(one.payloads).toEqual([`${to[0]?.attachment} up`]);
+    expect(one.payloads).toEqual([`${to[0]?.assignment} up`]);
     one.send({ type: 'data', to }, bytes('down'));
     await until('both have it', () => clients.every(({ payloads }) => payloads.length > 0));
     expect(clients.map(({ payloads }) => payloads)).toEqual([['7 down'], ['8 down']]);
@@ -290,7 +290,7 @@ describe('the balancer on sockets', () => {
     two.kill();
     await until('they are moved', () => !serversOf(clients).includes(2));
     expect(serversOf(clients)).toEqual([1, 1, 3, 1, 3, 3]);
-    expect(clients[1]?.attached?.reason).toBe('lost');
+    expect(clients[1]?.assigned?.reason).toBe('lost');
     expect(logs).toContain('balancer warn: server 2 closed its connection\n');
     const back = new RawServer(2, 'b'.repeat(16));
     await until('it is back', () => back.known);
@@ -317,51 +317,51 @@ describe('the balancer on sockets', () => {
     const [first, second, third] = await joinMany(3);
     second?.kill();
     await until('its server is told', () => servers[1].told.some(({ type }) => type === 'gone'));
-    expect(servers[1].attached.size).toBe(0);
-    expect([servers[0].attached, servers[2].attached]).toEqual(
-      [first, third].map((client) => new Set([client?.attached?.attachment])),
+    expect(servers[1].assigned.size).toBe(0);
+    expect([servers[0].assigned, servers[2].assigned]).toEqual(
+      [first, third].map((client) => new Set([client?.assigned?.assignment])),
     );
   });
 
-  test('ends the attachment of a client that does not read, and gives it a new one when it does', async () => {
+  test('ends the assignment of a client that does not read, and gives it a new one when it does', async () => {
     await startBalancer(createTransport({ sendHighWaterMark: 5 }));
     const [one] = await startServers();
     const client = new RawClient({ receiveHighWaterMark: 1 });
     await until('it has a server', () => client.server === 1);
-    const attachment = client.attached?.attachment ?? 0;
+    const assignment = client.assigned?.assignment ?? 0;
     client.stopReading();
     const payload = Buffer.alloc(90_000);
     let number = 0;
     const filling = setInterval(() => {
       number += 1;
-      one.send({ type: 'data', to: [{ attachment, number }] }, payload);
+      one.send({ type: 'data', to: [{ assignment, number }] }, payload);
     }, 2);
     timers.push(filling);
-    await until('it is void', () => one.told.some((frame) => frame.type === 'gone' && frame.attachment === attachment));
+    await until('it is void', () => one.told.some((frame) => frame.type === 'gone' && frame.assignment === assignment));
     clearInterval(filling);
     client.readAgain();
-    await until('it has a fresh one', () => client.attached?.attachment !== attachment);
-    expect(client.attached).toMatchObject({ server: 1, reason: 'lagged' });
+    await until('it has a fresh one', () => client.assigned?.assignment !== assignment);
+    expect(client.assigned).toMatchObject({ server: 1, reason: 'lagged' });
   });
 
   test('leaves all clients where they were when it restarts', async () => {
     const balancer = await startBalancer();
     const servers = await startServers();
     const clients = await joinMany(6);
-    const attachments = clients.map(({ attached }) => attached?.attachment);
+    const assignments = clients.map(({ assigned }) => assigned?.assignment);
     await balancer.close();
     await startBalancer();
-    await until('all have new attachments', () =>
-      clients.every(({ attached }, index) => attached?.attachment !== attachments[index]),
+    await until('all have new assignments', () =>
+      clients.every(({ assigned }, index) => assigned?.assignment !== assignments[index]),
     );
     expect(serversOf(clients)).toEqual([1, 2, 3, 1, 2, 3]);
-    expect(clients.every(({ attached }) => attached?.reason === 'balancer-restarted')).toBe(true);
-    const attachmentsOf = (id: number) =>
-      clients.flatMap(({ attached }) => (attached?.server === id ? [attached] : []));
+    expect(clients.every(({ assigned }) => assigned?.reason === 'balancer-restarted')).toBe(true);
+    const assignmentsOf = (id: number) =>
+      clients.flatMap(({ assigned }) => (assigned?.server === id ? [assigned] : []));
     await until('each server has its clients, and no others', () =>
-      servers.every(({ id, attached }) => {
-        const theirs = attachmentsOf(id);
-        return attached.size === theirs.length && theirs.every(({ attachment }) => attached.has(attachment));
+      servers.every(({ id, assigned }) => {
+        const theirs = assignmentsOf(id);
+        return assigned.size === theirs.length && theirs.every(({ assignment }) => assigned.has(assignment));
       }),
     );
   });

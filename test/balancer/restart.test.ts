@@ -5,7 +5,7 @@ describe('a restarted balancer', () => {
   const restarted = () => {
     const world = World.open();
     const clients = world.joinMany(30);
-    world.fromClient(clients[0] as FakeClient, { type: 'bye', attachment: 0 });
+    world.fromClient(clients[0] as FakeClient, { type: 'bye', assignment: 0 });
     world.pass(1000);
     const before = clients.map(({ server }) => server);
     world.restartBalancer();
@@ -22,11 +22,11 @@ describe('a restarted balancer', () => {
     world.pass(300);
     if (order === 'after') helloAll(world, [...clients].reverse());
     expect(clients.map(({ server }) => server)).toEqual(before);
-    expect(clients.every((client) => lastOf(client, 'attached')?.reason === 'balancer-restarted')).toBe(true);
+    expect(clients.every((client) => lastOf(client, 'assigned')?.reason === 'balancer-restarted')).toBe(true);
     world.pass(3000);
     for (const id of [1, 2, 3]) {
-      const attachments = clients.filter(({ server }) => server === id).map(({ attachment }) => attachment);
-      expect(world.server(id).attached).toEqual(new Set(attachments));
+      const assignments = clients.filter(({ server }) => server === id).map(({ assignment }) => assignment);
+      expect(world.server(id).assigned).toEqual(new Set(assignments));
     }
   });
 
@@ -38,13 +38,13 @@ describe('a restarted balancer', () => {
     world.pass(LIMITS.deadAfterMs + 300);
     clients.forEach((client, index) => {
       const reason = before[index] === 3 ? 'moved' : 'balancer-restarted';
-      expect(lastOf(client, 'attached')?.reason).toBe(reason);
+      expect(lastOf(client, 'assigned')?.reason).toBe(reason);
       if (before[index] !== 3) expect(client.server).toBe(before[index]);
     });
     expect(world.occupancy().slice(0, 2).toSorted()).toEqual([14, 15]);
   });
 
-  test('tells a server that it is a new balancer before it attaches anybody there', () => {
+  test('tells a server that it is a new balancer before it assigns anybody there', () => {
     const { world, clients } = restarted();
     const late = world.server(3);
     late.runs = false;
@@ -53,7 +53,7 @@ describe('a restarted balancer', () => {
     helloAll(world, clients);
     late.runs = true;
     world.beat(late);
-    expect(late.attached.size).toBe(29);
+    expect(late.assigned.size).toBe(29);
   });
 
   test('returns clients to their servers that lost their connections while it was stopped', () => {

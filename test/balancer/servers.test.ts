@@ -44,8 +44,8 @@ describe('registration', () => {
     expect(world.effects.filter((effect) => effect.type === 'toServer' && effect.peer === second.peer)).toEqual([]);
     expect(refusal(holder)).toBeUndefined();
     expect(clients.map(({ server }) => server)).toEqual([1, 2, 3]);
-    expect(holder.attached).toEqual(new Set([clients[0]?.attachment]));
-    expect(second.attached.size).toBe(0);
+    expect(holder.assigned).toEqual(new Set([clients[0]?.assignment]));
+    expect(second.assigned.size).toBe(0);
   });
 
   test('refuses it even if its beats always come just before those of the living one', () => {
@@ -125,9 +125,9 @@ describe('registration', () => {
     );
     world.perform(world.balancer.onUndelivered('server', before, 'gone', 1));
     expect(client?.server).toBe(1);
-    expect(server.attached).toEqual(new Set([client?.attachment]));
+    expect(server.assigned).toEqual(new Set([client?.assignment]));
     world.joinMany(1, 'next');
-    expect(server.attached.size).toBe(2);
+    expect(server.assigned.size).toBe(2);
   });
 
   test('logs refusals at most once per second', () => {
@@ -152,7 +152,7 @@ describe('the death of a server', () => {
     const clients = sixOn(world);
     world.killServer(2);
     expect(world.occupancy()).toEqual([3, 0, 3]);
-    expect(clients.map((client) => lastOf(client, 'attached')?.reason)).toEqual([
+    expect(clients.map((client) => lastOf(client, 'assigned')?.reason)).toEqual([
       'new',
       'lost',
       'new',
@@ -185,7 +185,7 @@ describe('the death of a server', () => {
     expect(world.occupancy()).toEqual([2, 2, 2]);
     world.pass(300);
     expect(world.occupancy()).toEqual([3, 0, 3]);
-    const { reason, unservedMs = 0 } = lastOf(clients[1] as FakeClient, 'attached') ?? {};
+    const { reason, unservedMs = 0 } = lastOf(clients[1] as FakeClient, 'assigned') ?? {};
     expect(reason).toBe('lost');
     expect(unservedMs).toBe(LIMITS.deadAfterMs + 100);
     expect(connected(world)).toEqual([1, 3]);
@@ -199,7 +199,7 @@ describe('the death of a server', () => {
     const clients = sixOn(world);
     world.fromServer(world.server(2), { type: 'leaving', differs });
     expect(world.occupancy()).toEqual([3, 0, 3]);
-    expect(lastOf(clients[1] as FakeClient, 'attached')).toMatchObject({ reason, unservedMs: 0 });
+    expect(lastOf(clients[1] as FakeClient, 'assigned')).toMatchObject({ reason, unservedMs: 0 });
   });
 
   test('spreads its clients evenly over the others', () => {
@@ -231,7 +231,7 @@ describe('the death of a server', () => {
     expect(client.told.at(-1)).toEqual({ type: 'wait', reason: 'no-server', connected: 2, needed: 2 });
     expect(client.told.filter(({ type }) => type === 'wait')).toHaveLength(1);
     world.beat(world.server(3), { serving: true });
-    expect(client.told.at(-1)).toMatchObject({ type: 'attached', server: 3, reason: 'lost' });
+    expect(client.told.at(-1)).toMatchObject({ type: 'assigned', server: 3, reason: 'lost' });
   });
 
   test('was a mistake: if the server comes back, it has none of the clients that have moved', () => {
@@ -241,14 +241,14 @@ describe('the death of a server', () => {
     hung.runs = false;
     world.pass(2000);
     expect(world.occupancy()).toEqual([3, 0, 3]);
-    expect(hung.attached.size).toBe(2);
+    expect(hung.assigned.size).toBe(2);
     world.resumeServer(hung);
     expect(connected(world)).toEqual([1, 2, 3]);
-    expect(hung.attached.size).toBe(0);
+    expect(hung.assigned.size).toBe(0);
     // Clients that it gets from now on stay there.
     const fresh = world.join('fresh');
     world.pass(1000);
-    expect(hung.attached).toEqual(new Set([fresh.attachment]));
+    expect(hung.assigned).toEqual(new Set([fresh.assignment]));
   });
 
   test('is not assumed after a pause of the balancer itself', () => {
@@ -259,7 +259,7 @@ describe('the death of a server', () => {
     expect(world.occupancy()).toEqual([2, 2, 2]);
     world.pass(5000);
     expect(world.occupancy()).toEqual([2, 2, 2]);
-    expect(clients.every(({ told }) => told.filter(({ type }) => type === 'attached').length === 1)).toBe(true);
+    expect(clients.every(({ told }) => told.filter(({ type }) => type === 'assigned').length === 1)).toBe(true);
     // A server that stays silent after the pause counts as dead as usual.
     world.server(2).runs = false;
     world.pass(2000);
@@ -284,8 +284,8 @@ describe('a server that cannot serve', () => {
     expect(clients[0]?.server).toBe(1);
     world.pass(200);
     const why = { reason: 'cannot-serve', unservedMs: LIMITS.drainAfterMs + 100 };
-    expect(clients[0]?.told.at(-1)).toMatchObject({ type: 'attached', server: 2, ...why });
-    expect(idle.attached.size).toBe(0); // It was told.
+    expect(clients[0]?.told.at(-1)).toMatchObject({ type: 'assigned', server: 2, ...why });
+    expect(idle.assigned.size).toBe(0); // It was told.
   });
 
   test('keeps them if it can serve again in time', () => {

@@ -25,7 +25,7 @@ describe('a balancer beside others', () => {
   test('answers for ever whoever asks how it is and reads the answers', () => {
     const world = World.open({ hasSiblings: true });
     const client = world.join('anna');
-    world.fromClient(client, { type: 'bye', attachment: 0 });
+    world.fromClient(client, { type: 'bye', assignment: 0 });
     for (let time = 0; time < 1000; time += 1) world.fromClient(client, { type: 'info-request' });
     expect(client.told.filter(({ type }) => type === 'info')).toHaveLength(1000);
     expect([world.balancer.clientCount, world.balancer.peerCount]).toEqual([0, 1]);

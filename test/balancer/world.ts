@@ -7,7 +7,7 @@ import type { BalancerEffect } from '../../src/balancer/effects';
 import type { BalancerLimits } from '../../src/balancer/limits';
 import type { PeerKey } from '../../src/protocol/transport/transport';
 import {
-  type Attachment,
+  type Assignment,
   type ClientFrame,
   PROTOCOL_VERSION,
   type ServerFrame,
@@ -51,14 +51,14 @@ export interface FakeServer extends Peer<ToServerFrame> {
   beat: Beat;
   /** The name under which it knows the balancer. */
   balancer: string;
-  readonly attached: Set<Attachment>;
+  readonly assigned: Set<Assignment>;
   /** Messages that came while it was stopped. */
   readonly unread: ToServerFrame[];
 }
 
 export interface FakeClient extends Peer<ToClientFrame> {
   readonly name: string;
-  attachment: Attachment;
+  assignment: Assignment;
   server: number;
   /** The last token that it read. */
   token: Token;
@@ -131,7 +131,7 @@ export class World {
         ...beat,
       },
       balancer: '',
-      attached: new Set(),
+      assigned: new Set(),
       unread: [],
     };
     this.servers.push(server);
@@ -183,7 +183,7 @@ export class World {
       connected: true,
       runs: true,
       told: [],
-      attachment: 0,
+      assignment: 0,
       server: 0,
       token: 0,
       unread: undefined,
@@ -203,7 +203,7 @@ export class World {
   }
 
   ping(client: FakeClient): void {
-    this.fromClient(client, { type: 'ping', attachment: client.attachment, token: client.token });
+    this.fromClient(client, { type: 'ping', assignment: client.assignment, token: client.token });
   }
 
   /** Ends the process and its connection. Sending to it fails from now on. */
@@ -262,15 +262,15 @@ export class World {
   }
 
   /**
-   * Asks the balancer which of these attachments are on this server, and who has them. Delivers nothing.
+   * Asks the balancer which of these assignments are on this server, and who has them. Delivers nothing.
    * @returns undefined if the balancer does not know the server
    */
-  held(server: FakeServer, attachments: readonly Attachment[]): ReadonlyMap<Attachment, PeerKey> | undefined {
-    const to = [0, ...attachments].map((attachment) => ({ attachment, number: 1 }));
+  held(server: FakeServer, assignments: readonly Assignment[]): ReadonlyMap<Assignment, PeerKey> | undefined {
+    const to = [0, ...assignments].map((assignment) => ({ assignment, number: 1 }));
     const effects = this.balancer.onServer(server.peer, { type: 'data', to }, NOTHING, this.nowMs);
-    if (effects.length === 0) return undefined; // If the balancer knows this server, it answers that there is no attachment 0.
+    if (effects.length === 0) return undefined; // If the balancer knows this server, it answers that there is no assignment 0.
     const recipients = effects.flatMap((effect) => (effect.type === 'payloadToClients' ? effect.to : []));
-    return new Map(recipients.map(({ peer, addressee }) => [addressee.attachment, peer]));
+    return new Map(recipients.map(({ peer, addressee }) => [addressee.assignment, peer]));
   }
 
   perform(effects: readonly BalancerEffect[]): void {
@@ -316,11 +316,11 @@ export class World {
 
   private onToClient(client: FakeClient, frame: ToClientFrame): void {
     client.told.push(frame);
-    if (frame.type === 'attached') {
-      client.attachment = frame.attachment;
+    if (frame.type === 'assigned') {
+      client.assignment = frame.assignment;
       client.server = frame.server;
     } else if (frame.type === 'wait' || frame.type === 'unknown') {
-      client.attachment = 0;
+      client.assignment = 0;
       client.server = 0;
     } else if (frame.type === 'pong' || frame.type === 'check') {
       client.token = frame.token;
@@ -330,11 +330,11 @@ export class World {
 
   private onToServer(server: FakeServer, frame: ToServerFrame): void {
     server.told.push(frame);
-    if (frame.type === 'attach') server.attached.add(frame.attachment);
-    else if (frame.type === 'gone') server.attached.delete(frame.attachment);
+    if (frame.type === 'assign') server.assigned.add(frame.assignment);
+    else if (frame.type === 'gone') server.assigned.delete(frame.assignment);
     else if (frame.type === 'refused') Object.assign(server, { runs: false, connected: false });
     else if (frame.type === 'beat' && frame.instance !== server.balancer) {
-      if (server.balancer !== '') server.attached.clear();
+      if (server.balancer !== '') server.assigned.clear();
       server.balancer = frame.instance;
     }
   }

@@ -28,7 +28,7 @@ describe('what etcd understands', () => {
     expect(() => [...decode(Buffer.from('20ff', 'hex'))]).toThrow('out of range');
   });
 
-  test.each([1, 2, 5, 6, 100])('messages are whole again from pieces of %d bytes', (size) => {
+  test.each([1, 2, 5, 6, 100])('messages are whole again from chunks of %d bytes', (size) => {
     const sent = ['a', '', 'bcd'].map((text) => Buffer.from(text));
     const bytes = Buffer.concat(sent.map(frame));
     const unframer = new Unframer();

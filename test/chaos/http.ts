@@ -116,8 +116,8 @@ function isPassing(status: number): boolean {
 async function* linesOf(stream: IncomingMessage): AsyncIterable<string> {
   let rest = '';
   try {
-    for await (const piece of stream.setEncoding('utf8')) {
-      const lines = `${rest}${piece}`.split('\n');
+    for await (const chunk of stream.setEncoding('utf8')) {
+      const lines = `${rest}${chunk}`.split('\n');
       rest = lines.pop() ?? '';
       yield* lines;
     }

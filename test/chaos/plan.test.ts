@@ -19,8 +19,8 @@ test.each([
   ['12345', 2],
 ])('of the servers %s, up to %i are hit at once, and one balancer', (servers, f) => {
   const episodes = planned([...servers]);
-  const most = (names: string) => Math.max(...episodes.map((hit) => [...names].filter((name) => hit.has(name)).length));
-  expect([most(servers), most('ab')]).toEqual([f, 1]);
+  const max = (names: string) => Math.max(...episodes.map((hit) => [...names].filter((name) => hit.has(name)).length));
+  expect([max(servers), max('ab')]).toEqual([f, 1]);
 });
 
 test('each fault comes alone early, and those of the whole cluster always do', () => {

@@ -1,6 +1,6 @@
 /**
  * Loaded before a server (`node --require`), it adds to the time of day the milliseconds in the file WRONG_CLOCK_FILE. With
- * WRONG_CLOCK_STEADY it adds them to the steady clock, too.
+ * WRONG_CLOCK_MONOTONIC it adds them to the monotonic clock, too.
  */
 const { readFileSync } = require('node:fs');
 
@@ -12,7 +12,7 @@ setInterval(() => {
 }, 250).unref();
 
 Date.now = () => now() + aheadMs;
-if (process.env.WRONG_CLOCK_STEADY) {
-  const steady = performance.now.bind(performance);
-  performance.now = () => steady() + aheadMs;
+if (process.env.WRONG_CLOCK_MONOTONIC) {
+  const monotonic = performance.now.bind(performance);
+  performance.now = () => monotonic() + aheadMs;
 }

@@ -104,8 +104,8 @@ const QUESTIONS = `
   search:all         R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   content            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   content:guessed     .       .      .        .        .     .    .     .      .        .      .       .
-  piece              yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
-  piece:other         .       .      .        .        .     .    .     .      .        .      .       .
+  chunk              yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  chunk:other         .       .      .        .        .     .    .     .      .        .      .       .
   why                R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   place              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   names              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -193,14 +193,14 @@ const lock = (name: string, room: string, text: string): Command => ({
 });
 
 const secretOf = (name: string) => idOfSecret(name);
-/** An upload that has all its pieces. */
+/** An upload that has all its chunks. */
 const WHOLE = {
   number: 1,
   share: '',
   bytes: 1,
   previewBytes: 0,
-  pieceBytes: 1,
-  pieces: 1,
+  chunkBytes: 1,
+  chunks: 1,
   type: '',
   after: 0,
   room: '',
@@ -396,7 +396,7 @@ describe('the command', () => {
       state.table(Pushes).setSender({ session: '', vapid: VAPID, position: 0 });
       const applied = state.apply(world.round, {
         time: 0,
-        steady: 0,
+        monotonicTime: 0,
         entries: [{ type: 'checked', group, lines, erasedAt: 0 }],
       });
       const isDone = name.startsWith('cancel-upload')
@@ -420,7 +420,7 @@ function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarn
   const stage: Stage = {
     open: (who, how) => {
       const number = numberOf(who);
-      server.attach(number);
+      server.assign(number);
       server.open(number, number, who, how);
       server.pass(20);
       server.request(number, { type: 'read', after: server.core.status().position });
@@ -445,7 +445,7 @@ function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarn
     ['@owner', '@dora'],
   ] as const) {
     const file = upload('dora', name);
-    server.request(numberOf('dora'), { type: 'piece', id: 1, file, index: 1, bytes: Buffer.from(name) });
+    server.request(numberOf('dora'), { type: 'chunk', id: 1, file, index: 1, bytes: Buffer.from(name) });
     server.pass(20);
     stage.does('dora', { type: 'share', room, file, name: 'file', text: '' });
   }
@@ -483,10 +483,10 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
       const got = ids.flatMap((file) => ask({ type: 'content', id: 1, file, isPreview: false, offset: 0, length: 99 }));
       return got.some((one) => one.type === 'content' && (room === '' || Buffer.from(one.bytes).toString() === room));
     }
-    case 'piece':
-    case 'piece:other': {
-      const file = idOfSecret(secretOf(question === 'piece' ? who : 'dora'));
-      return ask({ type: 'piece', id: 1, file, index: 0, bytes: new Uint8Array(0) }).length > 0;
+    case 'chunk':
+    case 'chunk:other': {
+      const file = idOfSecret(secretOf(question === 'chunk' ? who : 'dora'));
+      return ask({ type: 'chunk', id: 1, file, index: 0, bytes: new Uint8Array(0) }).length > 0;
     }
     case 'deliver':
       return textsIn(server.toldTo(numberOf(who), 'deliver')).includes(`later in ${room}`);

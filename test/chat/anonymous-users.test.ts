@@ -125,7 +125,7 @@ test('a sweep forgets at most 2,000 guests, and the next ones the others', () =>
   world.apply({ type: 'limits', limits: { ...world.state.limits, sessions: 10_000, people: 10_000 } });
   for (let number = 101; number <= 4150; number += 1) {
     enter(world, id(number), `n${number}`);
-    world.detach(id(number));
+    world.unassign(id(number));
   }
   const left = [GUEST_MS + 1, 0, 0].map((ms) => {
     world.sweep(ms);

@@ -6,7 +6,7 @@ import type { Command } from '../../src/chat/commands';
 import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS, UsedKeys } from '../../src/chat/exactly-once';
 import { Locks, MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
 import { LEGACY_MAX_MARKERS, MAX_MARKERS_OF_ONE, ReadMarkers } from '../../src/chat/features/read-markers';
-import { Files, LEAST_BYTES } from '../../src/chat/features/uploads';
+import { Files, MIN_BYTES } from '../../src/chat/features/uploads';
 import { BUDGETS_VERSION, type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
 import type { Person } from '../../src/chat/people';
 import { brokenPromises } from './promises';
@@ -120,7 +120,7 @@ const removeTree = (who: string, confirmed = true): Command => ({
   text: '',
   confirmed,
 });
-const FILES = { fileQuotaPerPerson: 100 * LEAST_BYTES, fileQuota: 1000 * LEAST_BYTES };
+const FILES = { fileQuotaPerPerson: 100 * MIN_BYTES, fileQuota: 1000 * MIN_BYTES };
 
 describe('a bot', () => {
   test("uses its owner's quota of files, also after it is removed, until an admin gives it a budget of its own", () => {
@@ -128,7 +128,7 @@ describe('a bot', () => {
     for (const nick of ['robot', 'other']) team.addBot('mal', nick);
     team.does('other', upload('a'));
     team.world.apply({
-      type: 'piece',
+      type: 'chunk',
       file: idOfSecret(code('a')),
       number: team.world.state.lastNumber,
       index: 1,
@@ -377,7 +377,7 @@ test('a removal frees the uploads, locks and idempotency keys of the person and 
   team.does('alice', remove('mal'));
   const { state } = team.world;
   const [files, locks, usedKeys] = [state.table(Files), state.table(Locks), state.table(UsedKeys)];
-  expect([files.used, [...locks.byName.keys()], usedKeys.size]).toEqual([LEAST_BYTES, ['calm'], 1]);
+  expect([files.used, [...locks.byName.keys()], usedKeys.size]).toEqual([MIN_BYTES, ['calm'], 1]);
 });
 
 describe('a webhook', () => {

@@ -76,12 +76,12 @@ const group = fc.record({
   unknown: fc.nat(9),
   commands: fc.array(command, { minLength: 1, maxLength: 6 }),
 });
-const attachment = fc.constantFrom('one', 'two');
+const assignment = fc.constantFrom('one', 'two');
 const other: fc.Arbitrary<Entry> = fc.oneof(
   fc.record({ type: fc.constant('touch' as const), server: fc.constantFrom(1, 2), sessions: fc.subarray(SESSIONS) }),
-  fc.record({ type: fc.constant('detach' as const), session, attachment }),
+  fc.record({ type: fc.constant('unassign' as const), session, assignment }),
   fc.record({ type: fc.constant('sweep' as const) }),
-  fc.record({ type: fc.constant('birth' as const), id: fc.constant(id(0xddd)) }),
+  fc.record({ type: fc.constant('log-id' as const), id: fc.constant(id(0xddd)) }),
   serverEntries(nick, key),
 );
 

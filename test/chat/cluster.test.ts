@@ -1,9 +1,9 @@
 /** What the log says about the servers themselves. */
 import { ChatMachine } from '../../src/chat/machine';
 
-test('a change of members counts even before the birth of the log, as it does for Paxos', () => {
+test('a change of members counts even before the log has an ID, as it does for Paxos', () => {
   const state = new ChatMachine();
   const change = { generation: 1, tickets: [{ id: 2, disk: '0'.repeat(16), process: '0'.repeat(16) }] };
-  state.apply(0, { time: 0, steady: 0, entries: [{ type: 'members', change }] });
+  state.apply(0, { time: 0, monotonicTime: 0, entries: [{ type: 'members', change }] });
   expect(state.cluster.change).toEqual(change);
 });

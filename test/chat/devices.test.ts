@@ -220,7 +220,7 @@ describe('a device', () => {
     const world = withPhone();
     const uses = () => own(world).map(({ since, lastUse, online }) => [since, lastUse, online]);
     world.timeMs = 500;
-    world.detach(PHONE);
+    world.unassign(PHONE);
     expect(uses()).toEqual([
       [0, 0, true],
       [0, 500, false],
@@ -295,8 +295,8 @@ test('two devices that join and leave a room at once are there once, and togethe
 test('after years away a member has the same nick, rooms and rights, and a removed device is still out', () => {
   const world = withPhone().governedBy(ALICE);
   world.does(PHONE, { type: 'nick', nick: 'ann' }, remove('laptop'), { type: 'close' });
-  for (const { id, attachment } of world.state.sessions.values())
-    world.apply({ type: 'detach', session: id, attachment });
+  for (const { id, assignment } of world.state.sessions.values())
+    world.apply({ type: 'unassign', session: id, assignment });
   for (const years of [0, 1, 30]) world.sweep(years * 365 * 24 * 60 * MINUTE);
   expect([world.state.sessions.size, world.state.sweepDue(1e13)]).toEqual([0, false]);
   expect([refused(world, ALICE), refused(world, PHONE)]).toEqual(['device-removed', undefined]);

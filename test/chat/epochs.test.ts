@@ -1,4 +1,4 @@
-/** Clients that reconnect to a log that was put back to an older copy and has the same birth id. */
+/** Clients that reconnect to a log that was rolled back to an older copy and has the same log ID. */
 import { ChatMachine } from '../../src/chat/machine';
 import { ALICE, BOB, say, World } from './world';
 
@@ -11,7 +11,7 @@ function seenIn({ state }: World) {
 /** Restarted servers, with the same state or that of a copy, open a session. */
 function restarted(world: World, state: ChatMachine): World {
   const next = Object.assign(new World(), { state, round: world.round, timeMs: world.timeMs });
-  next.open(BOB, 'bob', { resume: true, attachment: 'process2-1' });
+  next.open(BOB, 'bob', { resume: true, assignment: 'process2-1' });
   return next;
 }
 
@@ -23,7 +23,7 @@ function copyOf({ state }: World): ChatMachine {
 }
 
 const comeBack = (world: World, seen: ReturnType<typeof seenIn>) =>
-  world.open(ALICE, 'alice', { resume: true, attachment: 'process2-2', ...seen });
+  world.open(ALICE, 'alice', { resume: true, assignment: 'process2-2', ...seen });
 
 test('a client continues after all servers restarted', () => {
   const world = World.withTwo();
@@ -44,8 +44,8 @@ test.each([
   const next = restarted(world, copy);
   for (let line = 0; line < lines; line += 1) next.say(BOB, 'lobby', 'after it');
   const refused = comeBack(next, seen);
-  expect(refused.opened[0]?.refusal?.code).toBe('log-put-back');
-  expect(refused.closed.map(({ session, refusal }) => [session, refusal.code])).toEqual([[ALICE, 'log-put-back']]);
+  expect(refused.opened[0]?.refusal?.code).toBe('log-rolled-back');
+  expect(refused.closed.map(({ session, refusal }) => [session, refusal.code])).toEqual([[ALICE, 'log-rolled-back']]);
   expect(next.state.sessions.get(ALICE)).toBeUndefined();
 });
 
@@ -55,7 +55,7 @@ test('a copy that lacks only commands without events, such as read markers, ends
   world.does(ALICE, { type: 'read', room: 'lobby', index: 0 });
   const seen = seenIn(world);
   expect(seen.position).toBe(copy.position);
-  expect(comeBack(restarted(world, copy), seen).opened[0]?.refusal?.code).toBe('log-put-back');
+  expect(comeBack(restarted(world, copy), seen).opened[0]?.refusal?.code).toBe('log-rolled-back');
 });
 
 test('a client that has seen nothing after the copy continues', () => {
@@ -69,7 +69,7 @@ test('a client whose epoch is unknown or was dropped continues', () => {
   const world = World.withTwo();
   const seen = seenIn(world);
   for (let start = 0; start < 300; start += 1)
-    world.open(BOB, 'bob', { resume: true, attachment: `${start}`.padEnd(9) });
+    world.open(BOB, 'bob', { resume: true, assignment: `${start}`.padEnd(9) });
   expect([...world.state.epochs]).toHaveLength(256);
   for (const epoch of ['', seen.epoch]) expect(comeBack(world, { ...seen, epoch }).opened[0]?.refusal).toBeUndefined();
 });
@@ -77,6 +77,6 @@ test('a client whose epoch is unknown or was dropped continues', () => {
 test('a wrong position does not end the session of somebody else', () => {
   const world = World.withTwo();
   const refused = world.open(ALICE, 'alice', { resume: true, key: 'k'.repeat(43), position: 999 });
-  expect(refused.opened[0]?.refusal?.code).toBe('log-put-back');
+  expect(refused.opened[0]?.refusal?.code).toBe('log-rolled-back');
   expect(world.state.sessions.get(ALICE)).toBeDefined();
 });

@@ -85,9 +85,9 @@ describe('a key', () => {
       keys.add({ person: 'a', owner: 'a', key, request: '', position: 0, until }, undefined);
     use('long', 1e9);
     use('short', 1);
-    expect([2, 1e8].map((steady) => keys.isSweepDue(steady))).toEqual([false, true]);
+    expect([2, 1e8].map((monotonicTime) => keys.isSweepDue(monotonicTime))).toEqual([false, true]);
     for (let at = 0; at < MAX_KEYS_OF_PERSON / 2; at += 1) use(`${at}`, 1);
-    expect([1, 2].map((steady) => keys.isSweepDue(steady))).toEqual([false, true]);
+    expect([1, 2].map((monotonicTime) => keys.isSweepDue(monotonicTime))).toEqual([false, true]);
     keys.onSweep(2);
     expect(keys.rows()).toMatchObject([{ key: 'long' }]);
   });
@@ -208,5 +208,5 @@ test('the deepest and the fullest entry that a server can make of them is decode
   const commands = [once(share), ...new Array(127).fill(advance(1, 2, ...new Array(MAX_ANSWERS).fill(reply)))];
   const lines = new Array(128).fill({ room: 'a', index: 1, position: 1, author: 1, isText: true, isDeleted: false });
   const entry: Entry = { type: 'checked', group: groupOf(BOB, 1, 0, commands), lines, erasedAt: 0 };
-  expect(decodeBatch(encodeBatch({ time: 0, steady: 0 }, [encodeEntry(entry)]))).toMatchObject({ passedOver: 0 });
+  expect(decodeBatch(encodeBatch({ time: 0, monotonicTime: 0 }, [encodeEntry(entry)]))).toMatchObject({ passedOver: 0 });
 });

@@ -25,9 +25,9 @@ test('a new log has default limits until an entry sets others, which apply from 
   expect(verdicts(both)).toEqual(['ok', 'text-too-long']);
 });
 
-test('limits before the birth are ignored', () => {
+test('limits before the log ID are ignored', () => {
   const state = new ChatMachine();
-  state.apply(0, { time: 1, steady: 1, entries: [{ type: 'limits', limits: LIMITS }] });
+  state.apply(0, { time: 1, monotonicTime: 1, entries: [{ type: 'limits', limits: LIMITS }] });
   expect(state.limits).toEqual(FIRST_LIMITS);
 });
 

@@ -110,7 +110,7 @@ test('events do not keep the bytes of refused or repeated lines in memory', () =
     const commands = [lines(texts)];
     const { runs } = world.state.apply(world.round + kept.length, {
       time: 0,
-      steady: 0,
+      monotonicTime: 0,
       entries: [{ ...group, commands }],
     });
     kept.push(...runs.map((run) => run.texts.bytes.buffer.byteLength));

@@ -28,7 +28,7 @@ describe('a nick', () => {
   test('belongs to the first person who takes it, even while offline and after all sessions ended', () => {
     const world = World.withTwo();
     expect(refused(world, CAROL, 'BOB')).toBe('nick-in-use');
-    world.detach(BOB);
+    world.unassign(BOB);
     expect(refused(world, CAROL, 'bob')).toBe('nick-in-use');
     world.does(BOB, { type: 'close' });
     expect(refused(world, CAROL, 'bob')).toBe('nick-in-use');
@@ -72,7 +72,7 @@ describe('a session', () => {
     const world = World.withTwo();
     expect(refused(world, BOB, 'bob', { key: keyFor(ALICE), resume: true })).toBe('session-gone');
     expect(refused(world, BOB, 'bob', { key: keyFor(ALICE) })).toBe('session-gone');
-    expect(world.state.sessions.get(BOB)?.attachment).toBe(`${BOB}-1`);
+    expect(world.state.sessions.get(BOB)?.assignment).toBe(`${BOB}-1`);
     expect(refused(world, BOB, 'bob', { resume: true })).toBe('');
   });
 
@@ -83,9 +83,9 @@ describe('a session', () => {
     expect(refused(world, id(4), 'n4', { key })).toBe('too-many-sessions');
     // Offline sessions are replaced, the one that has been offline for longest first.
     world.timeMs += 10;
-    world.detach(id(3));
+    world.unassign(id(3));
     world.timeMs += 10;
-    world.detach(id(2));
+    world.unassign(id(2));
     const applied = world.open(id(4), 'n4', { key });
     expect(applied.closed.map(({ session }) => session)).toEqual([id(3)]);
     expect(world.state.sessionsOf(key)).toHaveLength(3);
@@ -108,12 +108,12 @@ test('a full cluster still admits its first operator, who can make room', () => 
 describe('a closed cluster', () => {
   const CLOSED = { ...OPEN_TO_ALL, mode: 'closed', firstOperator: keyFor(ALICE) } as const;
 
-  test('lets in only its first operator, from its birth on', () => {
+  test('lets in only its first operator, from its first round on', () => {
     const world = Object.assign(new World(), { state: new ChatMachine() });
     const visits = [undefined, 'reading', 'command', 'passer-by'] as const;
     const knocks = visits.map((visit) => world.opening(BOB, 'bob', { visit }));
     const { opened } = world.apply(
-      { type: 'birth', id: id(1), access: CLOSED },
+      { type: 'log-id', id: id(1), access: CLOSED },
       ...knocks,
       world.opening(ALICE, 'alice'),
     );
@@ -121,9 +121,9 @@ describe('a closed cluster', () => {
     expect([world.state.isOperator(keyFor(ALICE)), audited(world)]).toEqual([true, ['alice is the first operator']]);
   });
 
-  test('is not opened by a late birth, and is closed to those who only have no limits', () => {
+  test('is not opened by a late log ID, and is closed to those who only have no limits', () => {
     const world = new World().governedBy(ALICE, { mode: 'closed', unlimited: [keyFor(BOB)] });
-    world.apply({ type: 'birth', id: id(1), access: OPEN_TO_ALL });
+    world.apply({ type: 'log-id', id: id(1), access: OPEN_TO_ALL });
     expect(refused(world, BOB, 'bob')).toBe('not-invited');
   });
 

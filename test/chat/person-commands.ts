@@ -37,7 +37,7 @@ export function opens(sessions: readonly SessionId[], nick: fc.Arbitrary<string>
     named: fc.constantFrom(false, false, true),
     guest: fc.constantFrom(false, false, false, true),
     server: fc.constantFrom(1, 2),
-    attachment: fc.constantFrom('one', 'two'),
+    assignment: fc.constantFrom('one', 'two'),
     resume: fc.constantFrom(false, false, true),
     position: fc.oneof(fc.constant(0), fc.nat(40)),
     epoch: fc.constantFrom('', 'one', 'two'),

@@ -45,7 +45,7 @@ describe('the sender', () => {
     const world = withSender();
     world.open(OTHER_GATEWAY, '', AS_GATEWAY);
     expect(verdicts(world.does(OTHER_GATEWAY, SEND))).toEqual(['not-allowed']);
-    world.detach(GATEWAY);
+    world.unassign(GATEWAY);
     expect(verdicts(world.does(OTHER_GATEWAY, SEND))).toEqual(['ok']);
     const late: Command = { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] };
     expect(verdicts(world.does(GATEWAY, SEND, late))).toEqual(['not-allowed', 'not-allowed']);
@@ -123,7 +123,7 @@ describe('a subscription', () => {
 
 test('with a greedy member and a greedy gateway, the state keeps its bounds, and a snapshot has all of it', () => {
   const world = withSender();
-  const greed = new Greed('g', { random: seededRandom(1), limits: FIRST_LIMITS, mostBytes: 2000, others: () => [] });
+  const greed = new Greed('g', { random: seededRandom(1), limits: FIRST_LIMITS, maxBytes: 2000, others: () => [] });
   const largest = { endpoint: endpointOf('').padEnd(1020, 'x'), ignored: Array(64).fill('語'.repeat(64)) };
   for (let round = 0; round < 300; round += 1) {
     if (round % 20 === 0) world.does(BOB, subscribing('', { ...largest, endpoint: largest.endpoint + round }));
@@ -141,8 +141,8 @@ test('with a greedy member and a greedy gateway, the state keeps its bounds, and
 });
 
 test('servers find a nick in the words of a text when clients find it', () => {
-  const piece = fc.constantFrom('bob', 'Bob', 'b', 'o.b', 'é', 'e\u0301', '.', ' ', '-', '_', '@', '`', ':', '7');
-  const text = fc.array(piece, { maxLength: 8 }).map((pieces) => pieces.join(''));
+  const chunk = fc.constantFrom('bob', 'Bob', 'b', 'o.b', 'é', 'e\u0301', '.', ' ', '-', '_', '@', '`', ':', '7');
+  const text = fc.array(chunk, { maxLength: 8 }).map((chunks) => chunks.join(''));
   fc.assert(
     fc.property(text, fc.constantFrom('bob', 'bo.b', 'bob-7', 'Bé'), (said, nick) => {
       expect(wordsIn(nick).every((word) => wordsIn(said).includes(word))).toBe(hasWord(said, [nick]));

@@ -186,10 +186,10 @@ describe('what the command says', () => {
     return lines;
   }
 
-  const burst = (mostLines: number) =>
+  const burst = (maxLines: number) =>
     fc.record({
       ms: fc.constantFrom(0, 1000, 60_000, 5 * HOUR),
-      lines: fc.integer({ min: 1, max: mostLines }),
+      lines: fc.integer({ min: 1, max: maxLines }),
       size: fc.constantFrom(1, 80, 700),
       room: fc.constantFrom('lobby', 'lobby', 'garden'),
       hasTopic: fc.boolean(),
@@ -206,8 +206,8 @@ describe('what the command says', () => {
   test.each([
     ['small', 4, 10],
     ['large', 120, 25],
-  ])('is what happens in a %s room, now and at later sweeps', (what, mostLines, maxLength) => {
-    const bursts = (most: number) => fc.array(burst(mostLines), { maxLength: most, size: 'max' });
+  ])('is what happens in a %s room, now and at later sweeps', (what, maxLines, maxLength) => {
+    const bursts = (max: number) => fc.array(burst(maxLines), { maxLength: max, size: 'max' });
     const property = fc.property(bursts(maxLength), limits, bursts(2), (earlier, wanted, afterwards) => {
       const world = governed(LIMITS);
       world.join(ALICE, 'garden');

@@ -238,7 +238,7 @@ test('people are found by a mask of their nicks while they are here', () => {
   const found = (mask: string) => askInWords(world.state, keyFor(BOB), 'people', mask);
   expect(found('')).toEqual(['alice', 'bob', 'carol (guest)']);
   expect([found('*L*'), found('?ob'), found('o*')]).toEqual([['alice', 'carol (guest)'], ['bob'], []]);
-  world.detach(ALICE);
+  world.unassign(ALICE);
   expect(found('alice')).toEqual([]);
 });
 

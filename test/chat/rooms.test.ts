@@ -201,7 +201,7 @@ describe('a conversation', () => {
 describe('people can look up', () => {
   test('the members of a room, in the order of joining, with their state', () => {
     const world = World.withTwo();
-    world.detach(ALICE);
+    world.unassign(ALICE);
     expect(listMembers(world.state, 'lobby')).toEqual([
       { name: 'alice', online: false, away: '', operator: true, guest: false, bot: false, speaker: false, person: 1 },
       { name: 'bob', online: true, away: '', operator: false, guest: false, bot: false, speaker: false, person: 2 },
@@ -211,7 +211,7 @@ describe('people can look up', () => {
 
   test('somebody whose away text is "offline" is not taken for somebody who is', () => {
     const world = World.withTwo();
-    world.detach(ALICE);
+    world.unassign(ALICE);
     world.does(BOB, { type: 'away', text: 'offline' });
     expect(listMembers(world.state, 'lobby').map(({ online }) => online)).toEqual([false, true]);
     expect(askInWords(world.state, keyFor(BOB), 'names', 'lobby')).toEqual(['@alice (offline)', 'bob: offline']);

@@ -12,10 +12,10 @@ describe('opening a session', () => {
   test('creates it and its person, with the nick as written', () => {
     const world = new World();
     expect(world.open(ALICE, 'Alice').opened).toEqual([
-      { session: ALICE, server: 1, attachment: `${ALICE}-1`, nick: 'Alice', position: 0 },
+      { session: ALICE, server: 1, assignment: `${ALICE}-1`, nick: 'Alice', position: 0 },
     ]);
     const key = keyFor(ALICE);
-    const session = { person: key, device: key, server: 1, attachment: `${ALICE}-1`, online: true, lastSeq: 0 };
+    const session = { person: key, device: key, server: 1, assignment: `${ALICE}-1`, online: true, lastSeq: 0 };
     expect(world.state.sessions.get(ALICE)).toMatchObject(session);
     const devices = [{ key, name: 'laptop', since: 0 }];
     expect(world.state.people.get(key)).toMatchObject({ key, nick: 'Alice', devices, rooms: new Map() });
@@ -31,17 +31,17 @@ describe('opening a session', () => {
     expect(world.open(ALICE, 'alice', { resume: true }).opened).toMatchObject([{ position: 2 }]);
   });
 
-  test('has no effect before the birth of the log', () => {
+  test('has no effect before the log has an ID', () => {
     const world = new World();
-    world.state.birth = '';
+    world.state.logId = '';
     expect(world.open(ALICE, 'alice').opened).toEqual([]);
     expect(world.state.sessions.get(ALICE)).toBeUndefined();
   });
 
-  test('only the first birth counts', () => {
+  test('only the first log ID counts', () => {
     const world = new World();
-    world.apply({ type: 'birth', id: id(0x123) });
-    expect(world.state.birth).toBe(id(0xfff));
+    world.apply({ type: 'log-id', id: id(0x123) });
+    expect(world.state.logId).toBe(id(0xfff));
   });
 
   test.each([
@@ -96,13 +96,13 @@ describe('opening a session', () => {
     expect(world.state.nicks.holderOf('bob')).toBe(keyFor(id(1)));
   });
 
-  test('again attaches it elsewhere, brings its person online, and keeps its state', () => {
+  test('again assigns it elsewhere, brings its person online, and keeps its state', () => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', 'one');
-    world.detach(ALICE);
-    const { events, changed } = world.open(ALICE, 'whatever', { resume: true, attachment: 'other' });
+    world.unassign(ALICE);
+    const { events, changed } = world.open(ALICE, 'whatever', { resume: true, assignment: 'other' });
     expect([events, [...changed.keys()]]).toEqual([[], [keyFor(ALICE)]]);
-    expect(world.state.sessions.get(ALICE)).toMatchObject({ attachment: 'other', lastSeq: 2, online: true });
+    expect(world.state.sessions.get(ALICE)).toMatchObject({ assignment: 'other', lastSeq: 2, online: true });
     expect(listMembers(world.state, 'lobby')[0]).toMatchObject({
       name: 'alice',
       online: true,
@@ -132,18 +132,18 @@ describe('opening a session', () => {
     expect(past()).toEqual([['garden', 5]]);
   });
 
-  test('detaching an earlier attachment changes nothing', () => {
+  test('unassigning an earlier assignment changes nothing', () => {
     const world = World.withTwo();
-    world.open(ALICE, 'alice', { resume: true, attachment: 'other' });
-    expect(goers(world.detach(ALICE))).toEqual([]);
-    expect(goers(world.detach(ALICE, 'other'))).toEqual([ALICE]);
-    expect(goers(world.detach(ALICE, 'other'))).toEqual([]);
+    world.open(ALICE, 'alice', { resume: true, assignment: 'other' });
+    expect(goers(world.unassign(ALICE))).toEqual([]);
+    expect(goers(world.unassign(ALICE, 'other'))).toEqual([ALICE]);
+    expect(goers(world.unassign(ALICE, 'other'))).toEqual([]);
   });
 
   test('a person goes when the last of their clients does', () => {
     const world = World.withTwo();
     world.open(id(1), '', { key: keyFor(ALICE) });
-    expect(goers(world.detach(ALICE))).toEqual([]);
+    expect(goers(world.unassign(ALICE))).toEqual([]);
     expect(world.state.isOnline(keyFor(ALICE))).toBe(true);
     expect(goers(world.does(id(1), { type: 'close' }))).toEqual([ALICE]);
     expect(goers(world.open(ALICE, '', { resume: true }))).toEqual([ALICE]);
@@ -328,12 +328,12 @@ describe('time', () => {
     expect(world.say(ALICE, 'lobby', 'b').events[0]?.time).toBe(500);
   });
 
-  const detach = (world: World, session: string) =>
-    world.apply({ type: 'detach', session, attachment: world.state.sessions.get(session)?.attachment ?? '' });
+  const unassign = (world: World, session: string) =>
+    world.apply({ type: 'unassign', session, assignment: world.state.sessions.get(session)?.assignment ?? '' });
 
   test('a silent session stays online, and one that is offline ends much later', () => {
     const world = World.withTwo();
-    expect(goers(detach(world, ALICE))).toEqual([ALICE]);
+    expect(goers(unassign(world, ALICE))).toEqual([ALICE]);
     expect(world.sweep(LIMITS.sessionTtlMs).closed).toEqual([]);
     const swept = world.sweep(1);
     expect([swept.closed.map(({ session }) => session), swept.events, goers(swept)]).toEqual([[ALICE], [], []]);
@@ -341,7 +341,7 @@ describe('time', () => {
 
   test('a server can confirm only its own sessions, and any sign of life brings one back online', () => {
     const world = World.withTwo();
-    for (const session of [ALICE, BOB]) detach(world, session);
+    for (const session of [ALICE, BOB]) unassign(world, session);
     expect(goers(world.apply({ type: 'touch', server: 2, sessions: [ALICE] }))).toEqual([]);
     expect(goers(world.apply({ type: 'touch', server: 1, sessions: [ALICE] }))).toEqual([ALICE]);
     expect(listMembers(world.state, 'lobby').map(({ online }) => online)).toEqual([true, false]);
@@ -353,8 +353,8 @@ describe('time', () => {
     [1, true],
   ])('a sweep is due if it would change something: %d ms after the end of a session %s', (ms, due) => {
     const world = World.withTwo();
-    detach(world, ALICE);
-    expect(world.state.sweepDue(world.state.steady + LIMITS.sessionTtlMs + ms)).toBe(due);
+    unassign(world, ALICE);
+    expect(world.state.sweepDue(world.state.monotonicTime + LIMITS.sessionTtlMs + ms)).toBe(due);
   });
 });
 

@@ -54,7 +54,7 @@ describe('a round', () => {
 
   function opening(session: string, more: Partial<Extract<Entry, { type: 'open' }>>): Entry {
     const fields = { key: keyFor(ALICE), nick: '', device: '', code: '', named: false, guest: false };
-    return { type: 'open', session, server: 1, attachment: 'a', resume: false, ...NOTHING_SEEN, ...fields, ...more };
+    return { type: 'open', session, server: 1, assignment: 'a', resume: false, ...NOTHING_SEEN, ...fields, ...more };
   }
 });
 

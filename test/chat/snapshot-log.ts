@@ -114,7 +114,7 @@ type Made =
   | Entry
   | { readonly type: 'does'; session: SessionId; back: number; unknown: number; commands: readonly Command[] };
 
-const attachment = fc.constantFrom('one', 'two');
+const assignment = fc.constantFrom('one', 'two');
 const made: fc.Arbitrary<Made> = fc.oneof(
   {
     weight: 10,
@@ -148,7 +148,7 @@ const made: fc.Arbitrary<Made> = fc.oneof(
       sessions: fc.subarray(SESSIONS),
     }),
   },
-  { weight: 1, arbitrary: fc.record({ type: fc.constant('detach' as const), session, attachment }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('unassign' as const), session, assignment }) },
   { weight: 2, arbitrary: fc.constant({ type: 'sweep' as const }) },
   { weight: 1, arbitrary: fc.constant({ type: 'erase' as const }) },
   {
@@ -180,20 +180,20 @@ function open(number: number, called: string, hash = ''): Open {
     named: false,
     guest: false,
     server: 1,
-    attachment: 'one',
+    assignment: 'one',
     resume: false,
     ...NOTHING_SEEN,
   };
 }
 
-/** The first batch of each log: a birth, limits, Ann and Bob in the lobby, a second device of Bob's that gets pushes, and a bot of his. */
+/** The first batch of each log: a log ID, limits, Ann and Bob in the lobby, a second device of Bob's that gets pushes, and a bot of his. */
 export function beginning(): readonly Batch[] {
   const join: Command = { type: 'join', room: 'lobby' };
   const invite: Command = { type: 'invite', code: code('one') };
   const consume: Command = { type: 'add-consumer', name: 'main' };
   const bot: Command = { type: 'add-bot', nick: 'robot', room: 'lobby', renew: false, code: code('token') };
   const entries: readonly Entry[] = [
-    { type: 'birth', id: id(0xfff) },
+    { type: 'log-id', id: id(0xfff) },
     { type: 'version', version: PROTOCOL_VERSION },
     { type: 'limits', limits: LIMITS },
     { type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyFor(id(1)), doorKey: keyFor(GATEWAY) } },
@@ -207,7 +207,7 @@ export function beginning(): readonly Batch[] {
     groupOf(GATEWAY, 1, 0, [{ type: 'send-pushes', vapid: VAPID, position: 0 }]),
     groupOf(id(0xd1), 1, 0, [subscribing('phone')]),
   ];
-  return [{ time: 0, steady: 0, entries }];
+  return [{ time: 0, monotonicTime: 0, entries }];
 }
 
 /** Turns a random log into batches, with sequences that fit the state at each point. */
@@ -219,7 +219,7 @@ export function batchesOf(log: readonly Round[]): readonly Batch[] {
   for (const { ms, entries } of log) {
     time += ms;
     const made = entries.map((one) => (one.type === 'does' ? nextOf(state, one) : timed(state, one)));
-    const batch = { time, steady: time, entries: [...made, ...wayBack(state, batches.length)] };
+    const batch = { time, monotonicTime: time, entries: [...made, ...wayBack(state, batches.length)] };
     state.apply(batches.length, batch);
     batches.push(batch);
   }
@@ -300,10 +300,10 @@ export function told(applied: Applied): Applied {
 
 /** The whole state as plain data, without what differs between servers: editions. */
 export function everything(state: ChatMachine) {
-  const { birth, position, time, chain, limits, people, sessions, roomsByKey, access } = state;
+  const { logId, position, time, chain, limits, people, sessions, roomsByKey, access } = state;
   return {
     chain,
-    head: { birth, position, time, limits, access },
+    head: { logId, position, time, limits, access },
     people: [...people.values()].map((person) => ({ ...person, edition: 0, rooms: [...person.rooms] })),
     sessions: [...sessions.values()].map((session) => ({
       ...session,

@@ -59,7 +59,7 @@ describe('the chunks of a snapshot', () => {
   test('of an empty state restore to an empty state', () => {
     const state = new ChatMachine();
     const restored = ChatMachine.restore(chunksOf(state.beginSnapshot(), 9));
-    expect([restored.birth, restored.digest()]).toEqual(['', state.digest()]);
+    expect([restored.logId, restored.digest()]).toEqual(['', state.digest()]);
   });
 });
 
@@ -70,7 +70,7 @@ describe('a restored state', () => {
       const commands = [direct('x'), direct('x'), direct('x'), direct('x')];
       const { outcomes } = state.apply(world.round, {
         time: world.timeMs,
-        steady: world.timeMs,
+        monotonicTime: world.timeMs,
         entries: [{ type: 'group', session: BOB, firstSeq: 1, settled: 0, commands: toGroupCommands(commands) }],
       });
       return outcomes;
@@ -120,7 +120,7 @@ describe('a restored state', () => {
     const entries: Entry[] = [
       { type: 'group', session: ALICE, firstSeq: 2, settled: 0, commands: toGroupCommands([say('lobby', 'x')]) },
     ];
-    restored.apply(world.round, { time: 0, steady: 0, entries });
+    restored.apply(world.round, { time: 0, monotonicTime: 0, entries });
     expect(everything(world.state)).toEqual(before);
   });
 });
@@ -210,13 +210,13 @@ describe('the digest changes even without an event, by', () => {
 
   test.each<[string, Entry]>([
     ['a sign of life', { type: 'touch', server: 1, sessions: [ALICE] }],
-    ['going offline in no room', { type: 'detach', session: ALICE, attachment: `${ALICE}-1` }],
+    ['going offline in no room', { type: 'unassign', session: ALICE, assignment: `${ALICE}-1` }],
     ['a nick in no room', does({ type: 'nick', nick: 'al' })],
     ['being away in no room', does({ type: 'away', text: 'lunch' })],
     ['ending in no room', does({ type: 'close' })],
     ['a refusal', does(say('lobby', 'x'))],
     [
-      'another attachment',
+      'another assignment',
       {
         type: 'open',
         session: ALICE,
@@ -227,7 +227,7 @@ describe('the digest changes even without an event, by', () => {
         named: false,
         guest: false,
         server: 2,
-        attachment: 'b',
+        assignment: 'b',
         resume: true,
         ...NOTHING_SEEN,
       },

@@ -1,8 +1,8 @@
-/** Files in the state: their quotas, their pieces, their lines, and what ends them. */
+/** Files in the state: their quotas, their chunks, their lines, and what ends them. */
 import fc from 'fast-check';
 import { DOWNLOAD, idOfSecret, safeName, typeOf, urlOfFile } from '../../src/chat/attachments';
 import type { Command } from '../../src/chat/commands';
-import { Files, LEAST_BYTES, UPLOAD_MS } from '../../src/chat/features/uploads';
+import { Files, MIN_BYTES, UPLOAD_MS } from '../../src/chat/features/uploads';
 import type { SessionId } from '../../src/chat/ids';
 import { utf8Length } from '../../src/chat/text';
 import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
@@ -26,26 +26,26 @@ const share = (number: number, more = {}): Command => ({
   ...more,
 });
 
-function piece(world: World, file: number, index: number, bytes = PNG.subarray(64 * (index - 1), 64 * index)) {
+function chunk(world: World, file: number, index: number, bytes = PNG.subarray(64 * (index - 1), 64 * index)) {
   const { number = 0 } = world.state.table(Files).get(fileOf(file)) ?? {};
-  return world.apply({ type: 'piece', file: fileOf(file), number, index, bytes });
+  return world.apply({ type: 'chunk', file: fileOf(file), number, index, bytes });
 }
 
 function send(world: World, who: SessionId, file: number, more = {}) {
   world.does(who, upload(file));
-  for (const index of [1, 2]) piece(world, file, index);
+  for (const index of [1, 2]) chunk(world, file, index);
   return world.does(who, share(file, more));
 }
 
-test('a file gets its line only when all its pieces have come, each once and in order', () => {
+test('a file gets its line only when all its chunks have come, each once and in order', () => {
   const world = World.withTwo();
   world.does(ALICE, upload(1));
-  piece(world, 1, 2);
-  piece(world, 1, 1, PNG.subarray(0, 63));
-  for (const _ of [1, 2]) piece(world, 1, 1);
+  chunk(world, 1, 2);
+  chunk(world, 1, 1, PNG.subarray(0, 63));
+  for (const _ of [1, 2]) chunk(world, 1, 1);
   expect(verdicts(world.does(ALICE, share(1)))).toEqual(['no-such-file']);
-  piece(world, 1, 2);
-  expect(Buffer.concat(world.runs.filter(({ kind }) => kind === 'piece').map(({ texts }) => texts.bytes))).toEqual(PNG);
+  chunk(world, 1, 2);
+  expect(Buffer.concat(world.runs.filter(({ kind }) => kind === 'chunk').map(({ texts }) => texts.bytes))).toEqual(PNG);
   const [line] = world.does(ALICE, share(1)).events;
   expect([line?.text, JSON.parse(line?.details ?? '')]).toEqual([
     'a.png',
@@ -63,7 +63,7 @@ test('the link of a file that has its line already is posted as a text', () => {
   ]);
 });
 
-test('sizes and quotas are checked before any piece, and all guests have one quota', () => {
+test('sizes and quotas are checked before any chunk, and all guests have one quota', () => {
   const world = World.withTwo().governedBy(id(9), { guests: true });
   expect(verdicts(world.does(ALICE, upload(1, 0), upload(1, 1001), upload(1, 1, 'other')))).toEqual([
     'bad-file',
@@ -127,18 +127,18 @@ test.each<[string, (world: World) => unknown]>([
     world.join(who, 'lobby');
   }
   send(world, BOB, 1);
-  expect(world.state.table(Files).used).toBe(LEAST_BYTES);
+  expect(world.state.table(Files).used).toBe(MIN_BYTES);
   end(world);
   expect([world.state.table(Files).used, world.state.unerased.files.length]).toEqual([0, 1]);
 });
 
-test('pieces without a line are dropped after an hour, and one that comes later is erased as well', () => {
+test('chunks without a line are dropped after an hour, and one that comes later is erased as well', () => {
   const world = World.withTwo();
   send(world, ALICE, 1);
   world.does(ALICE, upload(2));
-  piece(world, 2, 1);
+  chunk(world, 2, 1);
   world.sweep(UPLOAD_MS - 1);
-  expect(world.state.sweepDue(world.state.steady + 2)).toBe(true);
+  expect(world.state.sweepDue(world.state.monotonicTime + 2)).toBe(true);
   expect(world.state.table(Files).size).toBe(2);
   world.sweep(2);
   expect(
@@ -148,7 +148,7 @@ test('pieces without a line are dropped after an hour, and one that comes later 
       .map((file) => file.id),
   ).toEqual([fileOf(1)]);
   world.apply({ type: 'erase' });
-  piece(world, 2, 2);
+  chunk(world, 2, 2);
   expect(world.state.unerased.isEmpty).toBe(false);
 });
 

@@ -4,7 +4,7 @@ import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, type Group, type Open, toGroupCommands } from '../../src/chat/commands';
 import type { Seen } from '../../src/chat/epochs';
 import { type Applied, type ChatEvent, type EventRun, eventsOf, type Outcome } from '../../src/chat/events';
-import { LEAST_BYTES } from '../../src/chat/features/uploads';
+import { MIN_BYTES } from '../../src/chat/features/uploads';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { decodeDetails } from '../../src/chat/kinds';
 import type { ChatLimits } from '../../src/chat/limits';
@@ -28,9 +28,9 @@ export const LIMITS: ChatLimits = {
   sessionWindow: 16,
   outcomesPerPerson: 8192,
   fileBytes: 1000,
-  fileQuotaPerPerson: 3 * LEAST_BYTES,
-  fileQuota: 5 * LEAST_BYTES,
-  filePieceBytes: 64,
+  fileQuotaPerPerson: 3 * MIN_BYTES,
+  fileQuota: 5 * MIN_BYTES,
+  fileChunkBytes: 64,
   roundWork: 2 * 1024 * 1024,
   offlineAfterMs: 1000,
   sessionTtlMs: 10_000,
@@ -50,7 +50,7 @@ export const BOB = id(0xb);
 type OpenFields = Partial<
   Pick<
     Open,
-    'session' | 'nick' | 'key' | 'device' | 'code' | 'named' | 'guest' | 'resume' | 'attachment' | 'visit' | keyof Seen
+    'session' | 'nick' | 'key' | 'device' | 'code' | 'named' | 'guest' | 'resume' | 'assignment' | 'visit' | keyof Seen
   >
 >;
 
@@ -63,9 +63,9 @@ export interface Done extends Omit<Applied, 'runs'> {
 
 export function doneBy({ runs, audiences, ...applied }: Applied): Done {
   const each = runs.flatMap(({ kind, texts }, at) =>
-    kind === 'piece' ? [] : new Array(texts.count).fill(audiences[at]),
+    kind === 'chunk' ? [] : new Array(texts.count).fill(audiences[at]),
   );
-  return { ...applied, events: eventsOf(runs.filter(({ kind }) => kind !== 'piece')), audiences: each };
+  return { ...applied, events: eventsOf(runs.filter(({ kind }) => kind !== 'chunk')), audiences: each };
 }
 
 export class World {
@@ -87,7 +87,7 @@ export class World {
   constructor(limits: Partial<ChatLimits> = {}, version = PROTOCOL_VERSION) {
     this.state = new ChatMachine();
     this.apply(
-      { type: 'birth', id: id(0xfff) },
+      { type: 'log-id', id: id(0xfff) },
       { type: 'version', version },
       { type: 'limits', limits: { ...LIMITS, ...limits } },
     );
@@ -104,7 +104,7 @@ export class World {
   }
 
   apply(...entries: readonly Entry[]): Done {
-    const applied = this.state.apply(this.round, { time: this.timeMs + this.jumpMs, steady: this.timeMs, entries });
+    const applied = this.state.apply(this.round, { time: this.timeMs + this.jumpMs, monotonicTime: this.timeMs, entries });
     this.round += 1;
     const done = doneBy(applied);
     this.runs.push(...applied.runs);
@@ -127,7 +127,7 @@ export class World {
   opening(session: SessionId, nick: string, more: OpenFields = {}): Open {
     const isOver = !more.resume && this.state.hasEnded(this.latest(session));
     if (isOver) this.successors.set(session, id(0x1_0000_0000 + this.round));
-    const who = { session: this.latest(session), key: keyFor(session), nick, server: 1, attachment: `${session}-1` };
+    const who = { session: this.latest(session), key: keyFor(session), nick, server: 1, assignment: `${session}-1` };
     const device = { device: 'laptop', code: '', named: false, guest: false };
     return { type: 'open', ...who, ...device, resume: false, ...NOTHING_SEEN, ...more };
   }
@@ -159,8 +159,8 @@ export class World {
     return this.does(session, say(room, text));
   }
 
-  detach(session: SessionId, attachment = `${session}-1`): Done {
-    return this.apply({ type: 'detach', session: this.latest(session), attachment });
+  unassign(session: SessionId, assignment = `${session}-1`): Done {
+    return this.apply({ type: 'unassign', session: this.latest(session), assignment });
   }
 
   /** Lets time pass, then applies a sweep. */

@@ -102,7 +102,7 @@ test.each([
   ['a cut key of a server', file('keys/server-1.key', '{"clu')],
   ['a cut key of a client', file('keys/client.key', '{"clu')],
   ['a cut list of keys', file('keys/public.json', '{"clu')],
-])('%s: the command that the error names mends it', async (_, mistake) => {
+])('%s: the command that the error names repairs it', async (_, mistake) => {
   mistake();
   const { message } = await failureOf(useKeys);
   if (/move \S+ away/.test(message)) fs.renameSync(at('keys'), at('away'));

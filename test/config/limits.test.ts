@@ -58,17 +58,17 @@ test('the defaults are valid, and are those of a client without a configuration'
 });
 
 test('the lowest and the highest settings give consistent limits', () => {
-  const least = { electionTimeoutMs: 200 };
-  const most = mapLimits(([, max]) => max);
-  const { server, balancer } = limitsOf(least, most);
+  const min = { electionTimeoutMs: 200 };
+  const max = mapLimits(([, max]) => max);
+  const { server, balancer } = limitsOf(min, max);
   expect(server.beatMs).toBeLessThanOrEqual(balancer.deadAfterMs / 2);
 });
 
 test.each(NAMES)('%s has a lowest and a highest value, and nothing beyond them is accepted', (name) => {
   const { limits } = clusterSchema.shape;
   for (const bound of BOUNDS[name]) expect(limits.parse({ [name]: bound })).toMatchObject({ [name]: bound });
-  const [least, most] = BOUNDS[name];
-  for (const beyond of [least - 1, most + 1, least + 0.5, String(least)]) {
+  const [min, max] = BOUNDS[name];
+  for (const beyond of [min - 1, max + 1, min + 0.5, String(min)]) {
     expect(limits.safeParse({ [name]: beyond }).success).toBe(false);
   }
 });

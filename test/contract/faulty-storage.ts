@@ -18,7 +18,7 @@ export class FaultyStorage implements Storage {
   }
 
   /** There is space again. A storage that failed stays as it is: a server opens it anew. */
-  mend(): void {
+  repair(): void {
     this.failure = undefined;
   }
 
@@ -83,12 +83,12 @@ export class FaultyStorage implements Storage {
     return this.inner.hasItsHash(name);
   }
 
-  readPiece(name: string, offset: number, length: number) {
-    return this.inner.readPiece(name, offset, length);
+  readRange(name: string, offset: number, length: number) {
+    return this.inner.readRange(name, offset, length);
   }
 
-  receive(name: string, offset: number, piece: Uint8Array) {
-    return this.inner.receive(name, offset, piece);
+  receive(name: string, offset: number, chunk: Uint8Array) {
+    return this.inner.receive(name, offset, chunk);
   }
 
   complete(file: KeptFile) {

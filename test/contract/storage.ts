@@ -170,11 +170,11 @@ export function filesContract(name: string, harness: StorageHarness): void {
     });
     afterEach(() => storage.close());
 
-    /** Sends a file as a peer does, in pieces of some bytes, or with the last one first. */
+    /** Sends a file as a peer does, in chunks of some bytes, or with the last one first. */
     async function send(file: KeptFile, bytes: Uint8Array, to: Storage, isReversed = false): Promise<boolean> {
-      const pieces = Array.from({ length: Math.ceil(bytes.length / 7) }, (_, index) => 7 * index);
-      if (isReversed) pieces.reverse();
-      for (const at of pieces) await to.receive(file.name, at, bytes.subarray(at, at + 7));
+      const chunks = Array.from({ length: Math.ceil(bytes.length / 7) }, (_, index) => 7 * index);
+      if (isReversed) chunks.reverse();
+      for (const at of chunks) await to.receive(file.name, at, bytes.subarray(at, at + 7));
       return to.complete(file);
     }
 
@@ -213,12 +213,12 @@ export function filesContract(name: string, harness: StorageHarness): void {
       expect(await storage.readLast(a.name)).toEqual(Buffer.from('from 30'));
     });
 
-    test('a file goes from one to another in pieces, and counts once it is whole', async () => {
+    test('a file goes from one to another in chunks, and counts once it is whole', async () => {
       const from = await harness.create();
       const file = await from.keep('history', 5, text('words', 'and more words'));
       const bytes = Buffer.concat([
-        await from.readPiece(file.name, 0, 10),
-        await from.readPiece(file.name, 10, 10_000),
+        await from.readRange(file.name, 0, 10),
+        await from.readRange(file.name, 10, 10_000),
       ]);
       expect(bytes).toHaveLength(file.bytes);
       expect(await storage.complete(file)).toBe(false);
@@ -243,15 +243,15 @@ export function filesContract(name: string, harness: StorageHarness): void {
     test('a file that is completed twice at once is there', async () => {
       const from = await harness.create();
       const file = await from.keep('history', 5, text('words'));
-      await storage.receive(file.name, 0, await from.readPiece(file.name, 0, 100));
+      await storage.receive(file.name, 0, await from.readRange(file.name, 0, 100));
       expect(await Promise.all([storage.complete(file), storage.complete(file)])).toEqual([true, true]);
       await from.close();
     });
 
-    test('pieces of a file stay while it is wanted', async () => {
+    test('chunks of a file stay while it is wanted', async () => {
       const from = await harness.create();
       const file = await from.keep('history', 5, text('words'));
-      const bytes = await from.readPiece(file.name, 0, 100);
+      const bytes = await from.readRange(file.name, 0, 100);
       await storage.receive(file.name, 0, bytes.subarray(0, 5));
       await storage.removeOthers('history', new Set([file.name]));
       await storage.receive(file.name, 5, bytes.subarray(5));
@@ -264,7 +264,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
 
     test('a name that leads elsewhere is refused', async () => {
       for (const name of ['history/../owner.json', '/etc/passwd', 'history/17', 'journal/000001', '']) {
-        for (const call of [() => storage.readPiece(name, 0, 9), () => storage.receive(name, 0, Buffer.from('x'))]) {
+        for (const call of [() => storage.readRange(name, 0, 9), () => storage.receive(name, 0, Buffer.from('x'))]) {
           await expect(call()).rejects.toMatchObject({ code: 'damaged-file' });
         }
       }

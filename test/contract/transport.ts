@@ -1,5 +1,5 @@
 /** What every transport does: the same suite runs on the one of sockets and on the one of tests. */
-import type { LinkState, PeerKey, Requester, Router, Transport } from '../../src/protocol/transport/transport';
+import type { ConnectionState, PeerKey, Requester, Router, Transport } from '../../src/protocol/transport/transport';
 import { bytes, freeAddress, PATIENCE_MS, text, until } from '../protocol/transport/until';
 
 export interface TransportFixture {
@@ -144,15 +144,15 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(undelivered).toEqual(['gone: too,late']);
     });
 
-    it('tells of links that come and go, and connects again', async () => {
-      const links: LinkState[] = [];
+    it('tells of connections that come and go, and connects again', async () => {
+      const states: ConnectionState[] = [];
       const got: string[] = [];
       const server = create();
       let publisher = await server.bindPublisher(address);
       create().connectSubscriber(
         address,
         (payload) => got.push(text(payload)),
-        (state) => links.push(state),
+        (state) => states.push(state),
       );
       const hears = async (word: string) => {
         const repeating = setInterval(() => publisher.publish(bytes(word)), 2);
@@ -161,20 +161,20 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       };
       await hears('first');
       await server.close();
-      await until('the link is down', () => links.at(-1) === 'down');
+      await until('the connection is down', () => states.at(-1) === 'down');
       publisher = await create().bindPublisher(address);
       await hears('second');
-      expect(links).toEqual(['up', 'down', 'up']);
+      expect(states).toEqual(['up', 'down', 'up']);
     });
 
     it('keeps what a dealer sends before its peer is there', async () => {
-      const links: LinkState[] = [];
-      const dealer = create().connectDealer(address, ignore, (state) => links.push(state));
+      const states: ConnectionState[] = [];
+      const dealer = create().connectDealer(address, ignore, (state) => states.push(state));
       dealer.send([bytes('early')]);
       const { heard } = await pair();
       await until('it arrived', () => heard.length === 1);
-      await until('the link is up', () => links.length > 0);
-      expect(links).toEqual(['up']);
+      await until('the connection is up', () => states.length > 0);
+      expect(states).toEqual(['up']);
     });
 
     it('publishes to all, in order, and to nobody without a complaint', async () => {
@@ -194,10 +194,10 @@ export function transportContract(name: string, prepare: () => TransportFixture)
 
     it('answers questions one at a time, each with its own answer', async () => {
       let open = 0;
-      let most = 0;
+      let max = 0;
       await create().bindReplier(address, (question, answer) => {
         open += 1;
-        most = Math.max(most, open);
+        max = Math.max(max, open);
         setImmediate(() => {
           open -= 1;
           answer(bytes(`re: ${text(question)}`));
@@ -212,7 +212,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(answers.map(text)).toEqual(
         [0, 1].flatMap((who) => Array.from({ length: 20 }, (_, n) => `re: ${who}.${n}`)),
       );
-      expect(most).toBe(1);
+      expect(max).toBe(1);
     });
 
     it('takes a late answer neither for that of the next question nor as its failure', async () => {

@@ -62,8 +62,8 @@ test('a backup under load has all that was acknowledged; old clients and an old 
     await run(cluster, 'restore', backup, '--id', String(id));
   }
   for (const id of [1, 2]) cluster.startServer(id);
-  await alice.until(({ code }) => code === 'other-birth', 'that the log is another one');
-  expect(await botEnd).toBe('other-birth');
+  await alice.until(({ code }) => code === 'other-log', 'that the log is another one');
+  expect(await botEnd).toBe('other-log');
   alice.post('after', 'after the restore');
   await alice.allAcked();
   // It has ended if it heard the others before they voted.
@@ -150,7 +150,7 @@ test('if a round ends every server, a backup from a stopped folder has all that 
   for (const id of cluster.serverIds) cluster.wipe(id);
   await run(cluster, 'restore', rescued);
   for (const id of cluster.serverIds) cluster.startServer(id);
-  await alice.until(({ code }) => code === 'other-birth', 'that the log is another one');
+  await alice.until(({ code }) => code === 'other-log', 'that the log is another one');
   alice.post('after', 'after');
   await alice.allAcked();
   expect((await run(cluster, 'history', '--json')).match(/(?<="text":")\w+/g)).toEqual(['before', 'after']);

@@ -47,7 +47,7 @@ export interface ServerReport {
   readonly state: string;
   readonly ballot: string;
   readonly pid: number;
-  readonly birth: string;
+  readonly logId: string;
   readonly committed: number;
   readonly applied: number;
   readonly clients: number;
@@ -168,12 +168,12 @@ export class Cluster extends RealCluster {
 
   /**
    * From its next start on, time can pass at once for the server.
-   * @param isSteadyToo false: only its time of day changes, so no timeout runs out
+   * @param isMonotonicToo false: only its time of day changes, so no timeout runs out
    * @returns a function that says how far its clocks are ahead
    */
-  fastClock(id: number, isSteadyToo = true): (aheadMs: number) => void {
+  fastClock(id: number, isMonotonicToo = true): (aheadMs: number) => void {
     const file = path.join(this.folder, `clock-${id}`);
-    this.clocks.set(`server ${id}`, { WRONG_CLOCK_FILE: file, WRONG_CLOCK_STEADY: isSteadyToo ? '1' : '' });
+    this.clocks.set(`server ${id}`, { WRONG_CLOCK_FILE: file, WRONG_CLOCK_MONOTONIC: isMonotonicToo ? '1' : '' });
     writeFileSync(file, '0');
     return (aheadMs) => {
       writeFileSync(`${file}.next`, String(aheadMs));

@@ -74,7 +74,7 @@ function fill(file: string): void {
       try {
         for (;;) writeSync(open, bytes);
       } catch {
-        // Full, as far as such pieces go.
+        // Full, as far as such writes go.
       }
     }
   } finally {
@@ -271,7 +271,7 @@ describe('a server whose journal', () => {
 test('a server whose history is damaged gets those files again, while its clients read on', async () => {
   const [lines, text] = [4000, 'x'.repeat(3000)];
   await newCluster();
-  // So that there are several volumes.
+  // So that there are several segments.
   cluster.configure((config) => {
     config.limits.snapshotBytes = 1_048_576;
   });
@@ -286,11 +286,11 @@ test('a server whose history is damaged gets those files again, while its client
   const history = path.join(cluster.folder, `server-${damaged}`, 'history');
   // Without those that are being written.
   const names = () => readdirSync(history).filter((name) => /^\d/.test(name));
-  await cluster.until(() => names().length >= 11, 'a volume for each megabyte');
-  const volumes = names().map((name) => path.join(history, name));
-  for (const [at, volume] of volumes.entries()) {
-    if (at % 3 === 0) rmSync(volume);
-    else flip(volume, statSync(volume).size >> 1);
+  await cluster.until(() => names().length >= 11, 'a segment for each megabyte');
+  const segments = names().map((name) => path.join(history, name));
+  for (const [at, segment] of segments.entries()) {
+    if (at % 3 === 0) rmSync(segment);
+    else flip(segment, statSync(segment).size >> 1);
   }
   // One for each server, who read back to the first line.
   const readers = cluster.serverIds.map((id) => cluster.client(`reader-${id}`));

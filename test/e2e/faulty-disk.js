@@ -18,10 +18,10 @@ fs.open = instead(open, (path, ...rest) => {
   });
 });
 
-fs.writev = instead(writev, (fd, pieces, at, written) => {
-  if (!journals.has(fd)) return writev(fd, pieces, at, written);
+fs.writev = instead(writev, (fd, buffers, at, written) => {
+  if (!journals.has(fd)) return writev(fd, buffers, at, written);
   const [what, value] = fs.readFileSync(file, 'utf8').trim().split(' ');
-  const write = () => writev(fd, pieces, at, written);
+  const write = () => writev(fd, buffers, at, written);
   fs.appendFileSync(`${file}.syncs`, '.');
   if (what === 'slow') setTimeout(write, Number(value));
   else if (what === 'fail') written(Object.assign(new Error(value), { code: value }));

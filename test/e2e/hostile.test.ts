@@ -36,7 +36,7 @@ jest.setTimeout(120_000);
 
 const NOTHING = Buffer.alloc(0);
 /** Of somebody else, or nobody. */
-const ATTACHMENTS = [0, 1, 2, 99, 65_535];
+const ASSIGNMENTS = [0, 1, 2, 99, 65_535];
 
 let cluster: Cluster;
 let config: ClusterConfig;
@@ -158,7 +158,7 @@ describe("with a client's key", () => {
   test('a malformed payload is refused each time', async () => {
     const stranger = come();
     await stranger.say(hello());
-    const { attachment } = await stranger.hears('attached');
+    const { assignment } = await stranger.hears('assigned');
     const valid = submit();
     const payloads = [
       NOTHING,
@@ -174,18 +174,18 @@ describe("with a client's key", () => {
     const { decodeMessage } = createClientCodec(config.cluster);
     const refusals = () =>
       stranger.payloads.map(decodeMessage).filter((said) => 'code' in said && said.code === 'bad-request');
-    await stranger.say(...payloads.map((payload) => [encodeClient({ type: 'data', attachment }), payload]));
+    await stranger.say(...payloads.map((payload) => [encodeClient({ type: 'data', assignment }), payload]));
     await until('each is answered', () => refusals().length === payloads.length);
   });
 
   test('posts for a session that it has not opened, and words in the name of others, are not heard', async () => {
     const stranger = come();
     await stranger.say(hello());
-    const own = (await stranger.hears('attached')).attachment;
-    for (const more of [0, ...ATTACHMENTS.map((attachment) => attachment + 1)]) {
-      const attachment = own + more;
-      await stranger.say([encodeClient({ type: 'data', attachment }), submit()]);
-      if (more > 0) await stranger.say([encodeClient({ type: 'bye', attachment }), NOTHING]);
+    const own = (await stranger.hears('assigned')).assignment;
+    for (const more of [0, ...ASSIGNMENTS.map((assignment) => assignment + 1)]) {
+      const assignment = own + more;
+      await stranger.say([encodeClient({ type: 'data', assignment }), submit()]);
+      if (more > 0) await stranger.say([encodeClient({ type: 'bye', assignment }), NOTHING]);
     }
     await stranger.say([encodeClient({ type: 'info-request' }), NOTHING]);
     await stranger.hears('info');
@@ -206,7 +206,7 @@ describe("with a client's key", () => {
     for (let kind = 0; kind < 256; kind += 1) await stranger.say([Buffer.of(kind), NOTHING]);
     await stranger.say([encodeClient({ type: 'info-request' }), NOTHING]);
     await stranger.hears('info');
-    expect(stranger.heard.map(({ type }) => type)).not.toContain('attached');
+    expect(stranger.heard.map(({ type }) => type)).not.toContain('assigned');
     const [route] = hello() as [Uint8Array, Uint8Array];
     await stranger.say([route, Buffer.alloc(config.limits.clientIntake.frameBytes + 1)]);
     await until('it is out', () => stranger.isOut);
@@ -215,8 +215,8 @@ describe("with a client's key", () => {
   test('frames beyond the limit are dropped, and the client is told', async () => {
     const stranger = come();
     await stranger.say(hello());
-    const { attachment } = await stranger.hears('attached');
-    const ping = [encodeClient({ type: 'ping', attachment, token: 0 }), NOTHING];
+    const { assignment } = await stranger.hears('assigned');
+    const ping = [encodeClient({ type: 'ping', assignment, token: 0 }), NOTHING];
     let isOver = false;
     const told = stranger.hears('throttled').finally(() => {
       isOver = true;
@@ -256,9 +256,9 @@ describe("with a server's key", () => {
   test('a server that has not registered cannot send to clients', async () => {
     const stranger = come();
     const state = { type: 'state', majority: false, reason: 'forged' } as const;
-    const to = ATTACHMENTS.map((attachment) => ({ attachment, number: 1 }));
+    const to = ASSIGNMENTS.map((assignment) => ({ assignment, number: 1 }));
     await stranger.say([encodeServer({ type: 'data', to }), createClientCodec(config.cluster).encodeMessage(state)]);
-    for (const attachment of ATTACHMENTS) await stranger.say([encodeServer({ type: 'detach', attachment }), NOTHING]);
+    for (const assignment of ASSIGNMENTS) await stranger.say([encodeServer({ type: 'unassign', assignment }), NOTHING]);
     await stranger.say([encodeServer({ type: 'leaving', differs: false }), NOTHING], beat(99));
     await stranger.hears('refused');
     expect(client.events.some(({ reason }) => reason === 'forged')).toBe(false);
@@ -272,7 +272,7 @@ describe("with a server's key", () => {
       const peer = id === 1 ? 2 : 1;
       const ask = async (from: number, message: PeerEnvelope['message'], name = config.cluster) => {
         const codec = createPeerCodec(name);
-        await socket.send(Buffer.from(codec.encodePeer({ from, birth: '', question: 1, wallMs: 0, message })));
+        await socket.send(Buffer.from(codec.encodePeer({ from, logId: '', question: 1, wallMs: 0, message })));
         const [answer] = await socket.receive();
         return codec.decodePeer(answer as Buffer);
       };

@@ -43,13 +43,13 @@ export class Impostor {
     const codec = createPeerCodec(config.cluster);
     const ballot = { counter, server: id };
     const beat = { type: 'Heartbeat', ballot, committed: counter, beat: 1, clients: 0 } as const;
-    const lie = Buffer.from(codec.encodePeer({ from: id, birth: '', question: 0, wallMs: 0, message: beat }));
+    const lie = Buffer.from(codec.encodePeer({ from: id, logId: '', question: 0, wallMs: 0, message: beat }));
     impostor.lying = setInterval(() => void publisher.send(lie).catch(() => {}), BETWEEN_LIES_MS);
     void impostor.answer(replier, (question) => {
       const asked = codec.decodePeer(question);
       const number = 'bad' in asked ? 0 : asked.question;
       const values = { type: 'Values', from: 0, values: [], committed: counter, first: counter } as const;
-      return Buffer.from(codec.encodePeer({ from: id, birth: '', question: number, wallMs: 0, message: values }));
+      return Buffer.from(codec.encodePeer({ from: id, logId: '', question: number, wallMs: 0, message: values }));
     });
     return impostor;
   }

@@ -257,7 +257,7 @@ test('a restore says who comes back, and ends the invitations that were open', a
   );
   cluster.startServer(1);
   const [rex, stranger] = [cluster.client('rex', ...device('rex')), cluster.client('sam', link, ...device('thief'))];
-  await Promise.all([rex.joined(), fails(ann, 'other-birth')]);
+  await Promise.all([rex.joined(), fails(ann, 'other-log')]);
   expect(await refusalOf(stranger)).toMatchObject({ code: 'bad-code' });
   expect(await sam.exited).toBe(1);
   await rex.end();

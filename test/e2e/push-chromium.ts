@@ -38,7 +38,7 @@ async function portOf(server: Server): Promise<number> {
 /** @returns the browser, and a function that hands it the body of a push for its latest subscription */
 export async function pushChromium(profile: string, pem: string) {
   let [registered, tokens, pushes] = [new URLSearchParams(), 0, 0];
-  let link: tls.TLSSocket | undefined;
+  let connection: tls.TLSSocket | undefined;
   const http = await portOf(
     createServer(async (request, answer) => {
       const form = new URLSearchParams(await text(request));
@@ -53,7 +53,7 @@ export async function pushChromium(profile: string, pem: string) {
         .on('error', () => {})
         .once('data', () => {
           socket.write(withLength([PROTOCOL, PACKET.loggedIn], field(1, 'id')));
-          link = socket;
+          connection = socket;
         }),
     ),
   );
@@ -70,11 +70,11 @@ export async function pushChromium(profile: string, pem: string) {
   );
   const pair = (name: string, value: string | null) => field(FIELD.pair, field(1, name), field(2, value));
   const push = async (body: Buffer) => {
-    await until('the browser waits for pushes', () => link !== undefined);
+    await until('the browser waits for pushes', () => connection !== undefined);
     pushes += 1;
     const to = [field(FIELD.from, registered.get('sender')), field(FIELD.category, registered.get('app'))];
     const how = [pair('subtype', registered.get('X-subtype')), pair('content-encoding', 'aes128gcm')];
-    link?.write(withLength([PACKET.data], ...to, ...how, field(FIELD.id, `push ${pushes}`), field(FIELD.body, body)));
+    connection?.write(withLength([PACKET.data], ...to, ...how, field(FIELD.id, `push ${pushes}`), field(FIELD.body, body)));
   };
   return { context, push };
 }

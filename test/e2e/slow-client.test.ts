@@ -17,7 +17,7 @@ const TEXT_BYTES = 4_000;
 const SILENT_MS = 60_000;
 const BETWEEN_MS = 100;
 /** Of a process, beyond what it has after as much was said and everybody read: garbage comes and goes. */
-const MOST_MORE_MB = 80;
+const MAX_MORE_MB = 80;
 
 let cluster: Cluster | undefined;
 afterEach(async () => {
@@ -71,7 +71,7 @@ test('it costs no more than its queue, and reads in order what it missed', async
   const wakesAtMs = performance.now() + SILENT_MS;
   const missed = [...(await talk(poster, POSTS + 1)), ...(await chat(poster, wakesAtMs))];
   const after = residentMb(await all.status());
-  for (const [at, megabytes] of after.entries()) expect(megabytes - (before[at] ?? 0)).toBeLessThan(MOST_MORE_MB);
+  for (const [at, megabytes] of after.entries()) expect(megabytes - (before[at] ?? 0)).toBeLessThan(MAX_MORE_MB);
   sleeper.signal('SIGCONT');
   await Promise.all(clients.map((client) => client.sees(missed)));
   checkTranscripts(clients);

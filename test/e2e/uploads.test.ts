@@ -24,7 +24,7 @@ const run = (command: string, ...args: string[]) => synod([command, '--config', 
 const bytesAt = async (url: string, headers = {}) => Buffer.from(await (await fetch(url, { headers })).arrayBuffer());
 const dataOf = (id: number) => cluster.dataDir(id);
 
-/** Random bytes, with a mark in each piece. */
+/** Random bytes, with a mark in each chunk. */
 function fileWith(name: string, bytes: number): { readonly file: string; readonly content: Buffer } {
   const [file, content] = [path.join(cluster.folder, name), randomBytes(bytes)];
   for (let at = 100; at + 100 < bytes; at += 30_000) content.write(MARK, at);
@@ -42,7 +42,7 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
   await ann.joined();
   const { leader } = await cluster.untilServing();
   const posted = run('post', '--nick', 'ann', '--file', file, '--json', `the ${WORD}`);
-  await until('some pieces have come', () => filesWith(dataOf(leader), MARK).length > 0);
+  await until('some chunks have come', () => filesWith(dataOf(leader), MARK).length > 0);
   await cluster.signal(`server ${leader}`, 'SIGKILL');
   expect(ann.transcript()).toEqual([]);
   const { url } = JSON.parse((await posted).stdout);
@@ -76,13 +76,13 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
   const exported = (await synod(['export', backup])).stdout;
   writeFileSync(file, exported);
   expect(await run('import', '--out', imported, file)).toMatchObject({ status: 0 });
-  const piecesIn = (records: string) =>
+  const chunksIn = (records: string) =>
     records
       .split('\n')
-      .filter((line) => line.startsWith('{"type":"piece"'))
+      .filter((line) => line.startsWith('{"type":"chunk"'))
       .map((line) => Buffer.from(JSON.parse(line).data, 'base64'));
   const again = (await synod(['export', imported])).stdout;
-  expect([exported, again].map((records) => Buffer.concat(piecesIn(records)).equals(content))).toEqual([true, true]);
+  expect([exported, again].map((records) => Buffer.concat(chunksIn(records)).equals(content))).toEqual([true, true]);
   expect(again).toContain(`"file":{"id":"${url.split('/').at(-2)}","name":"dump.bin"}`);
 
   expect((await run('history', '--search', 'XYLO has:file dump')).stdout).toContain(`the ${WORD} (dump.bin, 11.4 MB) `);

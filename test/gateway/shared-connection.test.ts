@@ -1,11 +1,11 @@
-/** The link of a gateway against the real core of a balancer, with one server that a test speaks for. */
+/** The connection of a gateway against the real core of a balancer, with one server that a test speaks for. */
 import fc from 'fast-check';
 import { Balancer } from '../../src/balancer/core';
 import type { BalancerEffect } from '../../src/balancer/effects';
 import { defaultLimits } from '../../src/config/limits';
-import { GatewayLink } from '../../src/gateway/shared-connection';
+import { GatewayConnection } from '../../src/gateway/shared-connection';
 import { thisMachine } from '../../src/lib/machine';
-import type { Frames, OnLink } from '../../src/protocol/transport/transport';
+import type { Frames, OnConnectionChange } from '../../src/protocol/transport/transport';
 import { decodeBundle, encodeBundle } from '../../src/protocol/wire/bundles';
 import {
   decodeClient,
@@ -19,9 +19,9 @@ import { LIMITS, NOTHING } from '../balancer/world';
 const HELLO = [encodeClient({ type: 'hello', version: PROTOCOL_VERSION, cluster: '', previous: 0 }), NOTHING];
 
 class Scene {
-  /** What the server has attached, with the number of its last payload. */
-  readonly attached = new Map<number, number>();
-  /** The bytes of each message that has crossed the link. */
+  /** What the server has assigned, with the number of its last payload. */
+  readonly assigned = new Map<number, number>();
+  /** The bytes of each message that has crossed the connection. */
   readonly crossed: number[] = [];
   /** For each of the next messages, in either direction: whether it gets lost. */
   losses: boolean[] = [];
@@ -32,15 +32,15 @@ class Scene {
   private beat = () => {};
   private toGateway: (frames: Frames) => unknown = () => {};
   readonly balancer: Balancer;
-  private readonly link: GatewayLink;
+  private readonly connection: GatewayConnection;
 
   constructor(limits = LIMITS) {
     let token = 0;
     const options = { cluster: 'test', serverIds: [1], hasSiblings: false, instance: '0'.repeat(16), pid: 1, limits };
     this.balancer = new Balancer({ ...options, newToken: () => ++token }, 0);
-    const connectDealer = (_: string, onFrames: (frames: Frames) => unknown, onLink: OnLink) => {
+    const connectDealer = (_: string, onFrames: (frames: Frames) => unknown, onConnectionChange: OnConnectionChange) => {
       this.toGateway = onFrames;
-      this.agenda.push(() => onLink('up'));
+      this.agenda.push(() => onConnectionChange('up'));
       return { send: (frames: Frames) => this.cross(frames, () => this.toBalancer(frames)), close: () => {} };
     };
     const every = (_: number, act: () => void) => {
@@ -49,27 +49,27 @@ class Scene {
     };
     const timers = { ...thisMachine.timers, every, soon: (act: () => void) => void this.agenda.push(act) };
     const where = { endpoints: [''], cluster: 'test', transport: { connectDealer, keyAt: () => '' } };
-    this.link = new GatewayLink({ ...where, machine: { ...thisMachine, timers }, limits: defaultLimits().client });
+    this.connection = new GatewayConnection({ ...where, machine: { ...thisMachine, timers }, limits: defaultLimits().client });
     this.pass(1);
   }
 
   /** It says hello whenever a session would. */
   client(ready: () => Promise<void> | undefined = () => undefined) {
-    const client = { attachment: 0, hellos: 0, numbers: [] as number[], close: () => dealer.close() };
+    const client = { assignment: 0, hellos: 0, numbers: [] as number[], close: () => dealer.close() };
     const hello = () => {
       client.hellos += 1;
       dealer.send(HELLO);
     };
-    const dealer = this.link.open(
+    const dealer = this.connection.open(
       ([route = NOTHING]) => {
         const frame = decodeToClient(route);
-        if (frame?.type === 'attached') client.attachment = frame.attachment;
+        if (frame?.type === 'assigned') client.assignment = frame.assignment;
         if (frame?.type !== 'data') return undefined;
         client.numbers.push(frame.number);
         return ready();
       },
       (state) => {
-        client.attachment = 0;
+        client.assignment = 0;
         if (state === 'up') hello();
       },
     );
@@ -79,8 +79,8 @@ class Scene {
 
   /** The server sends the same to all its clients. */
   deliver(bytes: number): void {
-    const to = Array.from(this.attached, ([attachment, last]) => ({ attachment, number: last + 1 }));
-    for (const { attachment, number } of to) this.attached.set(attachment, number);
+    const to = Array.from(this.assigned, ([assignment, last]) => ({ assignment, number: last + 1 }));
+    for (const { assignment, number } of to) this.assigned.set(assignment, number);
     this.perform(this.balancer.onServer('server', { type: 'data', to }, new Uint8Array(bytes), this.nowMs));
     this.drain();
   }
@@ -126,10 +126,10 @@ class Scene {
     const send = (frames: Frames) =>
       this.cross(frames, () => (this.isGatewayStopped ? this.unread.push(frames) : this.toGateway(frames)));
     for (const effect of [...effects, ...this.balancer.flush()]) {
-      if (effect.type === 'toLink') send(encodeBundle(effect.bundle));
+      if (effect.type === 'toConnection') send(encodeBundle(effect.bundle));
       if (effect.type === 'toClient') send([encodeToClient(effect.frame), NOTHING]);
-      if (effect.type === 'toServer' && effect.frame.type === 'attach') this.attached.set(effect.frame.attachment, 0);
-      if (effect.type === 'toServer' && effect.frame.type === 'gone') this.attached.delete(effect.frame.attachment);
+      if (effect.type === 'toServer' && effect.frame.type === 'assign') this.assigned.set(effect.frame.assignment, 0);
+      if (effect.type === 'toServer' && effect.frame.type === 'gone') this.assigned.delete(effect.frame.assignment);
     }
   }
 }
@@ -150,7 +150,7 @@ test('a payload for all clients crosses once, and at rest only the heartbeat doe
   expect(scene.crossed.filter((bytes) => bytes === 9)).toHaveLength(40);
   expect(scene.crossed.length).toBeLessThan(45);
   for (const client of clients) expect(client).toMatchObject({ hellos: 1, numbers: [1] });
-  expect(scene.attached.size).toBe(50);
+  expect(scene.assigned.size).toBe(50);
 });
 
 test('whatever gets lost, in the end the server has just the clients that are open', () => {
@@ -166,12 +166,12 @@ test('whatever gets lost, in the end the server has just the clients that are op
       else if (one === 'stop') {
         scene.isGatewayStopped = true;
         scene.pass(11);
-        expect(scene.attached.size).toBe(0);
+        expect(scene.assigned.size).toBe(0);
         scene.isGatewayStopped = false;
       } else scene.losses = [...one];
     }
     scene.pass(30);
-    expect(new Set(scene.attached.keys())).toEqual(new Set(clients.map(({ attachment }) => attachment)));
+    expect(new Set(scene.assigned.keys())).toEqual(new Set(clients.map(({ assignment }) => assignment)));
   });
   fc.assert(property);
 });
@@ -181,9 +181,9 @@ test('clients are told when the balancer is silent, and come back with it', () =
   const client = scene.client();
   scene.losses = Array(5).fill(true);
   scene.pass(4);
-  expect(client.attachment).toBe(0);
+  expect(client.assignment).toBe(0);
   scene.pass(2);
-  expect([...scene.attached.keys()]).toEqual([client.attachment]);
+  expect([...scene.assigned.keys()]).toEqual([client.assignment]);
 });
 
 test('a client that does not read holds up no other, and finds a gap before the last payload', async () => {
@@ -200,19 +200,19 @@ test('a client that does not read holds up no other, and finds a gap before the 
   expect(slow.numbers).toEqual([1, ...quick.numbers.slice(10)]);
 });
 
-test('a gateway that does not read is sent a bounded amount, and its clients are attached again when it does', () => {
+test('a gateway that does not read is sent a bounded amount, and its clients are assigned again when it does', () => {
   const scene = new Scene();
   const clients = crowd(scene, 20);
   scene.isGatewayStopped = true;
   for (let count = 0; count < 100; count += 1) scene.deliver(50_000);
   expect(scene.crossed.reduce((sum, bytes) => sum + bytes)).toBeLessThan(9 * LIMITS.clientQueueBytes);
-  expect(scene.attached.size).toBe(0);
+  expect(scene.assigned.size).toBe(0);
   scene.isGatewayStopped = false;
   scene.pass(3);
-  expect([...scene.attached.keys()]).toEqual(clients.map(({ attachment }) => attachment));
+  expect([...scene.assigned.keys()]).toEqual(clients.map(({ assignment }) => assignment));
 });
 
-test('a link that has ended while it had more to read than its tokens cover begins again', () => {
+test('a connection that has ended while it had more to read than its tokens cover begins again', () => {
   const scene = new Scene({ ...LIMITS, checkBytes: 1000 });
   crowd(scene, 20);
   scene.isGatewayStopped = true;
@@ -220,22 +220,22 @@ test('a link that has ended while it had more to read than its tokens cover begi
   scene.pass(11);
   scene.isGatewayStopped = false;
   scene.pass(5);
-  expect(scene.attached.size).toBe(20);
+  expect(scene.assigned.size).toBe(20);
 });
 
-test('a link that sends too much for channels without a client ends', () => {
+test('a connection that sends too much for channels without a client ends', () => {
   const scene = new Scene();
   const client = scene.client();
   const parcels = Array(LIMITS.framesAtOnce + 4 * LIMITS.clients + 1).fill({
     routes: [{ channel: 9, route: NOTHING }],
     payload: NOTHING,
   });
-  const effects = scene.balancer.onBundle('gateway', { link: 1, number: 3, parcels }, 1000);
-  expect(effects).toMatchObject([{ frame: { type: 'gone', attachment: client.attachment } }]);
+  const effects = scene.balancer.onBundle('gateway', { connectionId: 1, number: 3, parcels }, 1000);
+  expect(effects).toMatchObject([{ frame: { type: 'gone', assignment: client.assignment } }]);
 });
 
-test('a link brings no more clients than the balancer takes', () => {
+test('a connection brings no more clients than the balancer takes', () => {
   const scene = new Scene();
   crowd(scene, LIMITS.clients + 1);
-  expect(scene.attached.size).toBe(LIMITS.clients);
+  expect(scene.assigned.size).toBe(LIMITS.clients);
 });

@@ -13,11 +13,11 @@ import { Connections } from '../../src/gateway/connections';
 import { HttpService } from '../../src/gateway/http/service';
 import { pageService } from '../../src/gateway/http/web-connection';
 import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
-import { GatewayLink } from '../../src/gateway/shared-connection';
+import { GatewayConnection } from '../../src/gateway/shared-connection';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { signerOfKey } from '../../src/lib/secret-keys';
-import type { ClientTransport, OnLink } from '../../src/protocol/transport/transport';
+import type { ClientTransport, OnConnectionChange } from '../../src/protocol/transport/transport';
 import { person, personKey } from '../people';
 import { createTestTransport } from '../protocol/transport/limits';
 import { until } from '../protocol/transport/until';
@@ -48,7 +48,7 @@ export class TestGateway {
   asksForGuests = false;
   private kill = () => {};
   private isCut = false;
-  private tellLink: OnLink = () => {};
+  private tellConnection: OnConnectionChange = () => {};
   private skippedMs = 0;
   /** The timers of the gateway that have neither rung nor were cancelled. */
   private readonly timers = new Set<{ readonly ms: number; readonly act: () => void }>();
@@ -66,7 +66,7 @@ export class TestGateway {
   /** While it is cut, the gateway does not reach the cluster. */
   setCut(isCut: boolean): void {
     this.isCut = isCut;
-    this.tellLink(isCut ? 'down' : 'up');
+    this.tellConnection(isCut ? 'down' : 'up');
   }
 
   /** The same, but the gateway does not notice it, and goes on submitting commands. */
@@ -162,13 +162,13 @@ export class TestGateway {
     // The connection outlives the gateway, so all that it has sent arrives.
     const transport: ClientTransport = {
       keyAt: (address) => this.transport.keyAt(address),
-      connectDealer: (address, onFrames, onLink = () => {}, liveness) => {
-        this.tellLink = onLink;
+      connectDealer: (address, onFrames, onConnectionChange = () => {}, liveness) => {
+        this.tellConnection = onConnectionChange;
         const isOpen = () => !this.isCut && !isDead;
         const dealer = this.transport.connectDealer(
           address,
           (frames) => (isOpen() ? onFrames(frames) : undefined),
-          (state) => isOpen() && onLink(state),
+          (state) => isOpen() && onConnectionChange(state),
           liveness,
         );
         return { send: (frames) => !this.isCut && dealer.send(frames), close: () => dealer.close() };
@@ -181,7 +181,7 @@ export class TestGateway {
       cluster: 'test',
       limits: limits.client,
     };
-    const fixed = { ...where, sharedLink: new GatewayLink(where), device: 'irc', history: 0, tags: true };
+    const fixed = { ...where, sharedConnection: new GatewayConnection(where), device: 'irc', history: 0, tags: true };
     const options: IrcOptions = {
       name: 'gateway',
       network: 'test',
@@ -207,7 +207,7 @@ export class TestGateway {
       log: cluster.log,
     };
     const files = { url: 'http://gateway/', sessionOf: () => undefined };
-    this.http = new HttpService({ ...where, sharedLink: fixed.sharedLink, wayIn: () => files.url }, files, cluster.log);
+    this.http = new HttpService({ ...where, sharedConnection: fixed.sharedConnection, wayIn: () => files.url }, files, cluster.log);
     const protocols = {
       irc: ircService(options).open,
       page: pageService(fixed, 0),

@@ -6,7 +6,7 @@
 
 import { Locks, MAX_CLAIMS } from '../../src/chat/features/locks';
 import { MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE, Pushes } from '../../src/chat/features/push';
-import { LEAST_BYTES } from '../../src/chat/features/uploads';
+import { MIN_BYTES } from '../../src/chat/features/uploads';
 import { type ChatLimits, MAX_KEYS, MAX_UNERASED } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
 import { maxRoomKeyUnits } from '../../src/chat/rooms';
@@ -19,9 +19,9 @@ const KEY = 43;
 function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
   const name = 2 * limits.nameChars;
   const roomKey = maxRoomKeyUnits(limits);
-  const files = Math.floor(limits.fileQuota / LEAST_BYTES);
+  const files = Math.floor(limits.fileQuota / MIN_BYTES);
   return {
-    'head.birth': 16,
+    'head.logId': 16,
     'head.chain': 16,
     'head.ended': 8192,
     'head.unerased.lines': MAX_UNERASED,
@@ -52,7 +52,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'people.rooms.room': roomKey,
     'people.past': 256,
     'people.past.room': roomKey,
-    'sessions.attachment': 32,
+    'sessions.assignment': 32,
     'sessions.outcomes.runs': limits.sessionWindow,
     'sessions.outcomes.runs.refusal.message': 300,
     'rooms.key': roomKey,
@@ -76,11 +76,11 @@ export function unboundedFields(limits: ChatLimits): readonly string[] {
   const bounds = boundsOf(limits);
   const fieldsOf = ({ holds }: Schema<unknown>, path: string): readonly string[] => {
     if (holds.kind === 'converted' || holds.kind === 'checked') return fieldsOf(holds.inner, path);
-    if (holds.kind === 'text') return holds.pattern || holds.most !== undefined ? [] : [path];
+    if (holds.kind === 'text') return holds.pattern || holds.max !== undefined ? [] : [path];
     if (holds.kind === 'record')
       return Object.entries(holds.fields).flatMap(([name, one]) => fieldsOf(one, `${path}.${name}`));
     if (holds.kind !== 'list') return [];
-    return [...(holds.most > MAX_KEYS ? [path] : []), ...fieldsOf(holds.item, itemPath(holds.item, path))];
+    return [...(holds.max > MAX_KEYS ? [path] : []), ...fieldsOf(holds.item, itemPath(holds.item, path))];
   };
   const all = [{ name: 'head', row: ChatFacts }, ...LISTS].flatMap(({ name, row }) => fieldsOf(row, name));
   return all.filter((path) => bounds[path] === undefined);
@@ -90,12 +90,12 @@ export function unboundedFields(limits: ChatLimits): readonly string[] {
 export function beyondBounds(state: ChatMachine): readonly string[] {
   const bounds = boundsOf(state.limits);
   const found = new Set<string>();
-  const check = (what: string, size: number, most = bounds[what] ?? size) => {
-    if (size > most) found.add(`${what}: ${size}, at most ${most}`);
+  const check = (what: string, size: number, max = bounds[what] ?? size) => {
+    if (size > max) found.add(`${what}: ${size}, at most ${max}`);
   };
   const visit = ({ holds }: Schema<unknown>, row: readonly unknown[], at: number, path: string): void => {
     if (holds.kind === 'converted' || holds.kind === 'checked') visit(holds.inner, row, at, path);
-    else if (holds.kind === 'text') check(path, (row[at] as string).length, bounds[path] ?? holds.most);
+    else if (holds.kind === 'text') check(path, (row[at] as string).length, bounds[path] ?? holds.max);
     else if (holds.kind === 'list') check(path, visitAll(holds.item, row[at] as unknown[], itemPath(holds.item, path)));
     else if (holds.kind === 'record') {
       let place = at;

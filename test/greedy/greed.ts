@@ -17,7 +17,7 @@ export interface GreedOptions {
   readonly random: Random;
   readonly limits: Pick<ChatLimits, 'textBytes' | 'topicBytes' | 'nameChars' | 'roomsPerPerson'>;
   /** The longest text that it can send at all, bytes. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
   /** The nicks and keys of those whom it may bother. */
   readonly others: () => readonly string[];
 }
@@ -109,17 +109,17 @@ export class Greed {
         if (field === 'secret') return (nth) => idOfSecret(fresh[nth] ?? '');
         if (field === 'file') return (nth) => idOfSecret(idOfSecret(fresh[nth] ?? ''));
         if (holds.pattern) return this.patternMaker(field, holds.pattern);
-        return this.textMaker(field, Math.min(holds.most ?? Number.POSITIVE_INFINITY, this.options.mostBytes), fresh);
+        return this.textMaker(field, Math.min(holds.max ?? Number.POSITIVE_INFINITY, this.options.maxBytes), fresh);
       case 'count':
-        if (field === 'leaseMs') return this.inTurns([0, MIN_LEASE_MS, holds.most]);
-        return this.inTurns([holds.least, holds.least + 1, holds.most]);
+        if (field === 'leaseMs') return this.inTurns([0, MIN_LEASE_MS, holds.max]);
+        return this.inTurns([holds.min, holds.min + 1, holds.max]);
       case 'flag':
         return this.inTurns([true, false]);
       case 'one of':
         return this.inTurns(holds.names);
       case 'custom':
         if (holds.name !== 'texts') break;
-        return this.textMaker(field, this.options.mostBytes, fresh);
+        return this.textMaker(field, this.options.maxBytes, fresh);
       case 'checked':
         return this.makerOf({ ...schema, holds: holds.inner.holds }, field, fresh);
       case 'converted': {
@@ -130,7 +130,7 @@ export class Greed {
       }
       case 'list': {
         const make = this.makerOf(holds.item, field, fresh);
-        return () => Array.from({ length: holds.most }, (_, nth) => make(nth % fresh.length));
+        return () => Array.from({ length: holds.max }, (_, nth) => make(nth % fresh.length));
       }
       case 'union':
         return this.makerOf(this.pick(holds.members), field, fresh);
@@ -151,12 +151,12 @@ export class Greed {
     };
   }
 
-  private textMaker(field: string, most: number, fresh: readonly string[]): Maker {
+  private textMaker(field: string, max: number, fresh: readonly string[]): Maker {
     const { limits, others } = this.options;
     const { rooms, nicks } = this.holdings;
     const people = [...others(), ...nicks.slice(-4)];
     const long = () => {
-      const bytes = Math.min(most, this.pick([0, 64, limits.topicBytes, limits.topicBytes, limits.textBytes, most]));
+      const bytes = Math.min(max, this.pick([0, 64, limits.topicBytes, limits.topicBytes, limits.textBytes, max]));
       return () => (bytes === 0 ? '' : this.unique().padEnd(bytes, '.'));
     };
     const isNew = () => (nth: number) => fresh[nth];

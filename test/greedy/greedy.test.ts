@@ -50,7 +50,7 @@ class Crowd {
     this.world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: DEVICES[0], guests: true } });
     this.history.append(this.world.runs);
     const others = () => [...DEVICES, ...DEVICES.map((key) => state.nickOf(state.personOf(key)))];
-    this.greed = new Greed('g', { random, limits: SMALL, mostBytes: 2000, others });
+    this.greed = new Greed('g', { random, limits: SMALL, maxBytes: 2000, others });
   }
 
   round(): void {
@@ -58,7 +58,7 @@ class Crowd {
     world.timeMs += this.pick(PAUSES_MS);
     const wanted = Array.from({ length: randomInt(this.random, 1, 7) }, () => this.entry());
     // Only what a server would decode is valid.
-    const batch = decodeBatch(encodeBatch({ time: 0, steady: 0 }, wanted.map(encodeEntry)));
+    const batch = decodeBatch(encodeBatch({ time: 0, monotonicTime: 0 }, wanted.map(encodeEntry)));
     expect(batch).toMatchObject({ passedOver: 0 });
     const before = world.runs.length;
     const { opened, work } = world.apply(...wanted);
@@ -78,7 +78,7 @@ class Crowd {
     }
     const { session, key = '' } = this.pick(this.sessions.slice(-6)) ?? {};
     if (dice < 0.35 || session === undefined) return this.open();
-    if (dice < 0.4) return { type: 'detach', session, attachment: 'attached' };
+    if (dice < 0.4) return { type: 'unassign', session, assignment: 'assigned' };
     const commands = this.greed.burst(this.pick([1, 2, 24]), holdingsOf(state, state.personOf(key)));
     this.codes = [
       ...this.codes,
@@ -94,7 +94,7 @@ class Crowd {
     const { session, key } = (this.random.next() < 0.2 && this.pick(this.sessions)) || fresh;
     this.sessions.push({ session, key });
     return {
-      ...{ type: 'open', session, key, server: 1, attachment: 'attached', resume: false, ...NOTHING_SEEN },
+      ...{ type: 'open', session, key, server: 1, assignment: 'assigned', resume: false, ...NOTHING_SEEN },
       device: 'd'.repeat(512),
       code: this.pick(['', '', this.codes.at(-1) ?? '']),
       nick: this.pick([this.greed.newName(), this.pick([...people.values()])?.nick ?? '']),
@@ -111,7 +111,7 @@ class Crowd {
 
 async function readBack(state: ChatMachine): Promise<string> {
   const storage = memoryStorage(new MemoryDisk());
-  const head = { round: 1, position: state.position, size: 0, volumes: [] };
+  const head = { round: 1, position: state.position, size: 0, segments: [] };
   const file = await storage.keep('snapshots', 1, snapshotChunks(head, state.beginSnapshot()));
   const snapshot = await finish(openSnapshot(file), storage);
   return 'bad' in snapshot ? snapshot.bad : snapshot.chat.fullDigest();
@@ -122,7 +122,7 @@ test('every text and list of the state has a bound', () => {
 });
 
 test('the greedy member sends every kind of command', () => {
-  const greed = new Greed('g', { random: seededRandom(1), limits: SMALL, mostBytes: 100, others: () => [] });
+  const greed = new Greed('g', { random: seededRandom(1), limits: SMALL, maxBytes: 100, others: () => [] });
   const sent = new Set(
     Array.from({ length: 600 }, () =>
       greed.burst(3, { rooms: [], nicks: [], consumers: [] }).map(({ type }) => type),
@@ -149,7 +149,7 @@ test('whatever greedy people send, rounds and state stay within their bounds, an
 
 test('after one member has taken all that they can, others post, make a room and invite', () => {
   const world = World.withTwo({ ...SMALL, people: 8, rooms: 50 });
-  const greed = new Greed('g', { random: seededRandom(2), limits: SMALL, mostBytes: 2000, others: () => ['alice'] });
+  const greed = new Greed('g', { random: seededRandom(2), limits: SMALL, maxBytes: 2000, others: () => ['alice'] });
   let session = BOB;
   for (let burst = 0; burst < 600; burst += 1) {
     if (!world.state.sessions.has(session)) {

@@ -19,9 +19,9 @@ import { person } from '../people';
 import { CalmMember, GreedyMember, type Seat } from './members';
 
 const CALM = Array.from({ length: 8 }, (_, at) => `calm${'abcdefgh'[at]}`);
-const MOST_MB = 300;
+const MAX_MB = 300;
 /** A calm member who waits longer is not being served. */
-const MOST_WAIT_MS = 10_000;
+const MAX_WAIT_MS = 10_000;
 const POST_MS = 250;
 /** Each calm member makes a room and invites somebody once in so many posts. */
 const SHARE_EVERY = 40;
@@ -78,14 +78,14 @@ async function run(): Promise<void> {
     console.log(`the greedy member: ${(await once(greedy, 'message'))[0]}`);
     await cluster.until(() => calm.every((one) => one.isServed), 'all calm members are served');
     const waits = calm.flatMap((one) => one.waitsMs);
-    const [p50, p99, most] = quantilesOf(waits);
+    const [p50, p99, max] = quantilesOf(waits);
     console.log(
-      `the calm members: ${waits.length} commands, p50 ${p50} ms (alone ${usualMs} ms), p99 ${p99} ms, at most ${most} ms`,
+      `the calm members: ${waits.length} commands, p50 ${p50} ms (alone ${usualMs} ms), p99 ${p99} ms, at most ${max} ms`,
     );
     if (p50 > MAX_SLOWDOWN * usualMs)
       problems.push(`the median post took more than ${MAX_SLOWDOWN} times its usual time`);
-    if (most > MOST_WAIT_MS) problems.push(`a calm member waited ${most} ms`);
-    if (Math.max(...peaksMb) >= MOST_MB) problems.push(`a server needed ${Math.max(...peaksMb)} MB`);
+    if (max > MAX_WAIT_MS) problems.push(`a calm member waited ${max} ms`);
+    if (Math.max(...peaksMb) >= MAX_MB) problems.push(`a server needed ${Math.max(...peaksMb)} MB`);
     problems.push(...(await problemsOfFiles(cluster)));
     if (problems.length > 0) throw new Error([...problems.slice(0, 10), cluster.showLogs()].join('\n'));
     console.log('nothing was wrong');
@@ -121,7 +121,7 @@ async function problemsOfFiles(cluster: Cluster): Promise<readonly string[]> {
 }
 
 function beGreedy(file: string): void {
-  const appetite = { random: seededRandom(flags.seed), sessions: flags.sessions, burst: 256, mostBytes: 60_000 };
+  const appetite = { random: seededRandom(flags.seed), sessions: flags.sessions, burst: 256, maxBytes: 60_000 };
   const member = new GreedyMember(seatsAt(file)('greedy', 0), { ...appetite, accounts: flags, others: CALM });
   setInterval(() => member.act(), BURST_MS);
   process.on('disconnect', () => process.exit());

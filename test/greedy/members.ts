@@ -53,7 +53,7 @@ export interface Appetite {
   /** Commands in one burst, at most. */
   readonly burst: number;
   /** The longest text, bytes. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
   /** The nicks of those whom it bothers. */
   readonly others: readonly string[];
 }
@@ -75,11 +75,11 @@ export class GreedyMember {
     private readonly appetite: Appetite,
     readonly tally = new Tally(),
   ) {
-    const { random, mostBytes, others, sessions } = appetite;
+    const { random, maxBytes, others, sessions } = appetite;
     this.greed = new Greed(seat.code === undefined ? 'g' : `${seat.nick}-`, {
       random,
       limits: seat.config.limits.chat,
-      mostBytes,
+      maxBytes,
       others: () => others,
     });
     this.clients = Array.from({ length: sessions }, (_, at) => this.connect(at));
@@ -164,7 +164,7 @@ export class GreedyMember {
 
   /** A session that ends, for instance by its own command, is replaced. */
   private connect(at: number): Client {
-    const client = clientOf(this.seat, this.appetite.mostBytes, (event) => {
+    const client = clientOf(this.seat, this.appetite.maxBytes, (event) => {
       if (event.type === 'ack') this.onAck(event.id);
       else if (event.type === 'error') this.tally.refused += 1;
       else if (event.type === 'welcome') this.rooms = new Set(event.rooms);

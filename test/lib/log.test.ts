@@ -3,9 +3,9 @@ import { createLogger, LineOutput, type LogLevel, parseLogLevel, setLogFormat } 
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 
-function linesOf(least: LogLevel, text = 'it happened'): readonly string[] {
+function linesOf(min: LogLevel, text = 'it happened'): readonly string[] {
   const lines: string[] = [];
-  const log = createLogger('server 1', least, (line) => lines.push(line));
+  const log = createLogger('server 1', min, (line) => lines.push(line));
   for (const level of LEVELS) log[level](text);
   return lines;
 }
@@ -34,7 +34,7 @@ test('in JSON a line is one object', () => {
 });
 
 test('levels below the lowest one are dropped', () => {
-  expect(LEVELS.map((least) => linesOf(least).length)).toEqual([4, 3, 2, 1]);
+  expect(LEVELS.map((min) => linesOf(min).length)).toEqual([4, 3, 2, 1]);
 });
 
 test('text from others stays on one line and moves no cursor', () => {

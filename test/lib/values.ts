@@ -15,7 +15,7 @@ const bytes = fc.oneof(
   fc.constant(new Uint8Array(0)),
 );
 /** Items of a list: a few are enough. */
-const MOST_ITEMS = 9;
+const MAX_ITEMS = 9;
 
 /** Of what is written and read by hand, by its name. */
 const CUSTOM: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
@@ -39,11 +39,11 @@ function build(schema: Schema<unknown>): fc.Arbitrary<unknown> {
   const { holds } = schema;
   switch (holds.kind) {
     case 'count':
-      return countsFrom(holds.least, holds.most);
+      return countsFrom(holds.min, holds.max);
     case 'text': {
-      const { pattern, most } = holds;
+      const { pattern, max } = holds;
       if (pattern) return fc.stringMatching(pattern);
-      return most === undefined ? texts : texts.map((text) => text.slice(0, most).toWellFormed());
+      return max === undefined ? texts : texts.map((text) => text.slice(0, max).toWellFormed());
     }
     case 'flag':
       return fc.boolean();
@@ -52,7 +52,7 @@ function build(schema: Schema<unknown>): fc.Arbitrary<unknown> {
     case 'one of':
       return fc.constantFrom(...holds.names);
     case 'list':
-      return fc.array(arbitraryOf(holds.item), { maxLength: Math.min(holds.most, MOST_ITEMS) });
+      return fc.array(arbitraryOf(holds.item), { maxLength: Math.min(holds.max, MAX_ITEMS) });
     case 'record': {
       const always = 'type' in schema ? { type: fc.constant(schema.type) } : {};
       const fields = Object.entries(holds.fields).map(([name, field]) => [name, arbitraryOf(field)] as const);
@@ -70,11 +70,11 @@ function build(schema: Schema<unknown>): fc.Arbitrary<unknown> {
 }
 
 /** Small ones and large ones as often as each other, and the bounds. */
-function countsFrom(least: number, most: number): fc.Arbitrary<number> {
-  const small = Math.min(most, least + 200);
+function countsFrom(min: number, max: number): fc.Arbitrary<number> {
+  const small = Math.min(max, min + 200);
   return fc.oneof(
-    fc.integer({ min: least, max: small }),
-    fc.maxSafeNat().map((number) => least + (number % (most - least + 1))),
-    fc.constantFrom(least, most),
+    fc.integer({ min, max: small }),
+    fc.maxSafeNat().map((number) => min + (number % (max - min + 1))),
+    fc.constantFrom(min, max),
   );
 }

@@ -43,9 +43,9 @@ async function main(): Promise<number> {
   return findings.length === 0 ? EXIT.ok : EXIT.failure;
 }
 
-function upTo(most: number): (text: string) => number {
+function upTo(max: number): (text: string) => number {
   return (text) => {
-    if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text);
-    throw new InvalidArgumentError(`It is a whole number from 1 to ${most}.`);
+    if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text);
+    throw new InvalidArgumentError(`It is a whole number from 1 to ${max}.`);
   };
 }

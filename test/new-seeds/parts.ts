@@ -5,7 +5,7 @@ import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { randomInt, seededRandom } from '../../src/lib/prng';
 import { mutants } from '../sim/mutants';
-import { hunt, MOST_SEEDS } from '../sim/planted';
+import { hunt, MAX_SEEDS } from '../sim/planted';
 import { runSeeds } from '../sim/pool';
 import { FULL_SEEDS, Summary } from '../sim/summary';
 
@@ -62,12 +62,12 @@ async function chaos({ seed, forMs, signal }: Turn): Promise<readonly Finding[]>
 async function planted({ seed, signal }: Turn): Promise<readonly Finding[]> {
   const shrinking = await shrinks(signal);
   const names = shuffled(mutants, seed).map(({ name }) => name);
-  const { found, missed } = await hunt(names, { from: 1, count: MOST_SEEDS, signal });
+  const { found, missed } = await hunt(names, { from: 1, count: MAX_SEEDS, signal });
   const untried = names.length - found.length - missed.length;
   console.log(`${found.length} planted bugs found, ${missed.length} missed, no time for ${untried}`);
   const findings = missed.map((name) => ({
     what: `The simulator misses the planted bug ${name}.`,
-    again: `npm run simulate -- --mutant ${name} --seeds ${MOST_SEEDS}`,
+    again: `npm run simulate -- --mutant ${name} --seeds ${MAX_SEEDS}`,
     keep: 'give the simulator the fault or the check that it lacks',
   }));
   return [...shrinking, ...findings];
@@ -80,7 +80,7 @@ async function shrinks(signal: AbortSignal): Promise<readonly Finding[]> {
   if (!status) return [];
   console.log(output);
   const again = `npx jest --testMatch '${pattern}'`;
-  return [{ what: 'The simulator does not shorten a run that fails.', again, keep: 'mend test/sim/shrink.ts' }];
+  return [{ what: 'The simulator does not shorten a run that fails.', again, keep: 'repair test/sim/shrink.ts' }];
 }
 
 /** Each test file with random cases, and all of them again with the next seeds. */

@@ -3,7 +3,7 @@ import { planOf } from '../sim/plan';
 import { runAlone, runSeeds } from '../sim/pool';
 
 const MUTANT = 'proposes-beyond-phase-1';
-const MOST_SEEDS = 1000;
+const MAX_SEEDS = 1000;
 /** In a run with fewer, most of them may be needed. */
 const MANY_FAULTS = 20;
 
@@ -11,7 +11,7 @@ test('a run that fails after many faults becomes one of few that fails in the sa
   let whole: Awaited<ReturnType<typeof runSeeds>>;
   do {
     const from = (whole?.seed ?? 0) + 1;
-    whole = await runSeeds({ from, count: MOST_SEEDS, plan: {}, mutant: MUTANT });
+    whole = await runSeeds({ from, count: MAX_SEEDS, plan: {}, mutant: MUTANT });
   } while (whole && planOf(whole.seed).faults.length < MANY_FAULTS);
   expect(whole).toBeDefined();
   const seed = whole?.seed ?? 0;

@@ -34,7 +34,7 @@ function recoverAll(cluster: Cluster): void {
   for (const id of cluster.servers) {
     cluster.start(id);
     cluster.resume(id);
-    for (const other of cluster.servers) if (other !== id) cluster.link(id, other, 'up');
+    for (const other of cluster.servers) if (other !== id) cluster.setConnection(id, other, 'up');
   }
 }
 

@@ -134,8 +134,8 @@ export class Bench {
     return this.carry(this.replica.install(round, this.nowMs));
   }
 
-  link(peer: number, state: 'up' | 'down'): Effect[] {
-    return this.carry(this.replica.onLink(peer, state, this.nowMs));
+  setConnection(peer: number, state: 'up' | 'down'): Effect[] {
+    return this.carry(this.replica.onConnectionChange(peer, state, this.nowMs));
   }
 
   /** Lets time pass, with a tick every 10 ms. */

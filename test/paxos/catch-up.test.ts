@@ -72,7 +72,7 @@ describe('catch-up', () => {
 
   test('asks a peer whose connection came up, because earlier broadcasts are lost', () => {
     const bench = new Bench();
-    expect(askedOf(bench.link(3, 'up'), 'RequestValue')).toEqual([3]);
+    expect(askedOf(bench.setConnection(3, 'up'), 'RequestValue')).toEqual([3]);
   });
 
   test.each([
@@ -83,7 +83,7 @@ describe('catch-up', () => {
     bench.step(2, heartbeat(3));
     bench.step(3, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0 });
     expect(askedOf(bench.wait(askedAfterMs), 'RequestValue').at(-1)).toBe(gone);
-    bench.link(gone, 'down');
+    bench.setConnection(gone, 'down');
     expect(askedOf(bench.wait(110), 'RequestValue')).toEqual([other]);
   });
 
@@ -143,7 +143,7 @@ describe('a peer that has cut off the missing rounds', () => {
   test('is reported at most once within a question timeout', () => {
     const bench = asking();
     bench.step(2, cutOff(0, 20));
-    bench.link(3, 'up');
+    bench.setConnection(3, 'up');
     expect(behind(bench.step(3, cutOff(0, 20)))).toEqual([]);
     bench.wait(150);
     expect(behind(answers(bench, 3, cutOff(0, 20)))).toEqual(['3 from 20']);

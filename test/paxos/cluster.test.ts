@@ -55,7 +55,7 @@ describe('a cluster', () => {
     const cluster = new Cluster(3, 2).startAll();
     const leader = cluster.elect();
     cluster.crash(leader.id);
-    for (const id of others(cluster, leader.id)) cluster.link(id, leader.id, 'down');
+    for (const id of others(cluster, leader.id)) cluster.setConnection(id, leader.id, 'down');
     const lead = () => cluster.living.some(({ replica }) => replica?.view().role === 'leader');
     expect(cluster.runUntil(lead, TEST_LIMITS.heartbeatMs + 50)).toBe(true);
   });
@@ -185,7 +185,7 @@ describe('a cluster', () => {
     }
     cluster.crash(leader.id);
     cluster.start(behind!);
-    for (const id of [behind!, ahead!]) cluster.link(id, leader.id, 'down');
+    for (const id of [behind!, ahead!]) cluster.setConnection(id, leader.id, 'down');
     cluster.runUntil(() => cluster.leader() !== undefined, 5000);
     expect(cluster.node(behind!).applied.length).toBeGreaterThanOrEqual(30 - TEST_LIMITS.windowRounds);
   });

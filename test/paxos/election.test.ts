@@ -94,10 +94,10 @@ describe('a follower', () => {
   test('stands almost at once if the connection to its leader closes, and not for any other connection', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
-    bench.link(3, 'down');
+    bench.setConnection(3, 'down');
     expect(sent(bench.wait(60), 'PreVote')).toEqual([]);
     bench.step(2, heartbeat(1, 2));
-    bench.link(2, 'down');
+    bench.setConnection(2, 'down');
     expect(sent(bench.wait(60), 'PreVote')).toHaveLength(2);
   });
 });
@@ -125,9 +125,9 @@ describe('a pre-vote', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
     expect(bench.ask(2, preVote(5, 2))).toMatchObject({ granted: true });
-    bench.link(2, 'down');
+    bench.setConnection(2, 'down');
     expect(bench.ask(3, preVote(5, 3))).toMatchObject({ granted: true });
-    bench.link(2, 'up');
+    bench.setConnection(2, 'up');
     expect(bench.ask(3, preVote(5, 3))).toMatchObject({ granted: false });
   });
 
@@ -195,7 +195,7 @@ describe('a pre-vote', () => {
   test('does not make the candidate follow a leader whose connection is closed', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
-    bench.link(2, 'down');
+    bench.setConnection(2, 'down');
     const asked = bench.waitFor('PreVote').ballot;
     bench.step(3, refusal(asked.counter, { leader: ballot(1, 2), promised: ballot(1, 2) }));
     expect(bench.replica.view().leader).toBe(0);

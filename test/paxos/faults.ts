@@ -7,10 +7,10 @@ export type Action =
   | { readonly kind: 'wait'; readonly ms: number }
   | { readonly kind: Fate; readonly who: number }
   | { readonly kind: 'cut'; readonly who: number; readonly other: number }
-  | { readonly kind: 'link'; readonly who: number; readonly other: number; readonly up: boolean }
+  | { readonly kind: 'connection'; readonly who: number; readonly other: number; readonly up: boolean }
   | { readonly kind: 'cutLog'; readonly who: number; readonly snapshotShare: number; readonly cutShare: number }
   | { readonly kind: 'copySnapshot'; readonly who: number; readonly other: number; readonly fate: CopyFate }
-  | { readonly kind: 'save' | 'putBack'; readonly who: number }
+  | { readonly kind: 'save' | 'rollBack'; readonly who: number }
   | { readonly kind: 'heal' | 'doubt' }
   | { readonly kind: 'leader'; readonly fate: 'crash' | 'pause' | 'isolate' | 'forget' };
 
@@ -34,7 +34,7 @@ export const actions: fc.Arbitrary<Action[]> = fc.array(
         who,
       }),
     },
-    { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('save', 'putBack'), who }) },
+    { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('save', 'rollBack'), who }) },
     { weight: 2, arbitrary: fc.record({ kind: fc.constant('cut' as const), who, other: who }) },
     {
       weight: 4,
@@ -49,7 +49,7 @@ export const actions: fc.Arbitrary<Action[]> = fc.array(
         fate: fc.constantFrom<CopyFate>('install', 'crash before', 'crash after'),
       }),
     },
-    { weight: 1, arbitrary: fc.record({ kind: fc.constant('link' as const), who, other: who, up: fc.boolean() }) },
+    { weight: 1, arbitrary: fc.record({ kind: fc.constant('connection' as const), who, other: who, up: fc.boolean() }) },
     { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('heal', 'doubt', 'doubt') }) },
     {
       weight: 2,
@@ -84,16 +84,16 @@ export function act(cluster: Cluster, action: Action): void {
       return;
     case 'cut':
       return cluster.cut(pick(cluster, action.who).id, pick(cluster, action.other).id);
-    case 'link':
-      return cluster.link(pick(cluster, action.who).id, pick(cluster, action.other).id, action.up ? 'up' : 'down');
+    case 'connection':
+      return cluster.setConnection(pick(cluster, action.who).id, pick(cluster, action.other).id, action.up ? 'up' : 'down');
     case 'cutLog':
       return cluster.cutLog(pick(cluster, action.who).id, action.snapshotShare, action.cutShare);
     case 'copySnapshot':
       return cluster.copySnapshot(pick(cluster, action.who).id, pick(cluster, action.other).id, action.fate);
     case 'save':
       return cluster.save(pick(cluster, action.who).id);
-    case 'putBack':
-      return putBack(cluster, pick(cluster, action.who));
+    case 'rollBack':
+      return rollBack(cluster, pick(cluster, action.who));
     case 'heal':
       return cluster.heal();
     case 'doubt':
@@ -112,7 +112,7 @@ export function act(cluster: Cluster, action: Action): void {
  * Restores a server's disk from its backup while all others are healthy. With another fault at the same time, nobody
  * might be able to tell the server what it said.
  */
-function putBack(cluster: Cluster, node: Node): void {
+function rollBack(cluster: Cluster, node: Node): void {
   if (!node.saved || cluster.f === 0) return;
   cluster.heal();
   for (const id of cluster.servers) {
@@ -122,7 +122,7 @@ function putBack(cluster: Cluster, node: Node): void {
   const vote = () => cluster.living.every(({ replica }) => replica?.view().standing === 'voter');
   if (!cluster.runUntil(vote, 2000)) return;
   cluster.run(400);
-  cluster.putBack(node.id);
+  cluster.rollBack(node.id);
   cluster.start(node.id);
   cluster.runUntil(vote, 2000);
 }
@@ -131,7 +131,7 @@ function putBack(cluster: Cluster, node: Node): void {
 function doubtLeader(cluster: Cluster): void {
   const leader = cluster.leader();
   if (!leader) return;
-  for (const id of cluster.servers) cluster.link(id, leader.id, 'down');
+  for (const id of cluster.servers) cluster.setConnection(id, leader.id, 'down');
 }
 
 type Fate = 'crash' | 'restart' | 'forget' | 'pause' | 'resume' | 'isolate' | 'overload';

@@ -202,7 +202,7 @@ export class Cluster {
   }
 
   /** The process crashes, and its disk is restored from the backup. */
-  putBack(id: number): void {
+  rollBack(id: number): void {
     const { saved } = this.node(id);
     invariant(saved, `server ${id} has no backup`);
     this.replaceDisk(id, saved.copy());
@@ -284,9 +284,9 @@ export class Cluster {
     for (const node of this.nodes.values()) node.overloaded = false;
   }
 
-  link(id: number, peer: number, state: 'up' | 'down'): void {
+  setConnection(id: number, peer: number, state: 'up' | 'down'): void {
     const node = this.node(id);
-    if (node.replica) this.carry(node, node.replica.onLink(peer, state, this.nowMs));
+    if (node.replica) this.carry(node, node.replica.onConnectionChange(peer, state, this.nowMs));
   }
 
   /** A client of this server sends a command. */
@@ -316,8 +316,8 @@ export class Cluster {
   }
 
   /** Runs until the condition holds. @returns false: it did not in time */
-  runUntil(holds: () => boolean, atMostMs = 20_000): boolean {
-    for (let ms = 0; ms < atMostMs; ms += 10) {
+  runUntil(holds: () => boolean, maxMs = 20_000): boolean {
+    for (let ms = 0; ms < maxMs; ms += 10) {
       if (holds()) return true;
       this.run(10);
     }

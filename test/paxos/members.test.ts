@@ -66,7 +66,7 @@ test('the candidate asks a member again as soon as that has entered the generati
   expect(ofType(effects, 'ask')).toMatchObject([{ type: 'ask', to: 4, message: { type: 'PreVote' } }]);
 });
 
-test('a machine that was put back to before the change, with its process, notices what it forgot', () => {
+test('a machine that was rolled back to before the change, with its process, notices what it forgot', () => {
   const bench = server('first');
   bench.step(2, TOLD);
   bench.step(4, { type: 'Heartbeat', ballot: NEW, committed: 1, beat: 1, clients: 0 });

@@ -205,7 +205,7 @@ describe('the backlog', () => {
     const [long, short, none] = [new Backlog(10_000), new Backlog(10_000), new Backlog(10_000)];
     long.add(['1', '2', '3', '4'].map((one) => bytes(one)));
     short.add(['a', 'b'].map((one) => bytes(one)));
-    const take = (most: number) => Buffer.concat(takeBatch([long, none, short], most)).toString();
+    const take = (max: number) => Buffer.concat(takeBatch([long, none, short], max)).toString();
     expect([take(3), take(3), take(3)]).toEqual(['1a2', '3b4', '']);
   });
 });

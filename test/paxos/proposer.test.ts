@@ -98,8 +98,8 @@ describe('the proposer', () => {
     expect(afterAnswers(10)).toEqual(['0:a']);
     expect(afterAnswers(100)).toEqual([]);
     expect(afterAnswers(30)).toEqual(['0:a']);
-    bench.link(2, 'down');
-    bench.link(2, 'up');
+    bench.setConnection(2, 'down');
+    bench.setConnection(2, 'up');
     expect(afterAnswers(10)).toEqual(['0:a']);
   });
 

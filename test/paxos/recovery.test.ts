@@ -368,7 +368,7 @@ describe('a server that is asked by one without memory', () => {
     const bench = recovering();
     bench.flush();
     bench.nowMs += 60;
-    bench.link(2, 'up');
+    bench.setConnection(2, 'up');
     expect(askedOf(bench.flush(), 'Recover')).toEqual([2]);
   });
 });
@@ -600,7 +600,7 @@ describe('a server that starts with its data', () => {
     bench.wait(60);
     expect(bench.replica.view()).toMatchObject({ standing: 'voter' });
     bench.flush();
-    bench.link(3, 'up');
+    bench.setConnection(3, 'up');
     expect(askedOf(bench.flush(), 'Recover')).toEqual([3]);
     const more = told(0, [2, 1, 1], { known: 2, spoken: spoken(4, 3) });
     bench.step(3, more);
@@ -648,27 +648,27 @@ describe('one server whose disk is restored from a backup', () => {
     for (const seed of seeds(20)) {
       const cluster = new Cluster(3, seed).startAll();
       const leader = cluster.elect().id;
-      const [putBack, third] = cluster.servers.filter((id) => id !== leader) as [number, number];
+      const [rolledBack, third] = cluster.servers.filter((id) => id !== leader) as [number, number];
       cluster.propose(leader);
       cluster.run(50);
-      cluster.save(putBack);
+      cluster.save(rolledBack);
       if (restarts) {
-        cluster.crash(putBack);
-        cluster.start(putBack);
+        cluster.crash(rolledBack);
+        cluster.start(rolledBack);
         cluster.run(200);
       }
       cluster.filter = (_from, to, { type }) => to !== third || !['Accept', 'Accepted', 'Values'].includes(type);
       const precious = cluster.propose(leader, 'precious');
       cluster.run(50);
-      expect(cluster.values(putBack)).toContain(precious);
-      cluster.putBack(putBack);
-      cluster.start(putBack);
-      expect(cluster.runUntil(() => !cluster.node(putBack).forgot, 2000)).toBe(true);
+      expect(cluster.values(rolledBack)).toContain(precious);
+      cluster.rollBack(rolledBack);
+      cluster.start(rolledBack);
+      expect(cluster.runUntil(() => !cluster.node(rolledBack).forgot, 2000)).toBe(true);
       cluster.crash(leader);
       cluster.filter = () => true;
       const after = cluster.propose(third);
-      expect(cluster.runUntil(() => cluster.values(putBack).includes(after), 5000)).toBe(true);
-      expect(cluster.values(putBack)).toContain(precious);
+      expect(cluster.runUntil(() => cluster.values(rolledBack).includes(after), 5000)).toBe(true);
+      expect(cluster.values(rolledBack)).toContain(precious);
     }
   });
 });
@@ -686,7 +686,7 @@ describe('a cluster whose disks were all restored from backups', () => {
       cluster.propose(1, 'of today');
       cluster.run(200);
       cluster.chosen.clear();
-      for (const id of cluster.servers) cluster.putBack(id);
+      for (const id of cluster.servers) cluster.rollBack(id);
       cluster.startAll();
       const wanted = cluster.propose(2);
       expect(cluster.runUntil(() => cluster.servers.every((id) => cluster.values(id).join(' ').includes(wanted)))).toBe(

@@ -8,12 +8,12 @@
  *                                                                                      not committed in brackets
  *   crash ID                its process crashes; unfinished writes are lost; `start` starts it again from its disk
  *   forget ID               its process crashes and loses its disk
- *   save ID, putback ID     makes a backup of its disk; its process crashes, and the disk is restored from the backup
+ *   save ID, rollback ID     makes a backup of its disk; its process crashes, and the disk is restored from the backup
  *   snapshot ID             it takes a snapshot of everything that it applied, and cuts its log there
  *   pause ID, resume ID     its process is paused; messages wait meanwhile
  *   cut A B, isolate ID     all messages from A to B get lost; all messages from and to ID
  *   lose TYPE [A B]         messages of this type get lost (from A to B)   heal        ends cut, isolate and lose
- *   link A B down|up        the transport of A reports that its connection to B closed or opened
+ *   connection A B down|up  the transport of A reports that its connection to B closed or opened
  *   trace all|brief|off     which messages are shown: brief leaves out heartbeats, their answers, and votes
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -82,13 +82,13 @@ class Story {
     else if (command === 'crash') cluster.crash(one!);
     else if (command === 'forget') cluster.forget(one!);
     else if (command === 'save') cluster.save(one!);
-    else if (command === 'putback') cluster.putBack(one!);
+    else if (command === 'rollback') cluster.rollBack(one!);
     else if (command === 'snapshot') cluster.cutLog(one!);
     else if (command === 'pause') cluster.pause(one!);
     else if (command === 'resume') cluster.resume(one!);
     else if (command === 'cut') cluster.cut(one!, two!);
     else if (command === 'isolate') cluster.isolate(one!);
-    else if (command === 'link') cluster.link(one!, two!, words[2] === 'up' ? 'up' : 'down');
+    else if (command === 'connection') cluster.setConnection(one!, two!, words[2] === 'up' ? 'up' : 'down');
     else if (command === 'lose') this.lost.push({ type: words[0]!, from: words[1], to: words[2] });
     else if (command === 'heal') this.heal();
     else if (command === 'trace') this.shown = words[0] as 'all' | 'brief' | 'off';

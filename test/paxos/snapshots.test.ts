@@ -83,7 +83,7 @@ describe('nothing that was chosen is lost', () => {
       if (fate === 0) cluster.crash(leader.id);
       else if (fate === 1) cluster.pause(leader.id);
       else cluster.isolate(leader.id);
-      for (const id of cluster.servers) cluster.link(id, leader.id, 'down');
+      for (const id of cluster.servers) cluster.setConnection(id, leader.id, 'down');
       for (const id of others(cluster, leader.id)) proposeSome(cluster, id, 2);
       cluster.run(between(random, 20, 300));
       expectWhole(cluster);
@@ -102,16 +102,16 @@ describe('nothing that was chosen is lost', () => {
       const random = seededRandom(seed);
       const cluster = new Cluster(5, seed).startAll();
       const leader = cluster.elect();
-      const [friend, ...most] = shuffled(random, others(cluster, leader.id)) as [number, ...number[]];
-      divide(cluster, [leader.id, friend], most);
+      const [friend, ...max] = shuffled(random, others(cluster, leader.id)) as [number, ...number[]];
+      divide(cluster, [leader.id, friend], max);
       proposeSome(cluster, leader.id, between(random, 1, 4));
-      for (const id of most) {
+      for (const id of max) {
         proposeSome(cluster, id, 1);
-        cluster.link(id, leader.id, 'down');
+        cluster.setConnection(id, leader.id, 'down');
       }
       cluster.run(between(random, 60, 250));
-      for (const id of most) cluster.cutLog(id);
-      const [giver] = shuffled(random, most) as [number];
+      for (const id of max) cluster.cutLog(id);
+      const [giver] = shuffled(random, max) as [number];
       const led = viewOf(leader).role === 'leader' && cluster.node(giver).disk.snapshot.length > leader.applied.length;
       cluster.copySnapshot(giver, leader.id, random.next() < 0.8 ? 'install' : 'crash after');
       installed += led ? 1 : 0;
@@ -163,12 +163,12 @@ describe('a server that lacks rounds which all others have cut off', () => {
     for (const { id } of cluster.living) cluster.cutLog(id);
     cluster.transfers = false;
     cluster.heal();
-    cluster.link(away.id, leader.id, 'down');
+    cluster.setConnection(away.id, leader.id, 'down');
     cluster.run(5000);
     expect(viewOf(leader).role).toBe('leader');
     expect(leader.leaders).toHaveLength(1);
     cluster.pause(leader.id);
-    for (const id of cluster.servers) cluster.link(id, leader.id, 'down');
+    for (const id of cluster.servers) cluster.setConnection(id, leader.id, 'down');
     const next = () => cluster.leader()?.id;
     expect(cluster.runUntil(() => next() !== undefined, 3000)).toBe(true);
     expect(next()).not.toBe(away.id);

@@ -47,12 +47,12 @@ describe('a single server', () => {
 
   test('reports nothing on lines of other rooms, or of rooms that the client may not read', () => {
     const server = saidToOne();
-    server.attach(8);
+    server.assign(8);
     server.open(8, 2, 'bob');
     server.submit(7, 1, 3, [{ type: 'direct', nick: 'bob', text: 'between us', kind: 'message' }]);
     server.submit(7, 1, 4, [{ type: 'join', room: 'empty' }]);
     const { position } = server.core.status();
-    server.attach(9);
+    server.assign(9);
     server.open(9, 3, 'eve');
     for (const room of ['lobby', 'empty', '@alice', '@bob', '!audit', 'nowhere'])
       server.request(9, why(position - 1, room));
@@ -75,7 +75,7 @@ describe('a single server', () => {
 
   test('tells clients without a session about the servers, a limited number of times, and nothing else', () => {
     const server = saidToOne();
-    server.attach(8);
+    server.assign(8);
     server.request(8, why(1));
     expect(server.toldTo(8, 'error').map(({ id, code }) => [id, code])).toEqual([[5, 'not-open']]);
     for (let id = 1; id <= 1000; id += 1) server.request(8, { type: 'cluster', id });
@@ -163,7 +163,7 @@ describe('three servers', () => {
       expect([state === 'silent', clients]).toEqual(id === asked ? [false, 1] : [true, 0]);
     await cluster.pass(5000);
     // A new client is told why it gets no session, and may still ask about the cluster.
-    cluster.attach(asked, 3);
+    cluster.assign(asked, 3);
     expect(cluster.told.at(-1)).toMatchObject({ server: asked, message: { type: 'state', majority: false } });
     const alone = await cluster.ask(asked, 3, { type: 'cluster', id: 7 }, 'cluster');
     expect(alone.ballot).toEqual({ counter: 0, server: 0 });

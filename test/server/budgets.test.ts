@@ -44,7 +44,7 @@ class Crowd {
         isBot ? { type: 'add-bot', room: 'lobby', renew: false, ...account } : { type: 'invite-person', ...account },
       );
       server.pass(200);
-      server.attach(who);
+      server.assign(who);
       server.open(who, who, '', { code: account.nick });
       this.does(who, { type: 'join', room: 'lobby' });
     }
@@ -68,7 +68,7 @@ class Crowd {
     for (let ms = 0; ms < 1000 * SECONDS; ms += 20) {
       server.pass(20, 20);
       for (const {
-        attachments: [who = 0],
+        assignments: [who = 0],
         message,
       } of server.told.splice(0)) {
         const counts = done.get(who);
@@ -119,7 +119,7 @@ test('while a tree is in debt, each of its people has a small rate that the othe
 test('what somebody sends to another server counts against their rate here', () => {
   const server = new ServerHarness({ postsPerSecond: 1, postBurst: 10 });
   server.enter(MAL, MAL, 'mal');
-  const elsewhere = { session: sessionId(9), key: personKey(MAL), server: 2, attachment: 'elsewhere', resume: false };
+  const elsewhere = { session: sessionId(9), key: personKey(MAL), server: 2, assignment: 'elsewhere', resume: false };
   const open = { ...elsewhere, ...NOTHING_SEEN, device: '', code: '', nick: '', named: false, guest: false };
   server.propose(encodeEntry({ type: 'open', ...open }));
   server.pass(20);

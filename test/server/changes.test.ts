@@ -73,8 +73,8 @@ class Scene extends ServerHarness {
 
   async inFiles(): Promise<string> {
     const files = (await Promise.all(KINDS.map((kind) => this.storage.list(kind)))).flat();
-    const pieces = await Promise.all(files.map(({ name, bytes }) => this.storage.readPiece(name, 0, bytes)));
-    return Buffer.concat(pieces).toString('latin1');
+    const chunks = await Promise.all(files.map(({ name, bytes }) => this.storage.readRange(name, 0, bytes)));
+    return Buffer.concat(chunks).toString('latin1');
   }
 
   get erased(): number {
@@ -165,7 +165,7 @@ test('an operator cannot delete the notice that they have recovered an account',
   expect(scene.refusals(ANN)).toEqual(['you can only delete what you wrote, and line 1 is not that']);
 });
 
-test('erasures come at most once in a pause, and leave no small volumes behind', async () => {
+test('erasures come at most once in a pause, and leave no small segments behind', async () => {
   const scene = new Scene();
   for (let index = 1; index <= 12; index += 1) {
     scene

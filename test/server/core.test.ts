@@ -6,19 +6,19 @@ import { LIMITS, ServerHarness, say } from './harness';
 
 test('the welcome has everything that a client needs to resume its session', () => {
   const server = new ServerHarness();
-  server.attach(7);
+  server.assign(7);
   server.open(7, 1, 'alice');
   const [welcome] = server.toldTo(7, 'welcome');
   expect(welcome).toMatchObject({ session: sessionId(1), server: 1, nick: 'alice', lastSeq: 0, rooms: [] });
-  expect(welcome?.birth).toBe(server.core.birth);
-  expect(server.core.birth).toMatch(/^[0-9a-f]{16}$/);
+  expect(welcome?.logId).toBe(server.core.logId);
+  expect(server.core.logId).toMatch(/^[0-9a-f]{16}$/);
 });
 
 test('a client whose session was refused can neither read nor post', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.submit(7, 1, 2, [say('among friends')]);
-  server.attach(8);
+  server.assign(8);
   server.open(8, 2, 'alice');
   expect(server.toldTo(8, 'refused')).toMatchObject([{ code: 'nick-in-use' }]);
   const { position } = server.core.status();
@@ -35,7 +35,7 @@ test('a client whose session was refused can neither read nor post', () => {
 test('a client that gets a message in the very round that opened its session reads from there on', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
-  server.attach(8);
+  server.assign(8);
   // Commands that arrive while two rounds are under way are collected into one.
   server.diskWorks = false;
   server.submit(7, 1, 2, [say('one')]);
@@ -85,13 +85,13 @@ test('the lines of a group arrive as one message in the room, and that confirms 
   expect(server.acked(7, 1)).toEqual([{ firstSeq: 2, count: 3, firstPosition: 3, round: expect.any(Number) }]);
   expect(server.toldTo(7, 'acks')).toEqual([]);
   const deliveries = server.told.filter(({ message }) => message.type === 'deliver');
-  expect(deliveries.map(({ attachments }) => attachments)).toEqual([[7, 8]]);
+  expect(deliveries.map(({ assignments }) => assignments)).toEqual([[7, 8]]);
 });
 
 test('a client that is not live yet is told the outcome of its commands', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
-  server.attach(9);
+  server.assign(9);
   server.open(9, 1, 'alice', { position: 1, resume: true });
   server.submit(9, 1, 2, [say('one'), say('')]);
   expect(server.toldTo(9, 'deliver')).toEqual([]);
@@ -145,7 +145,7 @@ test('a client gets no events until it has read up to the end, and misses none a
   server.enter(8, 2, 'bob');
   server.gone(8);
   server.submit(7, 1, 2, [say('while bob was away')]);
-  server.attach(9);
+  server.assign(9);
   server.open(9, 2, 'bob', { position: 2, resume: true });
   server.submit(7, 1, 3, [say('before bob reads')]);
   expect(server.toldTo(9, 'deliver')).toEqual([]);
@@ -184,10 +184,10 @@ test('a live client stays live when its open comes again', () => {
 
 test('a position in another log is refused with its own error code', () => {
   const server = new ServerHarness();
-  server.attach(7);
-  const resumed = { nick: 'alice', position: 9, birth: '00'.repeat(8), resume: true };
+  server.assign(7);
+  const resumed = { nick: 'alice', position: 9, logId: '00'.repeat(8), resume: true };
   server.request(7, openRequest(1, server.nonce(7), resumed));
-  expect(server.toldTo(7, 'refused').map(({ code }) => code)).toEqual(['other-birth']);
+  expect(server.toldTo(7, 'refused').map(({ code }) => code)).toEqual(['other-log']);
 });
 
 test('a request that cannot be decoded gets an answer, and changes nothing', () => {
@@ -199,12 +199,12 @@ test('a request that cannot be decoded gets an answer, and changes nothing', () 
   expect(server.core.status().digest).toBe(before.digest);
 });
 
-test('a session that is opened on a second attachment leaves the first one', () => {
+test('a session that is opened on a second assignment leaves the first one', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
-  server.attach(8);
+  server.assign(8);
   server.open(8, 1, 'alice', { position: 1, resume: true });
-  expect(server.effects).toContainEqual({ type: 'toBalancer', frame: { type: 'detach', attachment: 7 } });
+  expect(server.effects).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } });
   expect(server.toldTo(8, 'welcome')).toHaveLength(1);
 });
 
@@ -214,7 +214,7 @@ test('a client that disappears goes offline after a while, unless it comes back 
   server.enter(8, 2, 'bob');
   server.gone(8);
   server.pass(2000);
-  server.attach(9);
+  server.assign(9);
   server.open(9, 2, 'bob', { position: 2, resume: true });
   server.pass(10_000);
   const gone = { before: 'bob', nick: 'bob', person: expect.any(Number), online: false, away: '' };
@@ -250,10 +250,10 @@ test('when the clock of a single server jumps, no room loses lines and nobody go
   expect(told.filter(({ online }) => !online)).toEqual([]);
 });
 
-test('a request on an unknown attachment sends the client back to the balancer', () => {
+test('a request on an unknown assignment sends the client back to the balancer', () => {
   const server = new ServerHarness();
   server.request(99, { type: 'read', after: 0 });
-  expect(server.effects).toContainEqual({ type: 'toBalancer', frame: { type: 'detach', attachment: 99 } });
+  expect(server.effects).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 99 } });
 });
 
 describe('events that are no longer in memory', () => {
@@ -271,7 +271,7 @@ describe('events that are no longer in memory', () => {
 
   test('are read from the store, page by page, until the client is live', async () => {
     const server = await longAgo();
-    server.attach(9);
+    server.assign(9);
     server.open(9, 2, 'bob', { position: 2, resume: true });
     const seen: string[] = [];
     for (let after = 2, live = false; !live; ) {
@@ -323,12 +323,12 @@ test('if a message with commands is lost, the client only has to send them again
   expect(lines).toEqual(['', 'first', 'second']);
 });
 
-test('a client that opens its session on another attachment is counted once', () => {
+test('a client that opens its session on another assignment is counted once', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
-  for (let attachment = 8; attachment < 18; attachment += 1) {
-    server.attach(attachment);
-    server.open(attachment, 1, 'alice', { resume: true });
+  for (let assignment = 8; assignment < 18; assignment += 1) {
+    server.assign(assignment);
+    server.open(assignment, 1, 'alice', { resume: true });
   }
   expect(server.core.status().clients).toBe(1);
 });
@@ -337,7 +337,7 @@ test('a page is never larger than a message may be', () => {
   const server = new ServerHarness({ pageBytes: 4000 });
   server.enter(7, 1, 'alice');
   for (let seq = 2; seq <= 21; seq += 1) server.submit(7, 1, seq, [say(`${seq} ${'x'.repeat(1000)}`)]);
-  server.attach(8);
+  server.assign(8);
   server.open(8, 1, 'alice', { position: 1, resume: true });
   const seen: string[] = [];
   for (let after = 1, live = false; !live; ) {
@@ -368,9 +368,9 @@ test('a client that posts too fast is told so, and all its lines are posted in t
   expect(server.toldTo(7, 'error')).toEqual([]);
 });
 
-test('one attachment may open a limited number of sessions, one after the other', () => {
+test('one assignment may open a limited number of sessions, one after the other', () => {
   const server = new ServerHarness();
-  server.attach(7);
+  server.assign(7);
   const nonce = server.nonce(7);
   server.diskWorks = false;
   for (let salted = 1; salted <= 5; salted += 1)
@@ -422,7 +422,7 @@ describe('many questions of one client', () => {
     expect(server.toldTo(7, 'history').map(({ id }) => id)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  test('are forgotten with its attachment if they wait', () => {
+  test('are forgotten with its assignment if they wait', () => {
     const server = new ServerHarness({ answerBytesAtOnce: 20_000, answerBytesPerSec: 10_000 });
     server.enter(7, 1, 'alice');
     server.pass(5000);

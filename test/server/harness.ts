@@ -32,7 +32,7 @@ export class ServerHarness {
   /** Whether writes become durable at once. */
   diskWorks = true;
   private readonly numbers = new Map<number, number>();
-  readonly told: { readonly attachments: readonly number[]; readonly message: ServerMessage }[] = [];
+  readonly told: { readonly assignments: readonly number[]; readonly message: ServerMessage }[] = [];
   readonly effects: ServerEffect[] = [];
   private readonly waiting: Extract<ServerEffect, { readonly type: 'persist' }>[] = [];
   readonly disk = new MemoryDisk();
@@ -77,21 +77,21 @@ export class ServerHarness {
     for (const end = this.nowMs + ms; this.nowMs < end; this.nowMs += tickMs) this.perform(this.core.tick());
   }
 
-  attach(attachment: number): void {
-    this.perform(this.core.onBalancer({ type: 'attach', attachment }));
+  assign(assignment: number): void {
+    this.perform(this.core.onBalancer({ type: 'assign', assignment }));
   }
 
-  gone(attachment: number): void {
-    this.perform(this.core.onBalancer({ type: 'gone', attachment }));
+  gone(assignment: number): void {
+    this.perform(this.core.onBalancer({ type: 'gone', assignment }));
   }
 
-  request(attachment: number, request: ClientRequest | { readonly bad: string }): void {
-    this.perform(this.core.onClient(attachment, request));
+  request(assignment: number, request: ClientRequest | { readonly bad: string }): void {
+    this.perform(this.core.onClient(assignment, request));
   }
 
-  open(attachment: number, client: number, nick: string, more: Partial<Parameters<typeof openRequest>[2]> = {}): void {
-    const birth = more.resume ? this.core.birth : '';
-    this.request(attachment, openRequest(client, this.nonce(attachment), { nick, birth, ...more }));
+  open(assignment: number, client: number, nick: string, more: Partial<Parameters<typeof openRequest>[2]> = {}): void {
+    const logId = more.resume ? this.core.logId : '';
+    this.request(assignment, openRequest(client, this.nonce(assignment), { nick, logId, ...more }));
   }
 
   /** Commands that arrive while two rounds are under way are collected into one. @param begin starts two rounds */
@@ -109,24 +109,24 @@ export class ServerHarness {
     this.perform(this.core.proposeRescue(rescue));
   }
 
-  /** The nonce that has to be signed on this attachment. */
-  nonce(attachment: number): Uint8Array {
-    this.request(attachment, { type: 'greet' });
-    const challenge = this.toldTo(attachment, 'challenge').at(-1);
+  /** The nonce that has to be signed on this assignment. */
+  nonce(assignment: number): Uint8Array {
+    this.request(assignment, { type: 'greet' });
+    const challenge = this.toldTo(assignment, 'challenge').at(-1);
     if (!challenge) throw new Error('there is no challenge');
     return challenge.nonce;
   }
 
-  /** Opens a session on a new attachment, reads up to the end, and joins the lobby. */
-  enter(attachment: number, client: number, nick: string): void {
-    this.attach(attachment);
-    this.open(attachment, client, nick);
-    this.request(attachment, { type: 'read', after: this.core.status().position });
-    this.submit(attachment, client, 1, [{ type: 'join', room: 'lobby' }]);
+  /** Opens a session on a new assignment, reads up to the end, and joins the lobby. */
+  enter(assignment: number, client: number, nick: string): void {
+    this.assign(assignment);
+    this.open(assignment, client, nick);
+    this.request(assignment, { type: 'read', after: this.core.status().position });
+    this.submit(assignment, client, 1, [{ type: 'join', room: 'lobby' }]);
   }
 
-  submit(attachment: number, client: number, firstSeq: number, commands: readonly Command[], settled = 0): void {
-    this.request(attachment, { type: 'submit', group: groupOf(client, firstSeq, commands, settled) });
+  submit(assignment: number, client: number, firstSeq: number, commands: readonly Command[], settled = 0): void {
+    this.request(assignment, { type: 'submit', group: groupOf(client, firstSeq, commands, settled) });
   }
 
   /** Commands that come from no client of this server. */
@@ -138,17 +138,17 @@ export class ServerHarness {
     this.perform(this.core.onBackup({ type: 'Forward', serial: 0, commands: [entry] }, 0));
   }
 
-  /** All messages of one type that an attachment got. */
-  toldTo<Type extends ServerMessage['type']>(attachment: number, type: Type): Extract<ServerMessage, { type: Type }>[] {
+  /** All messages of one type that an assignment got. */
+  toldTo<Type extends ServerMessage['type']>(assignment: number, type: Type): Extract<ServerMessage, { type: Type }>[] {
     return this.told
-      .filter(({ attachments, message }) => attachments.includes(attachment) && message.type === type)
+      .filter(({ assignments, message }) => assignments.includes(assignment) && message.type === type)
       .map(({ message }) => message as Extract<ServerMessage, { type: Type }>);
   }
 
-  /** What is confirmed for an attachment: by an acknowledgement, or because it got the lines of its own session. */
-  acked(attachment: number, client: number): readonly AckRun[] {
+  /** What is confirmed for an assignment: by an acknowledgement, or because it got the lines of its own session. */
+  acked(assignment: number, client: number): readonly AckRun[] {
     return this.told
-      .filter(({ attachments }) => attachments.includes(attachment))
+      .filter(({ assignments }) => assignments.includes(assignment))
       .flatMap(({ message }) => {
         if (message.type === 'acks') return message.runs;
         return message.type === 'deliver' ? acksIn(message.runs, sessionId(client)) : [];
@@ -161,8 +161,8 @@ export class ServerHarness {
   }
 
   /** Reads and writes files until the core asks for nothing more. @param most at most so many tasks */
-  async work(most = Number.POSITIVE_INFINITY): Promise<void> {
-    for (let done = 0; done < most; done += 1) {
+  async work(max = Number.POSITIVE_INFINITY): Promise<void> {
+    for (let done = 0; done < max; done += 1) {
       const next = this.files.shift();
       if (!next) return;
       const { id, task } = next;
@@ -177,14 +177,14 @@ export class ServerHarness {
     }
   }
 
-  /** The messages of an attachment have consecutive numbers. */
+  /** The messages of an assignment have consecutive numbers. */
   private tell(to: readonly Addressee[], message: ServerMessage): void {
-    for (const { attachment, number } of to) {
-      const expected = (this.numbers.get(attachment) ?? 0) + 1;
-      if (number !== expected) throw new Error(`attachment ${attachment} got message ${number}, not ${expected}`);
-      this.numbers.set(attachment, number);
+    for (const { assignment, number } of to) {
+      const expected = (this.numbers.get(assignment) ?? 0) + 1;
+      if (number !== expected) throw new Error(`assignment ${assignment} got message ${number}, not ${expected}`);
+      this.numbers.set(assignment, number);
     }
-    this.told.push({ attachments: to.map(({ attachment }) => attachment), message });
+    this.told.push({ assignments: to.map(({ assignment }) => assignment), message });
   }
 
   perform(effects: readonly ServerEffect[]): void {

@@ -83,9 +83,9 @@ class Cluster {
   }
 
   /** How far the log's two times are from the right one, in seconds. */
-  get error(): readonly [date: number, steady: number] {
-    const { time, steady } = this.chat;
-    return [Math.round((time - this.timeMs) / 1000), Math.round((steady - this.timeMs) / 1000)];
+  get error(): readonly [date: number, monotonicTime: number] {
+    const { time, monotonicTime } = this.chat;
+    return [Math.round((time - this.timeMs) / 1000), Math.round((monotonicTime - this.timeMs) / 1000)];
   }
 
   private get up(): readonly Server[] {
@@ -248,10 +248,10 @@ test('a late message does not make a clock wrong', () => {
   expect(cluster.servers.flatMap(({ warnings }) => warnings)).toEqual([]);
 });
 
-test('a leader goes on from a later steady time in a value of the leader before it', () => {
+test('a leader goes on from a later monotonic time in a value of the leader before it', () => {
   const { clock } = new Server(1, [1, 2, 3], () => START_MS, new ChatMachine());
   clock.onLeader(true);
-  const later = clock.now.steady + HOUR_MS;
-  clock.onApplied({ time: START_MS, steady: later });
-  expect(clock.now.steady).toBe(later);
+  const later = clock.now.monotonicTime + HOUR_MS;
+  clock.onApplied({ time: START_MS, monotonicTime: later });
+  expect(clock.now.monotonicTime).toBe(later);
 });

@@ -12,7 +12,7 @@ import { ServerHarness, say } from './harness';
 const REMOVE: Command = { type: 'remove-person', who: 'bob', text: '' };
 const RECOVER: Command = { type: 'recover', nick: 'bob', code: hashOfCode('link') };
 
-/** Alice is an operator, on attachment 1. Bob is on 2. Both are in the lobby. */
+/** Alice is an operator, on assignment 1. Bob is on 2. Both are in the lobby. */
 function two(): ServerHarness {
   const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstOperator: personKey(1) });
   server.enter(1, 1, 'alice');
@@ -63,7 +63,7 @@ describe.each([
     const server = two();
     server.submit(1, 1, 2, [command]);
     const { committed, position } = server.core.status();
-    server.attach(3);
+    server.assign(3);
     for (let times = 0; times < 40; times += 1) server.open(3, 2, 'bob');
     expect(new Set(server.toldTo(3, 'refused').map((refusal) => refusal.code))).toEqual(new Set([code]));
     expect(server.core.status().committed).toBeLessThanOrEqual(committed + 12);
@@ -79,7 +79,7 @@ test('the first client of a closed cluster is refused, unless it is the first op
     [{ code: 'not-invited' }],
     [{ nick: 'alice' }],
   ]);
-  // The rules came with the birth, and not after it.
+  // The rules came with the log ID, and not after it.
   server.request(1, { type: 'history', id: 1, room: '!audit', before: 0, limit: 10 });
   expect(eventsIn(server.toldTo(1, 'history')).map(({ text }) => text)).toEqual(['is the first operator']);
 });
@@ -93,7 +93,7 @@ test('a rescue is done once, however often it is asked for, or says why it canno
   server.rescue(rescue);
   expect([server.core.rescueReport(rescue).isDone, server.core.status().position]).toEqual([true, position]);
   expect(server.toldTo(1, 'refused')).toMatchObject([{ code: 'device-removed' }]);
-  server.attach(3);
+  server.assign(3);
   server.open(3, 3, '', { code: 'link' });
   expect(server.toldTo(3, 'welcome')).toMatchObject([{ nick: 'alice' }]);
   expect(server.core.rescueReport({ ...rescue, nick: 'b0b' }).refusal).toContain('looks like bob');

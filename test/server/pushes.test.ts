@@ -23,7 +23,7 @@ class Story {
     const { server } = this;
     server.enter(ANN, ANN, 'ann');
     server.enter(BOB, BOB, 'bob');
-    server.attach(GATEWAY);
+    server.assign(GATEWAY);
     server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
     this.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
     if (subscription !== 'none') this.does(BOB, subscribing('phone', subscription));

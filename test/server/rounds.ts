@@ -22,13 +22,13 @@ export const STATE = {
 export function roundsOf(lines: number, text = (seq: number) => `line ${seq}`): readonly Uint8Array[] {
   const session = sessionId(1);
   const who = { session, key: personKey(1), device: 'laptop', code: '', nick: 'alice', named: false, guest: false };
-  const open = { type: 'open', ...who, server: 2, attachment: 'x', resume: false, ...NOTHING_SEEN } as const;
-  const entries = [encodeEntry({ type: 'birth', id: '0123456789abcdef' }), encodeEntry(open)];
+  const open = { type: 'open', ...who, server: 2, assignment: 'x', resume: false, ...NOTHING_SEEN } as const;
+  const entries = [encodeEntry({ type: 'log-id', id: '0123456789abcdef' }), encodeEntry(open)];
   for (let seq = 1; seq <= lines + 1; seq += 1) {
     const commands = toGroupCommands([seq === 1 ? { type: 'join', room: 'lobby' } : say(text(seq))]);
     entries.push(encodeEntry({ type: 'group', session, firstSeq: seq, settled: 0, commands }));
   }
-  return entries.map((entry, at) => encodeBatch({ time: TIME + at, steady: TIME + at }, [entry]));
+  return entries.map((entry, at) => encodeBatch({ time: TIME + at, monotonicTime: TIME + at }, [entry]));
 }
 
 /** The chat after these rounds, and all their events. */

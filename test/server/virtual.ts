@@ -73,18 +73,18 @@ export class VirtualCluster {
   readonly damaged = new Map<number, string>();
   /** The number of messages between servers, by type. */
   readonly sent = new Map<string, number>();
-  /** How many pieces of files each server read for its peers. */
-  readonly piecesRead = new Map<number, number>();
+  /** How many chunks of files each server read for its peers. */
+  readonly rangesRead = new Map<number, number>();
 
   constructor(private readonly options: VirtualOptions) {
     this.ids = Array.from({ length: options.servers ?? 3 }, (_, at) => at + 1);
   }
 
-  /** A cluster that has a leader, and a log with a birth id. */
+  /** A cluster that has a leader, and a log with a log ID. */
   static async start(options: VirtualOptions): Promise<VirtualCluster> {
     const cluster = new VirtualCluster(options);
     for (const id of cluster.ids) await cluster.startServer(id);
-    await cluster.until('a birth', () => cluster.ids.every((id) => cluster.core(id).status().birth !== ''));
+    await cluster.until('a log ID', () => cluster.ids.every((id) => cluster.core(id).status().logId !== ''));
     return cluster;
   }
 
@@ -143,8 +143,8 @@ export class VirtualCluster {
     this.perform(id, core.start());
     for (const peer of this.ids) {
       if (peer === id || !this.nodes.has(peer)) continue;
-      this.perform(id, core.onLink(peer, 'up'));
-      this.perform(peer, this.core(peer).onLink(id, 'up'));
+      this.perform(id, core.onConnectionChange(peer, 'up'));
+      this.perform(peer, this.core(peer).onConnectionChange(id, 'up'));
     }
     await this.drain();
   }
@@ -152,14 +152,14 @@ export class VirtualCluster {
   /** Like `kill -9`: what is not written yet is lost. */
   kill(id: number): void {
     this.nodes.delete(id);
-    for (const peer of this.nodes.keys()) this.perform(peer, this.core(peer).onLink(id, 'down'));
+    for (const peer of this.nodes.keys()) this.perform(peer, this.core(peer).onConnectionChange(id, 'down'));
   }
 
   wipe(id: number): void {
     this.disks.delete(id);
   }
 
-  /** Copies the folder of a server that does not run. @returns what puts the copy back */
+  /** Copies the folder of a server that does not run. @returns what rolls back to the copy */
   async save(id: number): Promise<() => void> {
     const [from, copy] = [this.disk(id), new MemoryDisk()];
     const folders = [JOURNAL, ...KINDS];
@@ -223,13 +223,13 @@ export class VirtualCluster {
   }
 
   /** A client opens its session on this server, and joins the lobby. */
-  attach(server: number, client: number): void {
-    this.perform(server, this.core(server).onBalancer({ type: 'attach', attachment: client }));
+  assign(server: number, client: number): void {
+    this.perform(server, this.core(server).onBalancer({ type: 'assign', assignment: client }));
   }
 
   async enter(server: number, client: number): Promise<void> {
     const core = this.core(server);
-    this.attach(server, client);
+    this.assign(server, client);
     this.perform(server, core.onClient(client, { type: 'greet' }));
     const open = openRequest(client, NONCE, { nick: `nick${client}` });
     this.perform(server, core.onClient(client, open));
@@ -309,7 +309,7 @@ export class VirtualCluster {
         break;
       case 'files': {
         const { task } = effect;
-        if (task.call === 'readPiece') this.piecesRead.set(id, (this.piecesRead.get(id) ?? 0) + 1);
+        if (task.call === 'readRange') this.rangesRead.set(id, (this.rangesRead.get(id) ?? 0) + 1);
         this.after(this.options.taskMs?.(id, task) ?? 0, async () => {
           if (!isAlive()) return;
           try {
@@ -355,17 +355,17 @@ export class VirtualCluster {
     this.sent.set(message.type, (this.sent.get(message.type) ?? 0) + 1);
     if (this.options.loses?.(from, to, message)) return;
     // Encodes and decodes each message, so that servers share no objects.
-    const { birth: own, logClock, tip } = this.core(from);
-    const bytes = this.codec.encodePeer({ from, birth: own, question: 0, wallMs: logClock.wallMs, message, tip });
+    const { logId: own, logClock, tip } = this.core(from);
+    const bytes = this.codec.encodePeer({ from, logId: own, question: 0, wallMs: logClock.wallMs, message, tip });
     this.agenda.push(async () => {
       const envelope = this.codec.decodePeer(bytes);
       if ('bad' in envelope) throw new Error(envelope.bad);
       const node = this.nodes.get(to);
-      const { message: arrived, birth } = envelope;
+      const { message: arrived, logId } = envelope;
       if (!node || isOfTools(arrived)) return;
       node.core.logClock.onHeard(from, envelope.wallMs);
       node.core.members.onSpeaks(from, this.options.isUpgrading ? OLDEST_VERSION : PROTOCOL_VERSION);
-      this.perform(to, node.core.onPeer(from, birth, arrived, question, envelope.tip));
+      this.perform(to, node.core.onPeer(from, logId, arrived, question, envelope.tip));
     });
   }
 }

@@ -82,7 +82,7 @@ class Model {
   }
 }
 
-/** A session. Its number is that of its key and of its attachment. */
+/** A session. Its number is that of its key and of its assignment. */
 interface Device {
   readonly number: number;
   readonly nick: string;
@@ -150,7 +150,7 @@ class Scene {
   /** Two public rooms with everybody and all bots in them. Mal has left the first. */
   constructor() {
     const { model, server } = this;
-    server.attach(GATEWAY);
+    server.assign(GATEWAY);
     server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
     this.sends(this.gateway, { type: 'send-pushes', vapid: VAPID, position: 0 });
     for (const nick of ['ann', 'bea', 'mal']) this.open(nick, '');
@@ -250,7 +250,7 @@ class Scene {
     const secret = code(content);
     room.file = idOfSecret(secret);
     this.does('ann', { type: 'upload', secret, room: room.name, bytes: content.length, previewBytes: 0 });
-    this.server.request(1, { type: 'piece', id: 1, file: room.file, index: 1, bytes: Buffer.from(content) });
+    this.server.request(1, { type: 'chunk', id: 1, file: room.file, index: 1, bytes: Buffer.from(content) });
     this.server.pass(10);
     const commands: Command[] = [
       { type: 'share', room: room.name, file: room.file, name: this.newSecret(room), text: '' },
@@ -263,7 +263,7 @@ class Scene {
   /** Every request that a client can send in a session, about every room, and every query about every room and account. */
   private requests(): readonly ClientRequest[] {
     const { rooms } = this.model;
-    const described = ClientRequest.members.filter(({ type }) => !/^(greet|open|submit|query|piece)$/.test(type));
+    const described = ClientRequest.members.filter(({ type }) => !/^(greet|open|submit|query|chunk)$/.test(type));
     const others = [...rooms, { name: '', file: idOfSecret(code('none')) }].flatMap(({ name: room, file }) =>
       described.map((one) => ({
         ...plainValueOf(one, { room, file, text: 'needle', limit: 4, length: 100 }),
@@ -279,12 +279,12 @@ class Scene {
   /** What is delivered or replayed may be from when its reader was in the room. Everything else needs the right to read it now. */
   private check(told: ServerHarness['told'], asked: string): void {
     const { model, devices } = this;
-    for (const { attachments, message } of told) {
+    for (const { assignments, message } of told) {
       // A refusal may repeat the name that was asked for.
       const repeated =
         message.type === 'failed' ? model.rooms.map(({ name }) => name) : message.type === 'error' ? [asked] : [];
       const secrets = secretsIn(message).filter((secret) => !repeated.includes(secret));
-      for (const device of secrets.length > 0 ? devices.filter(({ number }) => attachments.includes(number)) : []) {
+      for (const device of secrets.length > 0 ? devices.filter(({ number }) => assignments.includes(number)) : []) {
         const { nick } = device;
         const isCurrent = device === devices.findLast((one) => one.nick === nick);
         const isPast = message.type === 'deliver' || message.type === 'page';
@@ -321,7 +321,7 @@ class Scene {
     // What earlier devices have got so far is judged while they are still current.
     this.check(server.told.splice(0), '');
     devices.push(device);
-    server.attach(device.number);
+    server.assign(device.number);
     server.open(device.number, device.number, nick, { code: secret });
     server.pass(20);
     server.request(device.number, { type: 'read', after: server.core.status().position });
@@ -339,7 +339,7 @@ class Scene {
     const isRefusal = ({ type }: ServerMessage) => type === 'failed' || type === 'error';
     return !server.told
       .slice(from)
-      .some(({ attachments, message }) => attachments.includes(device.number) && isRefusal(message));
+      .some(({ assignments, message }) => assignments.includes(device.number) && isRefusal(message));
   }
 }
 

@@ -29,7 +29,7 @@ const LAST_PAGE = 'last page';
 /** The line was deleted just before, or is somebody else's; or the author has cancelled an upload. */
 const EXPECTED_ERRORS = ['no-such-line', 'not-author', 'cancelled'];
 
-/** It is no text, and has its mark in each piece. */
+/** It is no text, and has its mark in each chunk. */
 function contentOf(mark: string): Buffer {
   const parts = 1 + ((37 * Number(mark.replace(/\D/g, ''))) % 60);
   return Buffer.from(Array.from({ length: parts }, (_, at) => `\xff${at} ${mark}`).join(''), 'latin1');

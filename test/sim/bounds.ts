@@ -6,7 +6,7 @@ import { Violation } from './trace';
 interface Bound {
   readonly what: string;
   readonly value: number;
-  readonly most: number;
+  readonly max: number;
 }
 
 /** @returns how many bounds were looked at */
@@ -17,19 +17,19 @@ export function checkBounds({ id, core, shell }: Watched): number {
   const pending = parts.pending as unknown as { readonly bytesOfAll: number };
   const files = parts.files as unknown as { readonly readings: number; readonly queue: readonly unknown[] };
   const bounds: readonly Bound[] = [
-    { what: 'bytes of commands that wait', value: pending.bytesOfAll, most: pendingBytesOfAll },
+    { what: 'bytes of commands that wait', value: pending.bytesOfAll, max: pendingBytesOfAll },
     // One that was found to be stuck is about to end.
     {
       what: 'bytes that wait for the disk',
       value: shell.commit.failed ? 0 : shell.commit.bytes,
-      most: waitingBytes,
+      max: waitingBytes,
     },
-    { what: 'readings', value: files.readings + files.queue.length, most: readings },
+    { what: 'readings', value: files.readings + files.queue.length, max: readings },
   ];
-  for (const { what, value, most } of bounds) {
+  for (const { what, value, max } of bounds) {
     // What is looked into here may have got another name.
     invariant(Number.isFinite(value), `there are no ${what} to look at`);
-    if (value > most) throw new Violation('bounded', `server ${id} has ${value} ${what}, at most ${most}`);
+    if (value > max) throw new Violation('bounded', `server ${id} has ${value} ${what}, at most ${max}`);
   }
   return bounds.length;
 }

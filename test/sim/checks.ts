@@ -165,7 +165,7 @@ export class Checks {
     return this.generations.at(-1) ?? [];
   }
 
-  /** All servers are put back to what they had when so many rounds were committed: what came later is forgotten. */
+  /** All servers are rolled back to what they had when so many rounds were committed: what came later is forgotten. */
   asOf(rounds: number): Checks {
     const earlier = new Checks(this.places, this.founders, this.isLost, this.wallMs, this.paths);
     for (let round = 0; round < rounds; round += 1) {
@@ -352,7 +352,7 @@ export class Checks {
   }
 
   /**
-   * All other servers vote, and have heard what this one said: they can tell when its disk is put back to an older copy. That
+   * All other servers vote, and have heard what this one said: they can tell when its disk is rolled back to an older copy. That
    * includes what it said before it lost its disk, unless they know that this life is over.
    */
   othersRemember(server: Watched): boolean {
@@ -377,9 +377,9 @@ export class Checks {
     this.made += 1;
     const written = this.ruled;
     const sum = (count: (one: Rulings) => number) => rulings.reduce((total, one) => total + count(one), 0);
-    const [least, most] = [sum(({ acked }) => acked), sum(({ tried, refused }) => tried - refused)];
-    if (written >= least && written <= most) return;
-    throw new Violation('written down', `${written} rulings are in the record, not ${least} to ${most}`);
+    const [min, max] = [sum(({ acked }) => acked), sum(({ tried, refused }) => tried - refused)];
+    if (written >= min && written <= max) return;
+    throw new Violation('written down', `${written} rulings are in the record, not ${min} to ${max}`);
   }
 
   /** Each acknowledged post is in the log, where it was said to be, once; and no post is there twice. */
@@ -396,7 +396,7 @@ export class Checks {
     }
   }
 
-  /** No server is writing volumes or snapshots. */
+  /** No server is writing segments or snapshots. */
   filesAreWritten(servers: readonly Watched[]): boolean {
     return servers.every((server) => this.files.isDone(server));
   }
@@ -535,8 +535,8 @@ export class Checks {
       const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
       if (deferred.size > 0) this.paths.take('commands deferred to a later round');
       const advances = advancesIn(batch);
-      const mostOfOne = Math.max(ONE_COMMAND_WORK, ONE_ANSWER_WORK * Math.max(0, ...advances.values()));
-      if (work.total > this.reference.limits.roundWork + mostOfOne)
+      const maxOfOne = Math.max(ONE_COMMAND_WORK, ONE_ANSWER_WORK * Math.max(0, ...advances.values()));
+      if (work.total > this.reference.limits.roundWork + maxOfOne)
         throw new Violation('bounded', `round ${round} causes ${work.total} bytes of work`);
       if (this.change) this.generations[this.change.generation] = this.change.tickets.map((ticket) => ticket.id);
       const backMs = time - this.reference.time;
@@ -547,7 +547,7 @@ export class Checks {
       const nameOf = postNames(advances);
       for (const number of accountsFrom(this.reference, GREEDY_KEY)) this.greedy.add(number);
       for (const { kind, room, position, index, target, text, session, seq, author, nick } of eventsOf(
-        runs.filter(({ kind }) => kind !== 'piece'),
+        runs.filter(({ kind }) => kind !== 'chunk'),
       )) {
         // Greedy accounts repeat their texts, so their posts are told apart by their commands.
         if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);

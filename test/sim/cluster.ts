@@ -48,7 +48,7 @@ export interface ServerSlot {
   watched: Watched | undefined;
   /** What it had promised may be forgotten: it does not count until it votes again. */
   isForgetful: boolean;
-  /** Its disk was put back to an older copy, and it does not vote again yet: nothing else goes wrong meanwhile. */
+  /** Its disk was rolled back to an older copy, and it does not vote again yet: nothing else goes wrong meanwhile. */
   isOutdated: boolean;
   /** The version that its next process speaks, and the newest that any of its processes has spoken. */
   speaks: number;
@@ -60,7 +60,7 @@ const JOURNAL_FILE_BYTES = 16_384;
 /** The share of clients that are another device of somebody who is or was here. */
 const RETURNING = 0.4;
 /** A process that ended by itself is started again after so long. */
-const RESTART_MS = { least: 200, most: 1500 };
+const RESTART_MS = { min: 200, max: 1500 };
 
 export interface BalancerSlot {
   running?: RunningBalancer;
@@ -234,7 +234,7 @@ export class VirtualCluster {
     slot.isForgetful = true;
   }
 
-  /** Copies of all folders, made at the same moment. @returns what puts all servers back to them; undefined: not now */
+  /** Copies of all folders, made at the same moment. @returns what rolls all servers back to them; undefined: not now */
   copyAll(): (() => void) | undefined {
     const rounds = this.checks.chosen.length;
     if (!this.isEstablished || this.change || rounds === 0 || this.servers.some((one) => one.isForgetful))
@@ -244,11 +244,11 @@ export class VirtualCluster {
     return () => {
       for (const slot of this.servers) this.killServer(slot);
       this.configure(servers, config.generation);
-      this.note('all', `are put back to round ${rounds}`);
-      for (const [at, { disk }] of this.servers.entries()) disk.putBack(copies[at] as Copy);
+      this.note('all', `are rolled back to round ${rounds}`);
+      for (const [at, { disk }] of this.servers.entries()) disk.rollBack(copies[at] as Copy);
       this.checks = this.checks.asOf(rounds);
       const { position } = this.checks;
-      for (const member of this.members) member.onPutBack(position);
+      for (const member of this.members) member.onRolledBack(position);
       for (const slot of this.servers) this.startServer(slot);
     };
   }
@@ -257,7 +257,7 @@ export class VirtualCluster {
   mayLose(slot: ServerSlot): boolean {
     if (!this.isEstablished) return false;
     const others = this.servers.filter((one) => one !== slot);
-    // What it has may be what another one needs to mend a file.
+    // What it has may be what another one needs to repair a file.
     const isOnlyHere = (has: (disk: VirtualDisk) => boolean) => has(slot.disk) && !this.hasAnother(has, slot);
     const isNeeded = others
       .flatMap(({ disk }) => disk.damagedFiles)
@@ -269,7 +269,7 @@ export class VirtualCluster {
   spareFiles(slot: ServerSlot): readonly string[] {
     const { disk } = slot;
     // Without any snapshot from which its log goes on, it is worth nothing. After a restore there is only one.
-    // One that is ahead of the log is still being fetched, and may lack its volumes. A part of one does not count either.
+    // One that is ahead of the log is still being fetched, and may lack its segments. A part of one does not count either.
     const { first, state } = disk.durable;
     const isInLog = (round: number) => round >= first && round <= (state?.committed ?? 0);
     const goesOn = (path: string) => disk.hasWhole(path) && isInLog(Number(/\/(\d+)-\w+$/.exec(path)?.[1]));
@@ -398,7 +398,7 @@ export class VirtualCluster {
       if (status === EXIT.data) await this.repair(slot, cause);
       this.startServer(slot);
     };
-    this.agenda.after(randomInt(this.chance, RESTART_MS.least, RESTART_MS.most), again);
+    this.agenda.after(randomInt(this.chance, RESTART_MS.min, RESTART_MS.max), again);
   }
 
   private end(slot: ServerSlot, process: VirtualProcess): void {

@@ -52,7 +52,7 @@ function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipel
       foundedPerPerson: 24,
       rooms: 200,
       roundWork: 4096,
-      filePieceBytes: 300,
+      fileChunkBytes: 300,
     },
     // What comes in pages comes in several.
     paxos: {
@@ -72,7 +72,7 @@ function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipel
       erasePauseMs: 2500,
       pageEvents: 20,
       pageBytes: 2500,
-      pieceBytes: 2000,
+      transferChunkBytes: 2000,
       // Some things do not find room.
       postsPerSecond: 60,
       postBurst: 20,

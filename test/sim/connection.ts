@@ -2,7 +2,7 @@
  * A connecting socket on the virtual network. A connection keeps the order of what it carries, unless the weather is such
  * that it does not; that it is gone is noticed some time after it is, and it is made again some time after it can be.
  */
-import type { Closable, Frames, LinkState } from '../../src/protocol/transport/transport';
+import type { Closable, Frames, ConnectionState } from '../../src/protocol/transport/transport';
 import type { Network } from './network';
 import type { VirtualProcess } from './process';
 import type { Channel } from './weather';
@@ -19,13 +19,13 @@ const NOTICED_MS = 30;
 /** A bound socket as those see it who connect to it. */
 export interface Bound {
   readonly process: VirtualProcess;
-  onUp(link: Link): void;
-  onFrames(link: Link, frames: Frames): void;
-  onDown(link: Link): void;
+  onUp(established: EstablishedConnection): void;
+  onFrames(established: EstablishedConnection, frames: Frames): void;
+  onDown(established: EstablishedConnection): void;
 }
 
 /** One connection of a connecting socket: what comes after it is another one. */
-export interface Link {
+export interface EstablishedConnection {
   readonly connection: Connection;
   readonly bound: Bound;
 }
@@ -37,7 +37,7 @@ export interface ConnectionOptions {
   /** Whether what is sent while there is no connection waits for one. */
   readonly waits: boolean;
   readonly onFrames: (frames: Frames) => void | Promise<void>;
-  readonly onLink: (state: LinkState) => void;
+  readonly onConnectionChange: (state: ConnectionState) => void;
 }
 
 /** What has come, and what is to be done once it is read. */
@@ -48,12 +48,12 @@ interface Unread {
 
 /** One connecting socket, and whatever connection it has now. */
 export class Connection implements Closable {
-  private link: Link | undefined;
+  private established: EstablishedConnection | undefined;
   private unsent: Frames[] = [];
   private readonly unread: Unread[] = [];
   private isReading = false;
   private isClosed = false;
-  /** How much was sent to it on its link and has not been read. */
+  /** How much was sent to it on its connection and has not been read. */
   private waiting = 0;
   /** When the last message arrives each way: none overtakes it. */
   private lastOutMs = 0;
@@ -71,36 +71,36 @@ export class Connection implements Closable {
   }
 
   get isUp(): boolean {
-    return this.link !== undefined;
+    return this.established !== undefined;
   }
 
   /** Between these two hosts, whoever connected to whom. */
   isBetween(one: string, other: string): boolean {
-    const ends = [this.process.host.name, this.link?.bound.process.host.name];
+    const ends = [this.process.host.name, this.established?.bound.process.host.name];
     return ends.includes(one) && ends.includes(other);
   }
 
-  isOf(link: Link): boolean {
-    return this.link === link;
+  isOf(established: EstablishedConnection): boolean {
+    return this.established === established;
   }
 
   send(frames: Frames): void {
     if (this.isClosed) return;
-    const { link } = this;
+    const { established } = this;
     const copy = copyOf(frames);
-    if (!link) {
+    if (!established) {
       if (this.options.waits && this.unsent.length < UNSENT) this.unsent.push(copy);
       return;
     }
-    const { process } = link.bound;
-    const arrive = process.guard(() => link.bound.onFrames(link, copy));
+    const { process } = established.bound;
+    const arrive = process.guard(() => established.bound.onFrames(established, copy));
     this.lastOutMs = this.network.carry(this.process, process, this.options.out, copy, this.lastOutMs, arrive);
   }
 
   /** From the other end. @returns false when it does not read, and this is not sent */
   sendBack(frames: Frames): boolean {
-    const { link } = this;
-    if (!link) return false;
+    const { established } = this;
+    if (!established) return false;
     if (this.waiting >= HIGH_WATER) {
       this.network.tap.refused();
       return false;
@@ -109,11 +109,11 @@ export class Connection implements Closable {
     let waits = true;
     // Read, or lost; it may come twice.
     const onRead = () => {
-      if (waits && this.link === link) this.waiting -= 1;
+      if (waits && this.established === established) this.waiting -= 1;
       waits = false;
     };
     const arrive = this.process.guard(() => this.receive({ frames, onRead }));
-    const { process } = link.bound;
+    const { process } = established.bound;
     const before = this.lastBackMs;
     this.lastBackMs = this.network.carry(process, this.process, this.options.back, frames, before, arrive, onRead);
     return true;
@@ -122,23 +122,23 @@ export class Connection implements Closable {
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
-    const { link, network } = this;
+    const { established, network } = this;
     network.connections.delete(this);
-    this.link = undefined;
-    if (!link) return;
-    const disconnected = link.bound.process.guard(() => link.bound.onDown(link));
+    this.established = undefined;
+    if (!established) return;
+    const disconnected = established.bound.process.guard(() => established.bound.onDown(established));
     network.agenda.after(this.noticedMs(), disconnected);
   }
 
   /** Whoever it was connected to is gone, or cut off: noticed sooner or later. */
   loseSoon(): void {
-    const { link, network } = this;
-    if (!link) return;
+    const { established, network } = this;
+    if (!established) return;
     const down = () => {
-      if (this.link !== link) return;
-      this.link = undefined;
+      if (this.established !== established) return;
+      this.established = undefined;
       if (this.isClosed) return;
-      this.process.guard(() => this.options.onLink('down'))();
+      this.process.guard(() => this.options.onConnectionChange('down'))();
       this.connectSoon();
     };
     network.agenda.after(this.noticedMs(), down);
@@ -146,10 +146,10 @@ export class Connection implements Closable {
 
   /** The connection is cut: both ends notice. */
   reset(): void {
-    const { link, network } = this;
-    if (!link) return;
+    const { established, network } = this;
+    if (!established) return;
     this.loseSoon();
-    const disconnected = link.bound.process.guard(() => link.bound.onDown(link));
+    const disconnected = established.bound.process.guard(() => established.bound.onDown(established));
     network.agenda.after(network.weather.between(0, NOTICED_MS), disconnected);
   }
 
@@ -166,16 +166,16 @@ export class Connection implements Closable {
   }
 
   private connect(): void {
-    if (this.isClosed || !this.process.isAlive || this.link) return;
+    if (this.isClosed || !this.process.isAlive || this.established) return;
     const bound = this.network.reach(this.process, this.address);
     if (!bound) return this.connectSoon();
-    const link = { connection: this, bound };
-    this.link = link;
+    const established = { connection: this, bound };
+    this.established = established;
     this.waiting = 0;
-    bound.process.guard(() => bound.onUp(link))();
+    bound.process.guard(() => bound.onUp(established))();
     this.process.guard(() => {
-      if (this.link !== link) return;
-      this.options.onLink('up');
+      if (this.established !== established) return;
+      this.options.onConnectionChange('up');
       for (const frames of this.unsent.splice(0)) this.send(frames);
     })();
   }

@@ -4,7 +4,7 @@
  */
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Disk } from '../../src/store/journal/disk';
-import { WITNESS } from '../../src/store/journal/last-write-marker';
+import { LAST_WRITE_MARKER } from '../../src/store/journal/last-write-marker';
 import { setAside } from '../../src/store/journal/set-aside';
 import type { Agenda } from './agenda';
 import { Durable } from './durable';
@@ -13,20 +13,20 @@ import type { VirtualProcess } from './process';
 
 /** How long a call takes: at least, and at most so much more. Milliseconds. */
 interface CallTime {
-  readonly least: number;
+  readonly min: number;
   readonly more: number;
 }
 
-const SYNC_MS: CallTime = { least: 0.2, more: 0.8 };
-const OTHER_MS: CallTime = { least: 0.01, more: 0.04 };
+const SYNC_MS: CallTime = { min: 0.2, more: 0.8 };
+const OTHER_MS: CallTime = { min: 0.01, more: 0.04 };
 
 /** A whole folder as it was once, and what its server knew to be there. */
 export interface Copy {
   readonly files: FolderCopy;
   readonly durable: Durable;
   readonly damaged: readonly string[];
-  /** How often the disk had been put back to a copy. */
-  readonly putBacks: number;
+  /** How often the disk had been rolled back to a copy. */
+  readonly rollbacks: number;
 }
 
 export class VirtualDisk {
@@ -52,7 +52,7 @@ export class VirtualDisk {
    * that number is what tells that the end of the journal is damaged: so not both happen.
    */
   private journalIs: 'whole' | 'damaged' | 'without power' = 'whole';
-  private putBacks = 0;
+  private rollbacks = 0;
 
   constructor(
     private readonly agenda: Agenda,
@@ -76,7 +76,7 @@ export class VirtualDisk {
   }
 
   /** It works as it should. What is on it stays as it is. */
-  mend(): void {
+  repair(): void {
     this.slow = { ...SYNC_MS, untilMs: 0 };
     this.failure = undefined;
     this.kill = undefined;
@@ -85,7 +85,7 @@ export class VirtualDisk {
   // ---- Nothing has it open ------------------------------------------------------------------------------------------
 
   wipe(): void {
-    this.putBack({ files: EMPTY_FOLDER, durable: new Durable(), damaged: [], putBacks: 0 });
+    this.rollBack({ files: EMPTY_FOLDER, durable: new Durable(), damaged: [], rollbacks: 0 });
   }
 
   /** Any part of what was not synced is gone. @param share how much of it; by default by chance */
@@ -108,14 +108,14 @@ export class VirtualDisk {
 
   /** While a process has it open, too. */
   copy(): Copy {
-    const { putBacks, damagedFiles: damaged } = this;
-    return { files: this.files.copy(), durable: this.durable.copy(), damaged, putBacks };
+    const { rollbacks, damagedFiles: damaged } = this;
+    return { files: this.files.copy(), durable: this.durable.copy(), damaged, rollbacks };
   }
 
-  putBack({ files, durable, damaged }: Copy): void {
-    this.putBacks += 1;
+  rollBack({ files, durable, damaged }: Copy): void {
+    this.rollbacks += 1;
     this.journalIs = 'whole';
-    this.files.putBack(files);
+    this.files.rollBack(files);
     this.durable = durable.copy();
     this.damaged.clear();
     for (const path of damaged) this.damaged.set(path, this.files.has(path) ? this.files.get(path) : new VirtualFile());
@@ -123,19 +123,19 @@ export class VirtualDisk {
 
   /** As src/store/journal/set-aside.ts does it, where nobody needs the damaged journal any more. */
   async setAside(place: string, history: boolean): Promise<void> {
-    this.files.putBack(EMPTY_FOLDER, await setAside(diskOf(this.files), place, history));
+    this.files.rollBack(EMPTY_FOLDER, await setAside(diskOf(this.files), place, history));
     this.durable = new Durable();
     this.journalIs = 'whole';
-    this.putBacks += 1;
+    this.rollbacks += 1;
   }
 
   /**
    * Only that file or folder is an older one.
    * @returns false if the copy has another past than the rest: nobody could tell such a journal from the right one
    */
-  putBackPart({ files, putBacks }: Copy, path: string): boolean {
-    if (putBacks !== this.putBacks || !this.mayDamageJournal) return false;
-    this.files.putBack(files, path);
+  rollBackPart({ files, rollbacks }: Copy, path: string): boolean {
+    if (rollbacks !== this.rollbacks || !this.mayDamageJournal) return false;
+    this.files.rollBack(files, path);
     this.journalIs = 'damaged';
     return true;
   }
@@ -156,7 +156,7 @@ export class VirtualDisk {
       file.cut(randomInt(this.random, 0, file.size));
       return `${hit} is cut`;
     }
-    this.files.putBack(EMPTY_FOLDER, hit);
+    this.files.rollBack(EMPTY_FOLDER, hit);
     return `${hit} is removed`;
   }
 
@@ -165,7 +165,7 @@ export class VirtualDisk {
     return this.files.has(path) && !this.isDamaged(path);
   }
 
-  /** It has this volume whole, or one that was written in its place. */
+  /** It has this segment whole, or one that was written in its place. */
   hasVersionOf(path: string): boolean {
     return this.files.paths('history').some((one) => areVersions(one, path) && this.hasWhole(one));
   }
@@ -184,11 +184,11 @@ export class VirtualDisk {
 
   private run<Result>(process: VirtualProcess, call: DiskCall<Result>): Promise<Result> {
     // The system takes a few bytes at once. So a killed process loses nothing of them.
-    if (call.type === 'write' && call.path === WITNESS) return Promise.resolve(call.run());
-    const { least, more } = call.type === 'sync' ? this.syncTime : OTHER_MS;
+    if (call.type === 'write' && call.path === LAST_WRITE_MARKER) return Promise.resolve(call.run());
+    const { min, more } = call.type === 'sync' ? this.syncTime : OTHER_MS;
     return new Promise((resolve, reject) => {
       this.underWay.add(call);
-      this.agenda.after(least + more * this.random.next(), () => {
+      this.agenda.after(min + more * this.random.next(), () => {
         if (!process.isAlive) return;
         const isKilled = this.isKilledBy(call);
         if (isKilled && this.kill?.when === 'before') return process.kill();
@@ -234,7 +234,7 @@ export class VirtualDisk {
   }
 }
 
-/** A volume that is written again, without deleted lines or with more of them, keeps the position in its name. */
+/** A segment that is written again, without deleted lines or with more of them, keeps the position in its name. */
 function areVersions(path: string, other: string): boolean {
   return path.startsWith('history/') && path.split('-')[0] === other.split('-')[0];
 }

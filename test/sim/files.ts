@@ -9,7 +9,7 @@ import type { Disk, DiskFile } from '../../src/store/journal/disk';
 const SECTOR_BYTES = 512;
 const PAGE_SECTORS = 8;
 /** What was written longer ago than so many writes to the same place is on the disk without a sync. */
-const MOST_VERSIONS = 8;
+const MAX_VERSIONS = 8;
 const ZEROS = Buffer.alloc(SECTOR_BYTES);
 
 /** What was there before, up to a write. After a power loss it may be there again. */
@@ -111,7 +111,7 @@ export class VirtualFile {
   }
 
   private andEarlier<What>(versions: readonly Earlier<What>[] = [], what: What): readonly Earlier<What>[] {
-    return [...versions, { what, until: this.writes }].slice(-MOST_VERSIONS);
+    return [...versions, { what, until: this.writes }].slice(-MAX_VERSIONS);
   }
 }
 
@@ -230,7 +230,7 @@ export class VirtualFiles {
   }
 
   /** The folder, or the file, is again as it was when it was copied. */
-  putBack(copy: FolderCopy, folder = ''): void {
+  rollBack(copy: FolderCopy, folder = ''): void {
     for (const path of this.paths(folder)) this.files.delete(path);
     for (const path of [...this.folders]) if (path !== '' && isBelow(path, folder)) this.folders.delete(path);
     for (const path of copy.folders) if (isBelow(path, folder)) this.folders.add(path);
@@ -283,19 +283,19 @@ export function diskOf(files: VirtualFiles, run: CallRunner = async (call) => ca
   const open = (path: string, file: VirtualFile): DiskFile => ({
     size: () => read(path, () => file.size),
     read: (offset, length) => read(path, () => file.read(offset, length)),
-    write: (offset, pieces) =>
+    write: (offset, buffers) =>
       run({
         type: 'write',
         path,
-        run: () => file.write(offset, Buffer.concat(pieces)),
+        run: () => file.write(offset, Buffer.concat(buffers)),
         breakOff: (random) => {
-          const content = Buffer.concat(pieces);
+          const content = Buffer.concat(buffers);
           const written = randomInt(random, 0, content.length + 1);
           if (written > 0) file.write(offset, content.subarray(0, written));
         },
       }),
-    async writeDurably(offset, pieces) {
-      await this.write(offset, pieces);
+    async writeDurably(offset, buffers) {
+      await this.write(offset, buffers);
       await this.sync();
     },
     sync: () =>

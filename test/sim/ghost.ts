@@ -13,7 +13,7 @@ const LOOK_MS = 5;
 /** The others miss the leader soon: what was not in time by then is not worth waiting for. */
 const PATIENCE_MS = 1500;
 /** The leader speaks to its two servers for so long, until one of them forgets. Milliseconds. */
-const SPEAKS_MS = { least: 20, most: 250 };
+const SPEAKS_MS = { min: 20, max: 250 };
 
 export class Ghost {
   private hasAppeared = false;
@@ -22,7 +22,7 @@ export class Ghost {
     private readonly scene: Scene,
     private readonly leader: ServerSlot,
     private readonly voter: ServerSlot,
-    private readonly witness: ServerSlot,
+    private readonly lastWriteMarker: ServerSlot,
     private readonly untilMs: number,
   ) {}
 
@@ -33,20 +33,20 @@ export class Ghost {
     if (!leader || servers.length < 5 || cluster.running.length < servers.length) return undefined;
     const others = servers.filter((one) => one !== leader);
     const [voter] = others.splice(randomInt(random, 0, others.length), 1);
-    const [witness] = others.splice(randomInt(random, 0, others.length), 1);
-    if (!voter || !witness || network.isHolding) return undefined;
+    const [lastWriteMarker] = others.splice(randomInt(random, 0, others.length), 1);
+    if (!voter || !lastWriteMarker || network.isHolding) return undefined;
     if (config.storage === 'memory' || !cluster.mayLose(voter)) return undefined;
-    const ghost = new Ghost(scene, leader, voter, witness, cluster.nowMs + PATIENCE_MS + forMs);
-    ghost.begin(randomInt(random, SPEAKS_MS.least, SPEAKS_MS.most));
-    return `${leader.host.name} reaches ${voter.host.name}, whose words are late, and late ${witness.host.name}`;
+    const ghost = new Ghost(scene, leader, voter, lastWriteMarker, cluster.nowMs + PATIENCE_MS + forMs);
+    ghost.begin(randomInt(random, SPEAKS_MS.min, SPEAKS_MS.max));
+    return `${leader.host.name} reaches ${voter.host.name}, whose words are late, and late ${lastWriteMarker.host.name}`;
   }
 
   private begin(speaksMs: number): void {
-    const { scene, leader, voter, witness } = this;
+    const { scene, leader, voter, lastWriteMarker } = this;
     const { network } = scene.cluster;
     for (const other of this.others) this.cut(leader, other);
     network.hold(voter.host.name, leader.host.name);
-    network.hold(leader.host.name, witness.host.name);
+    network.hold(leader.host.name, lastWriteMarker.host.name);
     scene.later(speaksMs, () => this.forget());
     scene.later(PATIENCE_MS, () => this.appear());
   }
@@ -73,15 +73,15 @@ export class Ghost {
   private appear(): void {
     if (this.hasAppeared) return;
     this.hasAppeared = true;
-    const { scene, leader, voter, witness } = this;
+    const { scene, leader, voter, lastWriteMarker } = this;
     const { network } = scene.cluster;
-    for (const other of [...this.others, voter]) this.cut(witness, other);
+    for (const other of [...this.others, voter]) this.cut(lastWriteMarker, other);
     network.release(voter.host.name, leader.host.name);
-    network.release(leader.host.name, witness.host.name);
+    network.release(leader.host.name, lastWriteMarker.host.name);
   }
 
   private get others(): readonly ServerSlot[] {
-    const known = [this.leader, this.voter, this.witness];
+    const known = [this.leader, this.voter, this.lastWriteMarker];
     return this.scene.cluster.servers.filter((one) => !known.includes(one));
   }
 

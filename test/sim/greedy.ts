@@ -30,7 +30,7 @@ export class Greedy {
       accounts: { bots: 1, invitees: 1 },
       burst: 16,
       files: { chance: 0.05, bytes: 3000 },
-      mostBytes: 1500,
+      maxBytes: 1500,
       others: ['calm'],
     };
     const greedy = new GreedyMember(this.seatOf(this.greedyProcess, GREEDY), appetite);

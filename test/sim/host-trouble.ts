@@ -8,24 +8,24 @@ import type { Host, VirtualProcess } from './process';
 import { pick, type Scene } from './scene';
 
 /** A slow sync takes up to so long, and up to so much longer. Milliseconds. */
-const SLOW_SYNC_MS = { least: 200, more: 200 };
+const SLOW_SYNC_MS = { min: 200, more: 200 };
 /** How wrong a clock gets: its speed, and the time of day to either side, milliseconds. */
-const CLOCK_RATE = { least: 0.8, more: 0.4 };
+const CLOCK_RATE = { min: 0.8, more: 0.4 };
 const CLOCK_SHIFT_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 /** A disk that is slow for as long as it takes: a sync takes so long, and up to twice as long. Milliseconds. */
-const SLOW_FOR_GOOD_MS = { least: 200, more: 1000 };
-/** A server that is stopped to be copied, or put back, is gone for so long. Milliseconds. */
+const SLOW_FOR_GOOD_MS = { min: 200, more: 1000 };
+/** A server that is stopped to be copied, or rolled back, is gone for so long. Milliseconds. */
 const STOPPED_MS = 50;
-/** Whether a disk can be put back now is looked at this often, milliseconds. */
+/** Whether a disk can be rolled back now is looked at this often, milliseconds. */
 const LOOK_AGAIN_MS = 50;
 /** A process is killed at one of its next calls to its disk. */
-const MOST_CALLS = 8;
+const MAX_CALLS = 8;
 /** A host that dies loses its power in this share of cases; else only the process is killed. */
 const POWER_SHARE = 0.4;
 /** Of the crashes in a sync, those from this share on are followed by a loss of power at the next start. */
 const TWICE_FROM = 0.6;
-/** How much of a folder is put back: all of it, the journal, else one file of that. */
+/** How much of a folder is rolled back: all of it, the journal, else one file of that. */
 const ALL_SHARE = 0.6;
 const JOURNAL_SHARE = 0.8;
 /** Who is paused: a server, a balancer, else a client. */
@@ -52,7 +52,7 @@ export class HostTrouble {
     if (!process?.isAlive || !this.hasDisks) return undefined;
     if (fault.much > TWICE_FROM) return this.crashTwice(slot, process, fault);
     const when = fault.how < 0.5 ? 'before' : 'after';
-    const calls = 1 + Math.floor(fault.whom * MOST_CALLS);
+    const calls = 1 + Math.floor(fault.whom * MAX_CALLS);
     slot.disk.kill = { when, calls };
     process.whenKilled(() => {
       slot.watched = undefined;
@@ -128,8 +128,8 @@ export class HostTrouble {
     return done && `${slot.host.name}: ${done}`;
   }
 
-  /** All of its folder, or only the journal, is put back to a copy, made while it ran or while it was stopped. */
-  putBackOne(fault: Fault): string | undefined {
+  /** All of its folder, or only the journal, is rolled back to a copy, made while it ran or while it was stopped. */
+  rollBackOne(fault: Fault): string | undefined {
     const slot = this.scene.victim(fault);
     if (!this.hasDisks || !slot.disk.durable.state) return undefined;
     const isStopped = fault.how < 0.5;
@@ -138,26 +138,26 @@ export class HostTrouble {
       this.backAfter(slot, STOPPED_MS);
     }
     const copy = slot.disk.copy();
-    this.putBackWhenHeard(slot, copy, fault);
+    this.rollBackWhenHeard(slot, copy, fault);
     return `${slot.host.name} is copied ${isStopped ? 'while it is stopped' : 'while it runs'}`;
   }
 
   /** With another server gone, or deaf to this one, there would be two faults at a time. */
-  private putBackWhenHeard(slot: ServerSlot, copy: Copy, fault: Fault): void {
+  private rollBackWhenHeard(slot: ServerSlot, copy: Copy, fault: Fault): void {
     const { cluster, scene } = this;
     scene.later(fault.forMs, () => {
       const { watched } = slot;
       if (!watched || !cluster.mayLose(slot) || !cluster.checks.othersRemember(watched)) {
-        return this.putBackWhenHeard(slot, copy, { ...fault, forMs: LOOK_AGAIN_MS });
+        return this.rollBackWhenHeard(slot, copy, { ...fault, forMs: LOOK_AGAIN_MS });
       }
       cluster.killServer(slot);
       cluster.weather.calm();
       const path = fault.much < JOURNAL_SHARE ? 'journal' : (pick(slot.disk.files.paths('journal'), fault.whom) ?? '');
-      const isPart = fault.much >= ALL_SHARE && slot.disk.putBackPart(copy, path);
-      if (!isPart) slot.disk.putBack(copy);
+      const isPart = fault.much >= ALL_SHARE && slot.disk.rollBackPart(copy, path);
+      if (!isPart) slot.disk.rollBack(copy);
       slot.isForgetful = true;
       slot.isOutdated = true;
-      cluster.note(slot.host.name, `is put back to a copy: ${isPart ? path : 'all of it'}`);
+      cluster.note(slot.host.name, `is rolled back to a copy: ${isPart ? path : 'all of it'}`);
       this.backAfter(slot, STOPPED_MS);
     });
   }
@@ -172,18 +172,18 @@ export class HostTrouble {
   slowDisk(fault: Fault): string | undefined {
     if (!this.hasDisks) return undefined;
     const { host, disk } = this.scene.victim(fault);
-    disk.slowDown(fault.forMs, { least: SLOW_SYNC_MS.least * fault.much, more: SLOW_SYNC_MS.more });
+    disk.slowDown(fault.forMs, { min: SLOW_SYNC_MS.min * fault.much, more: SLOW_SYNC_MS.more });
     return host.name;
   }
 
   turnClock(fault: Fault): string {
     const { host } = this.scene.victim(fault);
-    if (fault.how < 0.5) host.runAt(CLOCK_RATE.least + CLOCK_RATE.more * fault.much, this.cluster.nowMs);
+    if (fault.how < 0.5) host.runAt(CLOCK_RATE.min + CLOCK_RATE.more * fault.much, this.cluster.nowMs);
     else host.wallShiftMs = CLOCK_SHIFT_MS * (2 * fault.much - 1);
     return `${host.name} runs at ${host.rate.toFixed(2)}, ${host.wallShiftMs.toFixed(0)} ms off`;
   }
 
-  /** One clock is days away from all others, until all is mended. The log has a time by then: of two clocks nobody else could tell. */
+  /** One clock is days away from all others, until all is repaired. The log has a time by then: of two clocks nobody else could tell. */
   turnClockByDays(fault: Fault): string | undefined {
     const { host } = this.scene.victim(fault);
     const { isEstablished, checks } = this.cluster;
@@ -200,9 +200,9 @@ export class HostTrouble {
     const dead = cluster.spared(cluster.leader);
     if (this.hasDisks || cluster.mayLose(dead)) cluster.killServer(dead);
     const slow = cluster.servers.find((one) => one !== dead && !one.isForgetful);
-    const least = SLOW_FOR_GOOD_MS.least + SLOW_FOR_GOOD_MS.more * random.next();
-    slow?.disk.slowDown(Number.POSITIVE_INFINITY, { least, more: least });
-    cluster.note(slow?.host.name ?? '', `takes ${least.toFixed(0)} ms and more for a sync, ${dead.host.name} is gone`);
+    const min = SLOW_FOR_GOOD_MS.min + SLOW_FOR_GOOD_MS.more * random.next();
+    slow?.disk.slowDown(Number.POSITIVE_INFINITY, { min, more: min });
+    cluster.note(slow?.host.name ?? '', `takes ${min.toFixed(0)} ms and more for a sync, ${dead.host.name} is gone`);
     return dead.id;
   }
 

@@ -1,5 +1,5 @@
 /**
- * What must hold of snapshots and volumes: all servers write the same ones, each has all files that its snapshot names,
+ * What must hold of snapshots and segments: all servers write the same ones, each has all files that its snapshot names,
  * and every line that a room keeps can be read on each server, also where a file was damaged.
  */
 import { createHash } from 'node:crypto';
@@ -10,7 +10,7 @@ import { withoutErased } from '../../src/chat/scrub';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
 import type { ServerParts } from '../../src/server/parts';
 import { type PageQuery, readPage } from '../../src/store/history/reading';
-import type { VolumeInfo } from '../../src/store/history/segment';
+import type { SegmentInfo } from '../../src/store/history/segment';
 import type { Work } from '../../src/store/journal/work';
 import { beyondBounds } from '../greedy/bounds';
 import type { Opened, Watched } from './checks';
@@ -29,7 +29,7 @@ export interface KeptLine {
 }
 
 export class KeptFiles {
-  /** The name of the snapshot at each round. It has a hash, also of the names of all volumes. */
+  /** The name of the snapshot at each round. It has a hash, also of the names of all segments. */
   private readonly snapshots = new Map<number, string>();
   private readonly latest = new WeakMap<object, Checkpoints['latest']>();
 
@@ -40,9 +40,9 @@ export class KeptFiles {
     const { latest } = (core as unknown as Opened).checkpoints;
     const before = this.latest.get(core);
     if (!latest || before === latest) return false;
-    const { round, file, volumes } = latest;
+    const { round, file, segments } = latest;
     this.latest.set(core, latest);
-    this.countPruned(before?.volumes ?? [], volumes);
+    this.countPruned(before?.segments ?? [], segments);
     const known = this.snapshots.get(round);
     this.snapshots.set(round, file.name);
     const [beyond] = known === undefined ? beyondBounds(reference) : [];
@@ -50,17 +50,17 @@ export class KeptFiles {
     if (known !== undefined && known !== file.name) {
       throw new Violation('equal files', `server ${id} has another snapshot at round ${round} than others`);
     }
-    const missing = [file, ...volumes].find(({ name }) => disk && !disk.hasWhole(name) && !disk.isDamaged(name));
+    const missing = [file, ...segments].find(({ name }) => disk && !disk.hasWhole(name) && !disk.isDamaged(name));
     if (!missing) return true;
     throw new Violation('nothing is left out', `server ${id} has a snapshot at round ${round} without ${missing.name}`);
   }
 
-  private countPruned(before: readonly VolumeInfo[], after: readonly VolumeInfo[]): void {
-    for (const volume of before) {
-      if (after.some(({ name }) => name === volume.name)) continue;
-      const isLeft = after.some(({ after }) => after === volume.after);
+  private countPruned(before: readonly SegmentInfo[], after: readonly SegmentInfo[]): void {
+    for (const segment of before) {
+      if (after.some(({ name }) => name === segment.name)) continue;
+      const isLeft = after.some(({ after }) => after === segment.after);
       this.paths.take(
-        isLeft ? 'a volume written again without what was deleted' : 'a volume dropped as all of it was deleted',
+        isLeft ? 'a segment written again without what was deleted' : 'a segment dropped as all of it was deleted',
       );
     }
   }
@@ -71,16 +71,16 @@ export class KeptFiles {
     return due.length === 0;
   }
 
-  /** All servers are done: they list the same volumes, and files are what their names say. */
+  /** All servers are done: they list the same segments, and files are what their names say. */
   atEnd(servers: readonly Watched[]): void {
-    const lists = servers.map(({ core }) => volumesOf(core).join(' '));
-    if (new Set(lists).size > 1) throw new Violation('equal files', `servers have other volumes: ${lists.join(' | ')}`);
+    const lists = servers.map(({ core }) => segmentsOf(core).join(' '));
+    if (new Set(lists).size > 1) throw new Violation('equal files', `servers have other segments: ${lists.join(' | ')}`);
     for (const { id, disk } of servers) if (disk) checkNames(id, disk);
   }
 }
 
-export function volumesOf(core: object): readonly string[] {
-  return (core as Opened).parts.history.volumes.map(({ name }) => name);
+export function segmentsOf(core: object): readonly string[] {
+  return (core as Opened).parts.history.segments.map(({ name }) => name);
 }
 
 function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {

@@ -92,7 +92,7 @@ export class Member {
   private said = 0;
   private ready: (() => void) | undefined;
   private readyPromise: Promise<void> | undefined;
-  /** All servers were put back to an older copy: up to which position this person's lines are still there. */
+  /** All servers were rolled back to an older copy: up to which position this person's lines are still there. */
   private keptThrough: number | undefined;
   private isToldOfOtherLog = false;
   private readonly joined = new Map<string, number>();
@@ -127,7 +127,7 @@ export class Member {
   }
 
   /** The log ends at this position now. What was later was never said. */
-  onPutBack(position: number): void {
+  onRolledBack(position: number): void {
     this.keptThrough = position;
   }
 
@@ -143,7 +143,7 @@ export class Member {
     return this.confirmed.has(text);
   }
 
-  /** Whoever saw more than the log has after it was put back is told that it is another one. */
+  /** Whoever saw more than the log has after it was rolled back is told that it is another one. */
   knowsOfOtherLog(log: { hasLine(line: { readonly position: number; readonly text: string }): boolean }): boolean {
     // The copies may have had votes for more rounds, which were then chosen again.
     const isKept = (line: (typeof this.shown)[number]) =>
@@ -348,7 +348,7 @@ export class Member {
     }
   }
 
-  /** After all servers were put back it goes on, maybe in another session: what it says then is shown to it. */
+  /** After all servers were rolled back it goes on, maybe in another session: what it says then is shown to it. */
   private onEventAfter(event: ClientEvent): void {
     if (event.type === 'message') this.texts.add(event.text);
     else if (event.type === 'welcome') this.session = event.session;

@@ -197,8 +197,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('writes-without-a-sync', {
     path: 'src/store/journal/journal.ts',
-    from: 'await (this.file as DiskFile).writeDurably(part.end, pieces);',
-    to: 'await (this.file as DiskFile).write(part.end, pieces);',
+    from: 'await (this.file as DiskFile).writeDurably(part.end, buffers);',
+    to: 'await (this.file as DiskFile).write(part.end, buffers);',
   }),
   mutant('hash-of-a-received-file-not-compared', {
     path: 'src/store/journal/files.ts',
@@ -218,7 +218,7 @@ export const mutants: readonly Mutant[] = [
   mutant('evicts-by-its-own-clock', {
     path: 'src/server/applier.ts',
     from: 'const result = this.parts.chat.apply(round, batch);',
-    to: 'const result = this.parts.chat.apply(round, { ...batch, steady: this.parts.options.clock.wallMs() });',
+    to: 'const result = this.parts.chat.apply(round, { ...batch, monotonicTime: this.parts.options.clock.wallMs() });',
   }),
   mutant('applies-with-a-hole', {
     path: 'src/server/core.ts',
@@ -250,7 +250,7 @@ export const mutants: readonly Mutant[] = [
     from: 'if (bytes.readUInt32BE(at + 4) !== crc32(bytes.subarray(at + CHECKED_FROM, end), sum)) return undefined;',
     to: '',
   }),
-  mutant('damaged-volumes-served', {
+  mutant('damaged-segments-served', {
     path: 'src/store/journal/files.ts',
     from: 'bytes.readUInt32BE(start) !== crc32(content, sum)',
     to: 'sum < 0',
@@ -280,10 +280,10 @@ export const mutants: readonly Mutant[] = [
     from: 'this.parts.pending.settle(session, firstSeq + count - 1, now);',
     to: 'this.parts.pending.settle(session, firstSeq + count, now);',
   }),
-  mutant('restores-without-the-first-volume', {
+  mutant('restores-without-the-first-segment', {
     path: 'src/server/peers/restoring.ts',
-    from: 'for (const { name } of snapshot.volumes) job.missing.add(name);\n        this.fetching.add(snapshot.volumes);',
-    to: 'for (const { name } of snapshot.volumes.slice(1)) job.missing.add(name);\n        this.fetching.add(snapshot.volumes.slice(1));',
+    from: 'for (const { name } of snapshot.segments) job.missing.add(name);\n        this.fetching.add(snapshot.segments);',
+    to: 'for (const { name } of snapshot.segments.slice(1)) job.missing.add(name);\n        this.fetching.add(snapshot.segments.slice(1));',
   }),
   mutant('the-time-goes-back', {
     path: 'src/chat/machine.ts',
@@ -340,7 +340,7 @@ export const mutants: readonly Mutant[] = [
     from: 'if (!again) memory.accept(entry);',
     to: 'if (!again) memory.hold(entry);',
   }),
-  mutant('two-restores-have-one-birth', {
+  mutant('two-restores-have-one-log-id', {
     path: 'src/server/peers/founding.ts',
     from: 'new Digest().row(disks).hex()',
     to: 'new Digest().hex()',
@@ -353,7 +353,7 @@ export const mutants: readonly Mutant[] = [
   mutant('a-server-without-data-takes-the-first-log', {
     path: 'src/server/peers/peer-logs.ts',
     from: 'isOffered && 2 * having > this.peers.length + 1',
-    to: "isOffered && (chat.birth === '' || 2 * having > this.peers.length + 1)",
+    to: "isOffered && (chat.logId === '' || 2 * having > this.peers.length + 1)",
   }),
   mutant('a-version-is-switched-on-without-the-silent', {
     path: 'src/server/peers/members.ts',

@@ -5,10 +5,10 @@ import { pick, type Scene } from './scene';
 import { CHANNELS, type Channel, type Spoil } from './weather';
 
 /** Of what travels at most so much is lost, comes twice, or is overtaken. */
-const MOST_SPOILT = 0.3;
-const MOST_SLOW = 0.5;
+const MAX_SPOILT = 0.3;
+const MAX_SLOW = 0.5;
 /** What is slow takes up to so long, milliseconds. */
-const SLOW_MS = { least: 20, more: 1500 };
+const SLOW_MS = { min: 20, more: 1500 };
 /** A way that comes and goes is cut for the first half of each such time, milliseconds. */
 const FLAP_MS = 200;
 /** A reset closes all connections this often, else one of so many. */
@@ -25,7 +25,7 @@ export class NetworkTrouble {
   constructor(private readonly scene: Scene) {}
 
   loseSome(fault: Fault): string {
-    const share = MOST_SPOILT * fault.much;
+    const share = MAX_SPOILT * fault.much;
     // Any of them, and at least one.
     const bits = 1 + Math.floor(fault.whom * (2 ** CHANNELS.length - 1));
     const some = CHANNELS.filter((_, at) => bits & (1 << at));
@@ -34,19 +34,19 @@ export class NetworkTrouble {
   }
 
   delay(fault: Fault): string {
-    const [slow, slowMs] = [MOST_SLOW * fault.how, SLOW_MS.least + SLOW_MS.more * fault.much];
+    const [slow, slowMs] = [MAX_SLOW * fault.how, SLOW_MS.min + SLOW_MS.more * fault.much];
     this.spoil(fault, { slow, slowMs });
     return `${slow.toFixed(2)} by up to ${slowMs.toFixed(0)} ms`;
   }
 
   repeat(fault: Fault): string {
-    const repeats = MOST_SPOILT * fault.much;
+    const repeats = MAX_SPOILT * fault.much;
     this.spoil(fault, { repeats });
     return repeats.toFixed(2);
   }
 
   reorder(fault: Fault): string {
-    const overtaken = MOST_SPOILT * fault.much;
+    const overtaken = MAX_SPOILT * fault.much;
     this.spoil(fault, { overtaken });
     return overtaken.toFixed(2);
   }
@@ -113,7 +113,7 @@ export class NetworkTrouble {
     return id;
   }
 
-  /** A balancer is cut off until all is mended. @returns how */
+  /** A balancer is cut off until all is repaired. @returns how */
   cutOffBalancer(name: string, random: Random): string {
     const { cluster } = this.scene;
     const servers = cluster.servers.map(({ host }) => host.name);

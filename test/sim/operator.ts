@@ -34,9 +34,9 @@ export class Operator {
     if (!this.isActive) return;
     const size = pick([3, 3, 5], random.next()) as number;
     const staying = [...cluster.servers];
-    const most = Math.min(size, staying.length) - (size === staying.length ? 1 : 0);
+    const max = Math.min(size, staying.length) - (size === staying.length ? 1 : 0);
     // Now and then nobody stays.
-    const kept = random.next() < 0.7 ? most : randomInt(random, 0, most + 1);
+    const kept = random.next() < 0.7 ? max : randomInt(random, 0, max + 1);
     while (staying.length > kept) staying.splice(randomInt(random, 0, staying.length), 1);
     const leavers = cluster.servers.filter((one) => !staying.includes(one));
     const newcomers = cluster.beginChange(size - kept, leavers);

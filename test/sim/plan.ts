@@ -53,7 +53,7 @@ export const TARGETED: readonly FaultKind[] = [
   'damaged-file',
 ];
 
-/** What lasts when all else is mended: the others go on without whoever it hits. */
+/** What lasts when all else is repaired: the others go on without whoever it hits. */
 export const LASTING = ['deaf', 'slow-for-minutes', 'one-way'] as const;
 /** What is so for a whole run: answers that pass for later ones, no disks; what lasts at its end, and what comes after it. */
 export const CONDITIONS = [
@@ -94,7 +94,7 @@ export interface Plan {
   /** How long faults come and clients post, milliseconds. */
   readonly durationMs: number;
   /** People go on talking until so much has happened. */
-  readonly leastEvents: number;
+  readonly minEvents: number;
   /** Between two posts of a client, on average. */
   readonly postEveryMs: number;
   /** The share of talk in a room that keeps little. */
@@ -113,7 +113,7 @@ export interface Plan {
   /** Whether a question that was given up leaves its answer to the next one, as a REQ does that only is relaxed. */
   readonly staleAnswers: boolean;
   readonly lasting: readonly Lasting[];
-  /** At the end all servers are put back to copies that were made together. */
+  /** At the end all servers are rolled back to copies that were made together. */
   readonly allOldCopies: boolean;
   /** Servers are added, removed and replaced while the faults come. */
   readonly changesMembers: boolean;
@@ -133,7 +133,7 @@ export interface PlanOptions {
 
 /** Sizes as they are drawn: most clusters have three servers. */
 const SIZES = [1, 3, 3, 3, 3, 3, 5, 5, 5, 7];
-const MOST_FAULTS = 40;
+const MAX_FAULTS = 40;
 /** Without these nothing that needs a leader's death or a lost message ever shows. */
 const SHARE_ON = 0.45;
 /** Words of a server that forgot them since take five servers, all of them well: so they come early, and in most such runs. */
@@ -159,8 +159,8 @@ const ROUNDS = [
   { windowRounds: 32, pipelineRounds: 16 },
 ];
 
-const LASTS_MS = { least: 8000, most: 20_000 };
-const LEAST_EVENTS = 5000;
+const LASTS_MS = { min: 8000, max: 20_000 };
+const MIN_EVENTS = 5000;
 /** A busy cluster has as many faults in a shorter time: what happens in a run is to be about the same in all. */
 const SHORTEST_MS = 3000;
 
@@ -174,7 +174,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   }
   if (servers >= GHOST.servers && random.next() < GHOST.share) on.add('ghost');
   const wanted = options.kinds ? new Set(options.kinds) : on;
-  const longestMs = randomInt(random, LASTS_MS.least, LASTS_MS.most);
+  const longestMs = randomInt(random, LASTS_MS.min, LASTS_MS.max);
   const size = {
     servers: options.servers ?? servers,
     clients: randomInt(random, 2, 6),
@@ -190,7 +190,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     balancers: pick(streamOf(seed, 24), [1, 2]),
     storage: wanted.has('memory') ? 'memory' : 'disk',
     durationMs,
-    leastEvents: share * LEAST_EVENTS,
+    minEvents: share * MIN_EVENTS,
     snapshotBytes: pick(random, [1500, 6000, 30_000, 1_000_000]),
     // Who is ahead by a window of rounds has cut off what the others miss.
     snapshotRounds: pick(random, wanted.has('one-ahead') ? [2, 2, 3, 16_384] : [10, 40, 200, 16_384]),
@@ -207,7 +207,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     lasting: size.servers > 1 && !restores ? LASTING.filter((one) => wanted.has(one)) : [],
   };
   const kinds = FAULT_KINDS.filter((kind) => wanted.has(kind));
-  const count = kinds.length === 0 ? 0 : randomInt(random, 3, MOST_FAULTS);
+  const count = kinds.length === 0 ? 0 : randomInt(random, 3, MAX_FAULTS);
   const faults = [
     ...Array.from({ length: count }, () => faultOf(random, kinds, durationMs)),
     ...kinds.filter((kind) => TARGETED.includes(kind)).map((kind) => faultOf(random, [kind], durationMs)),
@@ -226,7 +226,7 @@ export function streamOf(seed: number, purpose: number): Random {
 /** For how long a cluster of that size may run until so much has happened: measured, and roughly. Milliseconds. */
 function lastingMs({ servers, clients, postEveryMs }: Pick<Plan, 'servers' | 'clients' | 'postEveryMs'>): number {
   const eventsAMs = servers ** 2 * (0.03 + (1.8 * clients) / postEveryMs);
-  return Math.max(SHORTEST_MS, LEAST_EVENTS / eventsAMs);
+  return Math.max(SHORTEST_MS, MIN_EVENTS / eventsAMs);
 }
 
 function faultOf(random: Random, kinds: readonly FaultKind[], durationMs: number): Fault {

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { runSeeds } from './pool';
 
 /** So many seeds have to find each of them. */
-export const MOST_SEEDS = 300;
+export const MAX_SEEDS = 300;
 
 /** A planted bug that does not even run is found, too, and shows nothing. */
 const BROKEN = /TypeError|ReferenceError|is not a function|of undefined/;

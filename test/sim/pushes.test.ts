@@ -122,7 +122,7 @@ test.each(SEEDS)('no push is missed, and one service that hangs holds up no othe
     if (line % 3 === 2) run.startGateway(line % 2);
     await run.until(() => false, plan.durationMs / LINES);
   }
-  trouble.mend();
+  trouble.repair();
   await run.until(() => new Set(pushed).size === wanted.length);
   for (const index of cluster.indexes.values()) index.close();
   expect([...new Set(pushed)].sort()).toEqual(wanted.sort());

@@ -46,8 +46,8 @@ test('a server need not take over an answer that was held back until it voted ag
     core.onPeer(peer, '', answer(EARLIER));
     bench.step(peer, answer(EARLIER));
   }
-  core.onPeer(1, 'birth', answer(EARLIER));
-  core.onPeer(2, 'birth', answer(LATER));
+  core.onPeer(1, 'log-id', answer(EARLIER));
+  core.onPeer(2, 'log-id', answer(LATER));
   bench.step(1, answer(EARLIER));
   bench.step(2, answer(LATER));
   expect(bench.replica.parts.memory).toMatchObject({ standing: 'voter', promised: EARLIER });
@@ -63,7 +63,7 @@ test('a server must take over the answers that were passed on to Paxos', () => {
 
 test('an answer that is held back does not count among the f+1', () => {
   const { bench, core, check } = recovering();
-  for (const peer of [5, 2, 1]) core.onPeer(peer, 'birth', answer(EARLIER));
+  for (const peer of [5, 2, 1]) core.onPeer(peer, 'log-id', answer(EARLIER));
   for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
   bench.replica.parts.memory.become('voter', 2);
   expect(check).toThrow('told by 2 voters');
@@ -82,7 +82,7 @@ test('a server that is watched gets all that comes with a message', () => {
   const onPeer = jest.fn();
   const core = { replica: new Bench({ servers: 3, me: 1 }).replica, restoring: {}, onPeer } as unknown as ServerCore;
   new RarePaths().watch(core);
-  const given = [2, 'birth', answer(EARLIER), 7, { position: 3, epoch: { id: 'one', from: 1 } }] as const;
+  const given = [2, 'log-id', answer(EARLIER), 7, { position: 3, epoch: { id: 'one', from: 1 } }] as const;
   core.onPeer(...given);
   expect(onPeer).toHaveBeenCalledWith(...given);
 });

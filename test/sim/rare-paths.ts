@@ -43,8 +43,8 @@ export const RARE_PATHS = [
   'a newer snapshot found while one was fetched',
   'a snapshot not needed any more as rounds came first',
   'a damaged file fetched again',
-  'a volume written again without what was deleted',
-  'a volume dropped as all of it was deleted',
+  'a segment written again without what was deleted',
+  'a segment dropped as all of it was deleted',
   'a line deleted',
   'an author told that all servers have erased',
   'a file read back',
@@ -94,9 +94,9 @@ export class RarePaths {
     const hearing = new Hearing(this, replica, restoring);
     this.hearings.set(core, hearing);
     const { onPeer } = core;
-    core.onPeer = (from, birth, message, ...more) => {
+    core.onPeer = (from, logId, message, ...more) => {
       hearing.onArrived(from, message);
-      return onPeer.call(core, from, birth, message, ...more);
+      return onPeer.call(core, from, logId, message, ...more);
     };
     // Paxos has heard a message only when it gets it. A server that has not chosen a log holds messages back, and passes them
     // on later, in another order, or never. To Paxos that is the same as a network that delays and loses them.
@@ -177,7 +177,7 @@ export class RarePaths {
     }
   }
 
-  /** Somebody asks for a piece of a file. @param of who is asked */
+  /** Somebody asks for a chunk of a file. @param of who is asked */
   onFetch(asker: number, file: string, of: number): void {
     const key = `${asker} ${file}`;
     const before = this.asked.get(key);
@@ -239,7 +239,7 @@ class Hearing {
   /** A message has reached the server. Those about files never go on to Paxos. */
   onArrived(from: number, message: Message): void {
     if (message.type === 'LatestSnapshot') this.beforeSnapshot(message.file?.name);
-    else if (message.type === 'FetchPiece') this.paths.onFetch(from, message.name, this.me);
+    else if (message.type === 'FetchChunk') this.paths.onFetch(from, message.name, this.me);
   }
 
   begin(from: number, message: PaxosMessage): void {

@@ -10,7 +10,7 @@ import { decodeBatch } from '../../src/protocol/wire/batch';
 import type { Snapshot } from '../../src/store/data-folder/snapshot-file';
 import { openStored } from '../../src/store/data-folder/stored';
 import { History } from '../../src/store/history/history';
-import { writeVolume } from '../../src/store/history/segment';
+import { writeSegment } from '../../src/store/history/segment';
 import { memoryStorage } from '../../src/store/journal/server-storage';
 import type { KeptFile } from '../../src/store/journal/storage';
 import { finish } from '../../src/store/journal/work';
@@ -28,7 +28,7 @@ export type Await = (what: string, isSo: () => boolean) => Promise<void>;
 
 export class Restores {
   private readonly files = memoryStorage();
-  private readonly births = new Set<string>();
+  private readonly logIds = new Set<string>();
   /** What was said after earlier restores. */
   private readonly undone: string[] = [];
 
@@ -43,7 +43,7 @@ export class Restores {
     const file = await this.backUp(Math.ceil(cluster.checks.chosen.length * (1 + this.random.next()) * 0.5));
     const kept = cluster.checks.linesBefore(ROOM, (await this.open(file)).chat.position);
     cluster.checksRounds = false;
-    for (const { core } of cluster.running) this.births.add(core.birth);
+    for (const { core } of cluster.running) this.logIds.add(core.logId);
     // The first log gets longer than the second, so its servers seem to be ahead.
     for (const lines of [4, 1]) await this.restore(file, kept, lines);
   }
@@ -54,10 +54,10 @@ export class Restores {
       const batch = decodeBatch(value);
       if (!('bad' in batch)) history.onApplied(chat.apply(round, batch));
     }
-    const events = history.takeVolume();
-    if (events) history.onKept(await finish(writeVolume(events), this.files));
+    const events = history.takeSegment();
+    if (events) history.onKept(await finish(writeSegment(events), this.files));
     await eraseAll(this.files, chat, history);
-    return keepSnapshot(this.files, chat, history.volumes, rounds);
+    return keepSnapshot(this.files, chat, history.segments, rounds);
   }
 
   private async open(file: KeptFile): Promise<Snapshot> {
@@ -122,9 +122,9 @@ export class Restores {
   private async check(expected: readonly string[]): Promise<void> {
     const { watched, process } = this.cluster.servers[0] as ServerSlot;
     const { parts } = (watched as Watched).core as unknown as Opened;
-    const { birth } = parts.chat;
-    if (this.births.has(birth)) throw new Violation('restores', `the log has the birth ${birth} of an earlier one`);
-    this.births.add(birth);
+    const { logId } = parts.chat;
+    if (this.logIds.has(logId)) throw new Violation('restores', `the log has the ID ${logId} of an earlier one`);
+    this.logIds.add(logId);
     let found: ReadonlySet<string> | undefined;
     process?.guard(() =>
       parts.files.run(

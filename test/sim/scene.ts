@@ -4,7 +4,7 @@ import type { Fault } from './plan';
 
 export interface Scene {
   readonly cluster: VirtualCluster;
-  /** Goes on with a fault after a while, unless all is mended by then. */
+  /** Goes on with a fault after a while, unless all is repaired by then. */
   later(ms: number, act: () => void): void;
   /** The server that a fault hits. */
   victim(fault: Fault): ServerSlot;

@@ -10,7 +10,7 @@ export interface Shrunk {
 }
 
 /** Runs that are tried at most. */
-const MOST_TRIES = 120;
+const MAX_TRIES = 120;
 
 export async function shrink(plan: Plan): Promise<Shrunk> {
   const shrinking = new Shrinking(plan, await simulate(plan));
@@ -27,7 +27,7 @@ class Shrinking {
   ) {}
 
   async all(): Promise<void> {
-    await this.try({ ...this.best, leastEvents: 0 });
+    await this.try({ ...this.best, minEvents: 0 });
     await this.fewerFaults();
     for (const servers of [1, 3, 5]) {
       if (servers < this.best.servers && (await this.try({ ...this.best, servers }))) break;
@@ -57,7 +57,7 @@ class Shrinking {
 
   /** @returns whether it fails too, and no later than the first: then it is the best */
   private async try(plan: Plan): Promise<boolean> {
-    if (this.tried >= MOST_TRIES) return false;
+    if (this.tried >= MAX_TRIES) return false;
     this.tried += 1;
     const result = await simulate(plan);
     if (kindOf(result) !== kindOf(this.first) || result.events > this.first.events) return false;

@@ -20,7 +20,7 @@ const CALM_WITHIN_MS = 30_000;
 /** The same while something stays wrong. */
 const LASTING_WITHIN_MS = 60_000;
 /** A run of so many events does not end. */
-const MOST_EVENTS = 500_000;
+const MAX_EVENTS = 500_000;
 /** A run in which little happens goes on for so many times as long as its faults. */
 const LONGEST = 60;
 /** Copies of all servers are tried again after so long, until none of them is missing something. */
@@ -67,7 +67,7 @@ class Run {
   private readonly random;
   private steps = 0;
   private isTalking = true;
-  private putBack: (() => void) | undefined;
+  private rollBack: (() => void) | undefined;
 
   constructor(
     private readonly plan: Plan,
@@ -92,7 +92,7 @@ class Run {
     const upgrades = new Upgrades(cluster, plan);
     if (plan.mixesVersions) upgrades.start();
     if (plan.allOldCopies) cluster.agenda.at(plan.durationMs / 2, () => this.copyAll());
-    const isEnough = () => cluster.nowMs >= plan.durationMs && this.trace.events >= plan.leastEvents;
+    const isEnough = () => cluster.nowMs >= plan.durationMs && this.trace.events >= plan.minEvents;
     await this.until(isEnough, LONGEST * plan.durationMs);
     this.isTalking = false;
     operator.isActive = false;
@@ -102,13 +102,13 @@ class Run {
     }
     let calmAfterMs = 0;
     if (!cluster.violation) {
-      const mendedAtMs = cluster.nowMs;
-      this.trouble.mend();
+      const repairedAtMs = cluster.nowMs;
+      this.trouble.repair();
       if (greedy) await this.goOnDespiteGreed(greedy);
       await this.letVisitorIn(warden);
       await this.erase(author);
       await this.goOn(() => this.isEqual());
-      calmAfterMs = cluster.nowMs - mendedAtMs;
+      calmAfterMs = cluster.nowMs - repairedAtMs;
       for (const lasting of plan.lasting) await this.goOnDespite(lasting);
       if (plan.balancers > 1) await this.goOnWithoutBalancer();
       // What is on its way to those who listen arrives.
@@ -130,8 +130,8 @@ class Run {
 
   /** As soon as no server has forgotten anything. */
   private copyAll(): void {
-    this.putBack = this.cluster.copyAll();
-    if (!this.putBack) this.cluster.agenda.after(COPY_AGAIN_MS, () => this.copyAll());
+    this.rollBack = this.cluster.copyAll();
+    if (!this.rollBack) this.cluster.agenda.after(COPY_AGAIN_MS, () => this.copyAll());
   }
 
   /** Everybody says something now and then, as long as faults come. */
@@ -151,7 +151,7 @@ class Run {
     const { cluster, trouble } = this;
     const hit = trouble.last(lasting, this.random);
     await this.goOn(() => cluster.checks.equal(cluster.running.filter(({ id }) => id !== hit)), LASTING_WITHIN_MS);
-    trouble.mend();
+    trouble.repair();
     await this.goOn(() => this.isEqual());
   }
 
@@ -190,14 +190,14 @@ class Run {
   private async goOnWithoutBalancer(): Promise<void> {
     this.trouble.loseBalancer(this.random);
     await this.goOn(() => this.isEqual(), LASTING_WITHIN_MS);
-    this.trouble.mend();
+    this.trouble.repair();
   }
 
   /** All servers go on from copies: whoever saw more is told, and what is said from now on is agreed on as ever. */
   private async goOnFromCopies(): Promise<void> {
     const { cluster } = this;
-    if (!this.putBack) return;
-    this.putBack();
+    if (!this.rollBack) return;
+    this.rollBack();
     // Those who are told say nothing before they are.
     const isKnown = () => this.isEqual() && cluster.members.every((one) => one.knowsOfOtherLog(cluster.checks));
     await this.until(isKnown, cluster.nowMs + CALM_WITHIN_MS);
@@ -217,7 +217,7 @@ class Run {
     await this.until(isHeard, cluster.nowMs + CALM_WITHIN_MS);
     if (cluster.violation || isHeard()) return;
     const texts = unheard().map(([, text]) => text);
-    cluster.violate(new Violation('old copies', `${texts.join(' ') || 'nothing'} is unheard after all were put back`));
+    cluster.violate(new Violation('old copies', `${texts.join(' ') || 'nothing'} is unheard after all were rolled back`));
   }
 
   private async goOnFromBackup(): Promise<void> {
@@ -250,7 +250,7 @@ class Run {
       const tick = () => process.nextTick(goOn);
       const goOn = () => {
         try {
-          if (this.steps > MOST_EVENTS) cluster.violate(new Violation('ends', `${this.steps} events and no end`));
+          if (this.steps > MAX_EVENTS) cluster.violate(new Violation('ends', `${this.steps} events and no end`));
           if (cluster.violation || cluster.agenda.nextMs > atMs) return resolve();
           // Looking costs more than most events do.
           const isLooking = this.steps % LOOK_EVERY === 0;

@@ -18,8 +18,8 @@ test('the same seed is the same run, to the byte, and another seed is another ru
 
 test.each([
   ['one command of a consumer carries many answers', 7_320_363],
-  ['a server is killed while it mends a volume that the others have written again', 7_320_541],
-  ['a server votes while no peer is subscribed to it, and is put back to a copy later', 11_638_872],
+  ['a server is killed while it repairs a segment that the others have written again', 7_320_541],
+  ['a server votes while no peer is subscribed to it, and is rolled back to a copy later', 11_638_872],
 ])('it is no violation if %s', async (_, seed) => {
   expect((await simulate(planOf(seed))).violation).toBeUndefined();
 });

@@ -13,8 +13,8 @@ export class Summary {
   private readonly totals: Record<string, number> = {};
   private readonly faults = new Map<FaultKind, number>();
   private readonly paths = new Map<RarePath, number>(RARE_PATHS.map((path) => [path, 0]));
-  private mostEvents = 0;
-  private leastEvents = Number.POSITIVE_INFINITY;
+  private maxEvents = 0;
+  private minEvents = Number.POSITIVE_INFINITY;
   private longestCalmMs = 0;
 
   constructor(private readonly wanted: number) {}
@@ -28,8 +28,8 @@ export class Summary {
     }
     for (const [kind, count] of result.faults) this.faults.set(kind, (this.faults.get(kind) ?? 0) + count);
     for (const [path, times] of result.rarePaths) this.paths.set(path, (this.paths.get(path) ?? 0) + times);
-    this.mostEvents = Math.max(this.mostEvents, events);
-    this.leastEvents = Math.min(this.leastEvents, events);
+    this.maxEvents = Math.max(this.maxEvents, events);
+    this.minEvents = Math.min(this.minEvents, events);
     this.longestCalmMs = Math.max(this.longestCalmMs, result.calmAfterMs);
   }
 
@@ -45,7 +45,7 @@ export class Summary {
     const rows: readonly (readonly [string, string])[] = [
       ['seeds', `${this.runs}, ${this.failed} failed, ${this.perSecond()} a second`],
       ['virtual time', `${Math.round(virtualMs / 3_600_000)} h`],
-      ['events', `${count(events)}, ${count(this.leastEvents)} to ${count(this.mostEvents)} a seed`],
+      ['events', `${count(events)}, ${count(this.minEvents)} to ${count(this.maxEvents)} a seed`],
       ['faults', `${count([...this.faults.values()].reduce((sum, one) => sum + one, 0))}: ${this.showFaults()}`],
       [
         'messages',

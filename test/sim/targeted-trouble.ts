@@ -19,7 +19,7 @@ const KINDS: readonly PeerMessage['type'][] = [
   'Taken',
   'RecoverReply',
   'LatestSnapshot',
-  'FilePiece',
+  'FileChunk',
 ];
 /** People say so much while a leader is about to leave holes, one thing each of these milliseconds. */
 const WORDS = 8;
@@ -31,10 +31,10 @@ const LATE_MS = 450;
 const LOOK_MS = 5;
 /** A leader that is replaced is alone for so long, and still thinks that it leads when it is told of values. Milliseconds. */
 const REPLACED_MS = { alone: 200, told: 380 };
-/** Pieces of files are waited for so long. Milliseconds. */
+/** Chunks of files are waited for so long. Milliseconds. */
 const SPOILT_MS = 5000;
 /** One server is ahead for so long, and people talk so often meanwhile. Milliseconds. */
-const AHEAD_MS = { least: 800, more: 1200 };
+const AHEAD_MS = { min: 800, more: 1200 };
 const AHEAD_TALK_MS = 40;
 /** A leader is missed by some for so long. Milliseconds. */
 const MISSED_MS = 120;
@@ -167,7 +167,7 @@ export class TargetedTrouble {
     );
     if (!leader || !ahead || this.network.isHolding) return undefined;
     const { name } = ahead.host;
-    const forMs = AHEAD_MS.least + AHEAD_MS.more * fault.much;
+    const forMs = AHEAD_MS.min + AHEAD_MS.more * fault.much;
     // What it tells the others of it is lost too, until it has cut it off.
     const end = this.network.sift({
       fate: 'lost',
@@ -180,13 +180,13 @@ export class TargetedTrouble {
     return `only ${name} hears votes`;
   }
 
-  /** Pieces of files are not what was sent: the name tells, which has a hash. */
+  /** Chunks of files are not what was sent: the name tells, which has a hash. */
   spoilSnapshots(fault: Fault): string {
     let left = 1 + Math.floor(fault.much * 3);
     const end = this.network.sift({
       fate: 'lost',
       catches: (message, _, __, payload) => {
-        if (message.type !== 'FilePiece' || message.bytes.length === 0 || left === 0) return false;
+        if (message.type !== 'FileChunk' || message.bytes.length === 0 || left === 0) return false;
         left -= 1;
         const at = payload.indexOf(message.bytes) + Math.floor(fault.whom * message.bytes.length);
         payload[at] = (payload[at] as number) ^ 1;
@@ -194,7 +194,7 @@ export class TargetedTrouble {
       },
     });
     this.scene.later(SPOILT_MS, end);
-    return `${left} pieces of files are not what was sent`;
+    return `${left} chunks of files are not what was sent`;
   }
 
   /** A server says something, forgets it, and is back when it arrives: a vote, or a promise. */

@@ -14,7 +14,7 @@ import { TargetedTrouble } from './targeted-trouble';
 /** A fault that picks whom it hits picks the leader this often. */
 const LEADER_SHARE = 0.4;
 /** A fault that aims at something is tried again when that is not so now. */
-const MOST_TRIES = 20;
+const MAX_TRIES = 20;
 const TRY_AGAIN_MS = 150;
 
 export class Trouble implements Scene {
@@ -22,7 +22,7 @@ export class Trouble implements Scene {
   private readonly network = new NetworkTrouble(this);
   private readonly hosts = new HostTrouble(this);
   private readonly targeted = new TargetedTrouble(this);
-  private isMended = false;
+  private isRepaired = false;
 
   constructor(readonly cluster: VirtualCluster) {}
 
@@ -31,22 +31,22 @@ export class Trouble implements Scene {
     this.cluster.agenda.at(fault.atMs, () => this.strike(fault));
   }
 
-  /** Whatever is wrong is mended, and whoever is gone comes back. */
-  mend(): void {
+  /** Whatever is wrong is repaired, and whoever is gone comes back. */
+  repair(): void {
     const { cluster } = this;
-    cluster.note('network', 'is mended');
-    this.isMended = true;
+    cluster.note('network', 'is repaired');
+    this.isRepaired = true;
     cluster.weather.calm();
     cluster.network.releaseAll();
     for (const slot of cluster.servers) {
-      slot.disk.mend();
+      slot.disk.repair();
       cluster.startServer(slot);
     }
     for (const slot of cluster.balancers) cluster.startBalancer(slot);
     for (const member of cluster.members) member.wake();
   }
 
-  /** Something goes wrong with a server and stays so, until all is mended. @returns which one the others go on without */
+  /** Something goes wrong with a server and stays so, until all is repaired. @returns which one the others go on without */
   last(lasting: Lasting, random: Random): number {
     switch (lasting) {
       case 'deaf':
@@ -60,7 +60,7 @@ export class Trouble implements Scene {
     }
   }
 
-  /** One of the balancers is dead or cut off, until all is mended. */
+  /** One of the balancers is dead or cut off, until all is repaired. */
   loseBalancer(random: Random): void {
     const { cluster } = this;
     const slot = pick(cluster.balancers, random.next());
@@ -82,7 +82,7 @@ export class Trouble implements Scene {
 
   later(ms: number, act: () => void): void {
     this.cluster.agenda.after(ms, () => {
-      if (!this.isMended) act();
+      if (!this.isRepaired) act();
     });
   }
 
@@ -91,7 +91,7 @@ export class Trouble implements Scene {
     return leader && aim < LEADER_SHARE ? leader : (pick(servers, who) as ServerSlot);
   }
 
-  private strike(fault: Fault, tries = TARGETED.includes(fault.kind) ? MOST_TRIES : 1): void {
+  private strike(fault: Fault, tries = TARGETED.includes(fault.kind) ? MAX_TRIES : 1): void {
     if (this.cluster.servers.some(({ isOutdated }) => isOutdated)) {
       return this.later(TRY_AGAIN_MS, () => this.strike(fault, tries));
     }
@@ -159,7 +159,7 @@ export class Trouble implements Scene {
       case 'message-kind':
         return targeted.siftKind(fault);
       case 'old-copy':
-        return hosts.putBackOne(fault);
+        return hosts.rollBackOne(fault);
       case 'spoilt-snapshot':
         return targeted.spoilSnapshots(fault);
       case 'holes':

@@ -20,8 +20,8 @@ export class VirtualRequester implements Requester {
   constructor(
     private readonly process: VirtualProcess,
     weather: Weather,
-    private readonly most: number,
-    connect: (onFrames: (frames: Frames) => void, onLink: () => void) => Connection,
+    private readonly max: number,
+    connect: (onFrames: (frames: Frames) => void, onConnectionChange: () => void) => Connection,
   ) {
     this.connection = connect(
       ([number, answer]) => {
@@ -33,7 +33,7 @@ export class VirtualRequester implements Requester {
   }
 
   ask(question: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
-    if (this.waiting.length >= this.most) return Promise.resolve(undefined);
+    if (this.waiting.length >= this.max) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const deadlineMs = this.process.clock.monotonicMs() + timeoutMs;
       this.waiting.push({ question: Buffer.from(question), deadlineMs, resolve });

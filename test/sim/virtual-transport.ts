@@ -3,7 +3,7 @@ import type {
   Closable,
   Dealer,
   Frames,
-  LinkState,
+  ConnectionState,
   PeerKey,
   Publisher,
   Replier,
@@ -12,7 +12,7 @@ import type {
   RouterHandlers,
   Transport,
 } from '../../src/protocol/transport/transport';
-import { type Bound, Connection, type ConnectionOptions, copyOf, type Link } from './connection';
+import { type Bound, Connection, type ConnectionOptions, copyOf, type EstablishedConnection } from './connection';
 import type { Network } from './network';
 import type { VirtualProcess } from './process';
 import { VirtualRequester } from './virtual-requester';
@@ -28,16 +28,16 @@ export class VirtualTransport implements Transport {
   ) {}
 
   async bindPublisher(address: string): Promise<Publisher> {
-    const subscribers = new Set<Link>();
+    const subscribers = new Set<EstablishedConnection>();
     const close = this.bind(address, {
       process: this.process,
-      onUp: (link) => subscribers.add(link),
+      onUp: (established) => subscribers.add(established),
       onFrames: () => {},
-      onDown: (link) => subscribers.delete(link),
+      onDown: (established) => subscribers.delete(established),
     });
     const publish = (payload: Uint8Array) => {
       const frames = copyOf([payload]);
-      const sent = [...subscribers].filter((link) => link.connection.isOf(link) && link.connection.sendBack(frames));
+      const sent = [...subscribers].filter((established) => established.connection.isOf(established) && established.connection.sendBack(frames));
       // The checks must also see a vote that goes to no subscriber, because its sender counts it (ADR 15).
       if (sent.length === 0) this.network.tap.sent(this.process, 'nobody', 'publish', frames, 'lost');
     };
@@ -47,17 +47,17 @@ export class VirtualTransport implements Transport {
   connectSubscriber(
     address: string,
     onMessage: (payload: Uint8Array) => void,
-    onLink: (state: LinkState) => void,
+    onConnectionChange: (state: ConnectionState) => void,
   ): Closable {
     const onFrames = ([payload]: Frames) => onMessage(payload as Uint8Array);
-    return this.connect(address, { out: 'publish', back: 'publish', waits: false, onFrames, onLink });
+    return this.connect(address, { out: 'publish', back: 'publish', waits: false, onFrames, onConnectionChange });
   }
 
   async bindReplier(
     address: string,
     onQuestion: (question: Uint8Array, answer: (payload: Uint8Array) => void) => void,
   ): Promise<Replier> {
-    const questions: { readonly from: Link; readonly frames: Frames }[] = [];
+    const questions: { readonly from: EstablishedConnection; readonly frames: Frames }[] = [];
     let isBusy = false;
     const next = () => {
       const question = questions.shift();
@@ -83,29 +83,29 @@ export class VirtualTransport implements Transport {
   }
 
   connectRequester(address: string): Requester {
-    return new VirtualRequester(this.process, this.network.weather, this.peerQuestions, (onFrames, onLink) =>
-      this.connect(address, { out: 'question', back: 'answer', waits: false, onFrames, onLink }),
+    return new VirtualRequester(this.process, this.network.weather, this.peerQuestions, (onFrames, onConnectionChange) =>
+      this.connect(address, { out: 'question', back: 'answer', waits: false, onFrames, onConnectionChange }),
     );
   }
 
   async bindRouter(address: string, handlers: RouterHandlers): Promise<Router> {
-    const keys = new Map<Link, PeerKey>();
-    const peers = new Map<PeerKey, Link>();
+    const keys = new Map<EstablishedConnection, PeerKey>();
+    const peers = new Map<PeerKey, EstablishedConnection>();
     let last = 0;
     const close = this.bind(address, {
       process: this.process,
-      onUp: (link) => {
+      onUp: (established) => {
         last += 1;
-        keys.set(link, String(last));
-        peers.set(String(last), link);
+        keys.set(established, String(last));
+        peers.set(String(last), established);
       },
-      onFrames: (link, frames) => {
-        const key = keys.get(link);
+      onFrames: (established, frames) => {
+        const key = keys.get(established);
         if (key !== undefined) handlers.onMessage(key, frames);
       },
-      onDown: (link) => {
-        peers.delete(keys.get(link) ?? '');
-        keys.delete(link);
+      onDown: (established) => {
+        peers.delete(keys.get(established) ?? '');
+        keys.delete(established);
         handlers.onDisconnect();
       },
     });
@@ -123,9 +123,9 @@ export class VirtualTransport implements Transport {
   connectDealer(
     address: string,
     onFrames: (frames: Frames) => void | Promise<void>,
-    onLink: (state: LinkState) => void,
+    onConnectionChange: (state: ConnectionState) => void,
   ): Dealer {
-    return this.connect(address, { out: 'client', back: 'client', waits: true, onFrames, onLink });
+    return this.connect(address, { out: 'client', back: 'client', waits: true, onFrames, onConnectionChange });
   }
 
   keyAt(): string {

@@ -6,7 +6,7 @@ export const CHANNELS = ['publish', 'question', 'answer', 'client'] as const;
 
 export type Channel = (typeof CHANNELS)[number];
 
-/** Links between hosts, each way by itself. */
+/** Connections between hosts, each way by itself. */
 type Way = string;
 
 /** What is wrong for a while. Shares are in [0, 1). */
@@ -23,10 +23,10 @@ export interface Spoil {
 }
 
 /** On its way at least so long, and at most so much longer. Milliseconds. */
-const TRAVEL_MS = { least: 0.1, more: 0.4 };
+const TRAVEL_MS = { min: 0.1, more: 0.4 };
 /** A connection is made again after so long; while servers are in a hurry, after so long. Milliseconds. */
-const RECONNECT_MS = { least: 20, most: 300 };
-const HASTY_MS = { least: 1, most: 10 };
+const RECONNECT_MS = { min: 20, max: 300 };
+const HASTY_MS = { min: 1, max: 10 };
 
 export class Weather {
   /** An answer that comes late is taken for that of whatever is asked then. */
@@ -85,13 +85,13 @@ export class Weather {
 
   /** How long a message is on its way. */
   travelMs(): number {
-    const usual = TRAVEL_MS.least + TRAVEL_MS.more * this.random.next();
+    const usual = TRAVEL_MS.min + TRAVEL_MS.more * this.random.next();
     return this.slow > 0 && this.random.next() < this.slow ? usual + this.slowMs * this.random.next() : usual;
   }
 
   reconnectMs(nowMs: number): number {
-    const { least, most } = nowMs < this.hastyUntilMs ? HASTY_MS : RECONNECT_MS;
-    return this.between(least, most);
+    const { min, max } = nowMs < this.hastyUntilMs ? HASTY_MS : RECONNECT_MS;
+    return this.between(min, max);
   }
 
   isRepeated(): boolean {

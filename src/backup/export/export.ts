@@ -10,9 +10,9 @@ import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { conversationOf } from '../../chat/rooms';
 import { runsOf } from '../../store/history/block';
-import { readPiece } from '../../store/history/chunks';
+import { readFileChunk } from '../../store/history/chunks';
 import { History } from '../../store/history/history';
-import { readVolume } from '../../store/history/segment';
+import { readSegment } from '../../store/history/segment';
 import { isIndex } from '../../store/history/targets';
 import { finish } from '../../store/journal/work';
 import type { Backup } from '../folder';
@@ -20,13 +20,13 @@ import { isExported, LINE_KINDS, VERSION, type WrittenRecord } from './records';
 
 /** @throws ExitError before the first record if the backup is damaged */
 export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
-  const { chat, volumes } = await backup.load();
+  const { chat, segments } = await backup.load();
   yield { type: 'synod', version: VERSION, fenceAbove: chat.lastNumber };
   yield* peopleOf(chat);
   yield* roomsOf(chat);
-  const history = new History(volumes, chat.position);
-  for (const info of volumes) {
-    const runs = (await finish(readVolume(info), backup.files))
+  const history = new History(segments, chat.position);
+  for (const info of segments) {
+    const runs = (await finish(readSegment(info), backup.files))
       .filter(({ room }) => !isIndex(room) && !isOfFile(room))
       .flatMap(runsOf);
     for (const run of runs.sort((a, b) => a.position - b.position)) {
@@ -41,7 +41,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         const details = { ...decodeDetails(run.kind, run.details) };
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
         const file = attached && chat.table(Files).ofLine(run.room, index);
-        if (file) yield* piecesOf(file, happened, history, backup);
+        if (file) yield* chunksOfFile(file, happened, history, backup);
         if (kind)
           yield {
             type: 'line',
@@ -69,17 +69,17 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
 }
 
 /** They come right before their line. Those after a piece that was lost are left out. */
-async function* piecesOf(
-  { id: file, number, pieces, bytes, previewBytes, pieceBytes }: StoredFile,
+async function* chunksOfFile(
+  { id: file, number, chunks, bytes, previewBytes, chunkBytes }: StoredFile,
   happened: { readonly room: string | string[]; readonly time: string; readonly nick: string },
   history: History,
   backup: Backup,
 ): AsyncIterable<WrittenRecord> {
-  for (let index = 1; index <= pieces; index += 1) {
-    const piece = await finish(readPiece(history, number, index), backup.files);
-    if (!piece) return;
-    const data = Buffer.from(piece).toString('base64');
-    yield { type: 'piece', ...happened, file, bytes, previewBytes, pieceBytes, data };
+  for (let index = 1; index <= chunks; index += 1) {
+    const chunk = await finish(readFileChunk(history, number, index), backup.files);
+    if (!chunk) return;
+    const data = Buffer.from(chunk).toString('base64');
+    yield { type: 'chunk', ...happened, file, bytes, previewBytes, chunkBytes, data };
   }
 }
 

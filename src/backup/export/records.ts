@@ -9,6 +9,7 @@ import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';
+import { upgradeChunkRecord } from '../../lib/legacy-names';
 import { PERSON_KEY } from '../../lib/signer';
 
 export const VERSION = 1;
@@ -104,12 +105,12 @@ export const ChatRecord = z.discriminatedUnion('type', [
     file: z.strictObject({ id: fileId, name, width: pixels, height: pixels }).optional(),
   }),
   z.strictObject({
-    type: z.literal('piece'),
+    type: z.literal('chunk'),
     ...happened,
     file: fileId,
     bytes: count.min(1),
     previewBytes: count.max(MAX_STRING_BYTES).default(0),
-    pieceBytes: count.min(1).max(MAX_STRING_BYTES),
+    chunkBytes: count.min(1).max(MAX_STRING_BYTES),
     data: z.base64(),
   }),
   z
@@ -160,13 +161,15 @@ export function parse<Value>(schema: z.ZodType<Value>, json: string, where: stri
   throw badInput(path.length > 0 ? `${where}: ${showPath(path)}` : where, message);
 }
 
+const StoredRecord = z.preprocess(upgradeChunkRecord, ChatRecord);
+
 /** Reads JSON Lines. @throws ExitError */
 export function* readRecords(file: string, lines: Iterable<string>): Iterable<ChatRecord> {
   let [number, lacksEnd] = [0, false];
   for (const line of lines) {
     number += 1;
     if (line.trim() === '') continue;
-    const record = parse(ChatRecord, line, `${file}:${number}`);
+    const record = parse(StoredRecord, line, `${file}:${number}`);
     if (record.type === 'synod' && lacksEnd) break;
     if (record.type === 'synod' || record.type === 'end') lacksEnd = record.type === 'synod';
     yield record;

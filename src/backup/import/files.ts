@@ -29,7 +29,7 @@ export function namesIn(folder: string): readonly string[] {
 }
 
 /** The lines of a file or a pipe. @throws ExitError */
-export function* linesOf(file: string, mostBytes = MAX_LINE_BYTES): Generator<string, void> {
+export function* linesOf(file: string, maxBytes = MAX_LINE_BYTES): Generator<string, void> {
   const decode = (line: Buffer) => {
     if (!isUtf8(line)) throw badInput(file, 'is not UTF-8 text; unpack or convert it first');
     return line.toString().replace(/^\ufeff|\r$/g, '');
@@ -42,11 +42,11 @@ export function* linesOf(file: string, mostBytes = MAX_LINE_BYTES): Generator<st
       const length = reading(file, () => readSync(descriptor, next));
       if (length === 0) break;
       rest = Buffer.concat([rest, next.subarray(0, length)]);
-      for (let end = rest.indexOf(LINE_BREAK); end >= 0 && end <= mostBytes; end = rest.indexOf(LINE_BREAK)) {
+      for (let end = rest.indexOf(LINE_BREAK); end >= 0 && end <= maxBytes; end = rest.indexOf(LINE_BREAK)) {
         yield decode(rest.subarray(0, end));
         rest = rest.subarray(end + 1);
       }
-      if (rest.length > mostBytes) throw badInput(file, `has a line of more than ${mostBytes} bytes; leave it out`);
+      if (rest.length > maxBytes) throw badInput(file, `has a line of more than ${maxBytes} bytes; leave it out`);
     }
     if (rest.length > 0) yield decode(rest);
   } finally {

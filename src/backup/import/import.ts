@@ -21,7 +21,7 @@ const SORTED_AT_ONCE = 8 * 1024 * 1024;
 
 export interface ImportOptions extends NewChatOptions {
   /** About how large each volume gets. */
-  readonly volumeBytes: number;
+  readonly segmentBytes: number;
 }
 
 /** @param place a file, a pipe, or the folder of a Slack export @throws ExitError, StorageError */
@@ -49,10 +49,10 @@ export async function importFiles(place: string, backup: Backup, options: Import
       return runs;
     };
     for (const { key, item: line } of lines.sorted()) {
-      const runs = line.type === 'piece' ? chat.addPiece(line, key) : add(line, key);
+      const runs = line.type === 'chunk' ? chat.addChunk(line, key) : add(line, key);
       history.append(runs);
       for (const { texts } of runs) bytes += EVENT_BYTES + texts.bytes.length;
-      if (bytes < options.volumeBytes) continue;
+      if (bytes < options.segmentBytes) continue;
       await backup.flush(history);
       bytes = 0;
     }
@@ -64,7 +64,7 @@ export async function importFiles(place: string, backup: Backup, options: Import
 }
 
 /** A line, an event or a piece of a file. */
-type Line = RecordOf<'line' | 'event' | 'piece'>;
+type Line = RecordOf<'line' | 'event' | 'chunk'>;
 /** The new indexes of the lines that are the target of an event or a reply, by `nameOfLine`; undefined until the line is in its room. */
 type Targets = Map<string, number | undefined>;
 
@@ -89,8 +89,8 @@ function collect(
   const latest = new Map<string, number>();
   for (const record of records) {
     catalogue.add(record, place);
-    if (record.type !== 'line' && record.type !== 'event' && record.type !== 'piece') continue;
-    if (record.type !== 'piece' && record.target !== undefined)
+    if (record.type !== 'line' && record.type !== 'event' && record.type !== 'chunk') continue;
+    if (record.type !== 'chunk' && record.target !== undefined)
       targets.set(nameOfLine(record, record.target), undefined);
     const room = roomOf(record);
     const time = Math.max(record.time, latest.get(room) ?? 0);

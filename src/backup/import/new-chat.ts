@@ -10,7 +10,7 @@ import { roomOfKey } from '../../chat/application';
 import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
 import { ReadMarkers } from '../../chat/features/read-markers';
-import { applyPiece, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
+import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
 import { ChatMachine } from '../../chat/machine';
@@ -60,8 +60,8 @@ export class NewChat {
   ) {
     const { state } = this;
     const { limits, access, machine } = options;
-    state.birth = hexOf(machine.randomBytes(8));
-    state.time = state.steady = machine.clock.wallMs();
+    state.logId = hexOf(machine.randomBytes(8));
+    state.time = state.monotonicTime = machine.clock.wallMs();
     state.lastNumber = catalogue.fenceAbove;
     state.limits = limits;
     this.naming = new Naming(limits, catalogue.origin, options.tell);
@@ -94,18 +94,18 @@ export class NewChat {
    */
   addLine(
     { room, time, nick, kind, text, bot, file: named }: RecordOf<'line'>,
-    steady: number,
+    monotonicTime: number,
     target?: number,
   ): readonly EventRun[] {
     const { state } = this;
     const { textBytes } = state.limits;
-    const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
     const author = { session: NO_SESSION, seq: 0, ...this.authorOf(nick) };
     const whole = clean(text);
     const found = named && kind === 'message' ? state.table(Files).get(named.id) : undefined;
     let file = found?.room === '' && isWhole(found) ? found : undefined;
     if (named && !file)
-      this.options.tell(`left out the file ${shown(named.name)}, as its pieces do not all come before its line`);
+      this.options.tell(`left out the file ${shown(named.name)}, as its chunks do not all come before its line`);
     for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
       if (part.trim() === '') continue;
       const place = this.roomOf(room);
@@ -124,23 +124,23 @@ export class NewChat {
   }
 
   /** The first piece begins its file, whatever the quotas are. */
-  addPiece({ file: id, time, nick, data, ...size }: RecordOf<'piece'>, steady: number): readonly EventRun[] {
+  addChunk({ file: id, time, nick, data, ...size }: RecordOf<'chunk'>, monotonicTime: number): readonly EventRun[] {
     const { state } = this;
-    const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
     const sender = state.people.get(this.people.get(this.catalogue.people.get(nick) as PersonEntry) ?? '');
-    const { bytes, previewBytes, pieceBytes } = size;
-    if (!state.table(Files).get(id)) beginFile(application, { id, bytes, previewBytes, pieceBytes }, sender);
-    const { number, pieces } = state.table(Files).get(id) as StoredFile;
-    applyPiece(application, { file: id, number, index: pieces + 1, bytes: Buffer.from(data, 'base64') });
+    const { bytes, previewBytes, chunkBytes } = size;
+    if (!state.table(Files).get(id)) beginFile(application, { id, bytes, previewBytes, chunkBytes }, sender);
+    const { number, chunks } = state.table(Files).get(id) as StoredFile;
+    applyChunk(application, { file: id, number, index: chunks + 1, bytes: Buffer.from(data, 'base64') });
     return application.runs;
   }
 
   /** @param target the index that its line has got; undefined: there is none, and the event is left out */
-  addEvent(record: RecordOf<'event'>, steady: number, target: number | undefined): readonly EventRun[] {
+  addEvent(record: RecordOf<'event'>, monotonicTime: number, target: number | undefined): readonly EventRun[] {
     if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
     const { state } = this;
     const { room, time, nick, kind, text = '', details } = record;
-    const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
     const author = { session: NO_SESSION, seq: 0, ...this.authorOf(nick) };
     const cleaned = JSON.stringify(details ?? {}, (_, value) => (typeof value === 'string' ? clean(value) : value));
     const happening = { ...JSON.parse(cleaned), kind, target, text: shorten(clean(text), state.limits.textBytes) };

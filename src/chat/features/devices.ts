@@ -8,7 +8,7 @@ import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordK
 import type { ChatState } from '../state';
 
 /** How much of its key names a device, at least. */
-const LEAST_KEY = 4;
+const MIN_KEY = 4;
 /** How long a code lets a new device in. */
 const CODE_MS = 10 * 60 * 1000;
 
@@ -16,7 +16,7 @@ const CODE_MS = 10 * 60 * 1000;
 const invite = command('invite', { code: text }, ({ application, state, person }, { code }): Result => {
   if (code === '') return void state.endCode(person);
   const refusal = refuseDevice(person) ?? refuseCode(state, code);
-  if (!refusal) state.setCode(person, code, application.steady + CODE_MS, person.key);
+  if (!refusal) state.setCode(person, code, application.monotonicTime + CODE_MS, person.key);
   return refusal;
 });
 
@@ -32,7 +32,7 @@ function addSecret<const Type extends string>(type: Type, usualName: string) {
 
 /** Removes a device, by its name or the beginning of its key. */
 const remove = command('remove', { device: text }, ({ application, state, person }, { device: asked }): Result => {
-  const hasKey = ({ key }: Device) => asked.length >= LEAST_KEY && key.startsWith(asked);
+  const hasKey = ({ key }: Device) => asked.length >= MIN_KEY && key.startsWith(asked);
   const named = person.devices.filter(({ name }) => name === asked);
   const [meant, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
   if (!meant || others.length > 0)

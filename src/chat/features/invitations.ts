@@ -9,7 +9,7 @@ import type { Request } from '../application';
 import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import { endLink } from '../forgetting';
+import { endConnection } from '../forgetting';
 import { madeUpKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
@@ -36,7 +36,7 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
     // An import keeps the keys of people, and counts rounds anew.
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
-  const until = application.steady + LINK_MS;
+  const until = application.monotonicTime + LINK_MS;
   const person = known
     ? state.editPerson(key)
     : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), until });
@@ -63,7 +63,7 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
     return { code: 'bad-code', message: `${invited.nick} ${what}` };
   }
   application.audit(author, `took back the link for ${invited.nick}`);
-  endLink(application, state.editPerson(invited.key));
+  endConnection(application, state.editPerson(invited.key));
 });
 
 /** The links for others that one has made and that still work, the latest first; for operators, those of everybody. `by`: a nick. */
@@ -76,13 +76,13 @@ const openLinks = query(
         ? [...state.people.values()]
         : state.linksOf(person).flatMap((key) => state.people.get(key) ?? []);
       const open = all.filter(
-        ({ key, code, codeBy, codeUntil }) => code !== '' && codeBy !== key && codeUntil > state.steady,
+        ({ key, code, codeBy, codeUntil }) => code !== '' && codeBy !== key && codeUntil > state.monotonicTime,
       );
       return firstOf(open, limit, (a, b) => b.codeUntil - a.codeUntil || b.number - a.number).map(
         ({ nick, codeBy, codeUntil }) => ({
           name: nick,
           by: codeBy && state.nickOf(codeBy),
-          until: state.time + codeUntil - state.steady,
+          until: state.time + codeUntil - state.monotonicTime,
         }),
       );
     },
@@ -123,13 +123,13 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
   if (state.isOperator(key)) return undefined;
   if (state.isUnlimited(key)) return refuseNewPerson(state, false);
   const { people, limits } = state;
-  const most = limits.invitedPerPerson;
+  const max = limits.invitedPerPerson;
   const counted = [...state.inviteesOf(key), ...state.botsOf(key)].filter(
     (one) => state.isLegacy || (people.get(one)?.state !== 'removed' && !state.table(OwnBudgets).has(one)),
   );
-  if (counted.length >= most) {
+  if (counted.length >= max) {
     const why =
-      most === 0 ? 'only operators may invite people' : `you have invited ${most} people and bots, the most allowed`;
+      max === 0 ? 'only operators may invite people' : `you have invited ${max} people and bots, the most allowed`;
     return tooManyPeople(`${why}; ask an operator`);
   }
   const table = {

@@ -72,7 +72,7 @@ const setRole = operatorCommand(
     // They may have made a link to somebody else's account.
     if (role === 'member' && found.role === 'operator') {
       endLinksOf(application, found.key);
-      detachInvitees(state, found);
+      disownInvitees(state, found);
     }
     const bots = ownedBy(state, found.key);
     const announceMuted = watchForMuting(
@@ -88,7 +88,7 @@ const setRole = operatorCommand(
 );
 
 /** To be called when an admin loses the role. Otherwise all whom a founder has invited would become one invitation tree. */
-function detachInvitees(state: ChatState, admin: Person): void {
+function disownInvitees(state: ChatState, admin: Person): void {
   if (!state.isLegacy)
     for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
 }
@@ -210,7 +210,7 @@ function expel(
   setConsumers(state, person, []);
   if (state.isLegacy) endClaimsOf(application, new Set([person.key]));
   application.removeEverywhere(person, why, 'quit');
-  if (person.role === 'operator') detachInvitees(state, person);
+  if (person.role === 'operator') disownInvitees(state, person);
   state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);
   if (state.isLegacy || !isBot(person)) return;
@@ -298,14 +298,14 @@ export function auditedLines({ roomsByKey }: ChatState): number {
 
 /** Like `recover`, and makes an operator of the person. If nobody has the nick, it makes the person, too. */
 export function applyRescue(application: Application, rescue: Rescue, audited: number): void {
-  const { state, round, steady } = application;
+  const { state, round, monotonicTime } = application;
   if (audited !== auditedLines(state) || refuseRescue(state, rescue)) return;
   if (rescue.nick === HOST_ADMIN_NICK) return addHostToken(application, rescue.code);
   const author = withoutCommand('server-key');
   const found = findPerson(state, rescue.nick);
   const key = found?.key ?? madeUpKey('link', rescue.code.slice(0, 16), round, audited);
   if (!found)
-    state.addPerson({ ...newPerson(key, nickName(rescue.nick, state.limits) as string), until: steady + LINK_MS });
+    state.addPerson({ ...newPerson(key, nickName(rescue.nick, state.limits) as string), until: monotonicTime + LINK_MS });
   const person = state.editPerson(key);
   const done = recoverPerson(application, person, rescue.code, author);
   state.setRights(person, 'operator');
@@ -321,7 +321,7 @@ function recoverPerson(
   author: Author,
   by?: Person,
 ): string {
-  const { state, steady } = application;
+  const { state, monotonicTime } = application;
   const who = by?.nick ?? 'somebody with the key of a server';
   const { key, nick, state: before } = person;
   const message = `${who} has recovered the account of ${nick}, so this device no longer works; use the new link`;
@@ -329,7 +329,7 @@ function recoverPerson(
   lockOut(application, person, { code: 'device-removed', message });
   // A finder may have used up the number.
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
-  state.setCode(person, code, steady + LINK_MS, by?.key ?? '');
+  state.setCode(person, code, monotonicTime + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;
   if (before === 'invited') {
     // Its earlier inviter must not get a link to it again.
@@ -427,7 +427,7 @@ function accountRow(chat: ChatState, person: Person): AccountRow {
     ...{ name, person: number, role, state, online: chat.isOnline(key), muted: muted !== '' },
     inviter: inviter && chat.nickOf(inviter),
     lastUse: Math.max(0, ...devices.map(({ lastUse }) => lastUse)),
-    linkUntil: codeUntil > chat.steady ? chat.time + codeUntil - chat.steady : 0,
+    linkUntil: codeUntil > chat.monotonicTime ? chat.time + codeUntil - chat.monotonicTime : 0,
   };
 }
 

@@ -63,7 +63,7 @@ export const MAX_CALLS_OF_ROOM = 8;
 export const ACTIVE_MS = 2 * 60_000;
 /** The pause after a push has failed. It doubles each time. */
 const FIRST_RETRY_MS = 2000;
-export const MOST_RETRY_MS = 10 * 60_000;
+export const MAX_RETRY_MS = 10 * 60_000;
 /** After so many failures in a row, which take a day, the calls are given up. */
 const MAX_FAILURES = 150;
 
@@ -360,7 +360,7 @@ function afterPush(subscription: Subscription, report: Of<typeof pushed>, time: 
   const { failures } = subscription;
   if (result === 'gone') return undefined;
   if (result === 'failed' && failures < MAX_FAILURES) {
-    const retryAt = time + Math.min(MOST_RETRY_MS, FIRST_RETRY_MS * 2 ** failures);
+    const retryAt = time + Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** failures);
     return { ...subscription, failures: failures + 1, retryAt };
   }
   const left = result === 'failed' ? [] : subscription.calls.filter(({ position }) => !ended.includes(position));

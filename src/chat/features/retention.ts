@@ -22,7 +22,7 @@ const retain = command(
     const refusal =
       refuseMuted(state, person.key) ??
       (isLess ? requireOwner : requireOperator)(state, room, person.key, 'set how much is kept') ??
-      (isLess && !asked.confirmed ? refuseDeletion(room, limits, application.steady) : undefined) ??
+      (isLess && !asked.confirmed ? refuseDeletion(room, limits, application.monotonicTime) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;
     const [before, now] = [retentionText(room.retention), retentionText(limits)];
@@ -40,9 +40,9 @@ const retained = event('retain', {
 export const retention = feature({ commands: [internal(retain)], events: [retained] });
 
 /** Refuses a retention that lines of the room are beyond already, and says how many; undefined: none is. */
-function refuseDeletion(room: EditableRoom, limits: Retention, steady: number): Refusal | undefined {
+function refuseDeletion(room: EditableRoom, limits: Retention, monotonicTime: number): Refusal | undefined {
   const { floor, lines, name } = room;
-  const { through, later } = forecast(room, limits, steady);
+  const { through, later } = forecast(room, limits, monotonicTime);
   if (through === floor.index && later === 0) return undefined;
   const ofAll = `of the ${lines - floor.index} lines of #${name} for everybody`;
   const more = later > 0 ? `, and later up to ${later} more that are beyond the limit already` : '';

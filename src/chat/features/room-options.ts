@@ -287,6 +287,6 @@ export function findIn(
   return 'key' in found ? { room, key: found.key } : found;
 }
 
-function tooMany({ name }: Room, most: number, what: string): Refusal {
-  return { code: 'list-full', message: `#${name} has ${most} ${what}, the most allowed; remove one first` };
+function tooMany({ name }: Room, max: number, what: string): Refusal {
+  return { code: 'list-full', message: `#${name} has ${max} ${what}, the most allowed; remove one first` };
 }

@@ -46,7 +46,7 @@ export const NO_UPLOAD: Refusal = {
 // ---- State --------------------------------------------------------------------------------------------------------
 
 /** What a file takes of a quota at least. So the quotas also bound the number of files. */
-export const LEAST_BYTES = 128 * 1024;
+export const MIN_BYTES = 128 * 1024;
 
 export const StoredFile = record({
   id: FileId,
@@ -59,9 +59,9 @@ export const StoredFile = record({
   bytes: count,
   /** Of a small picture of it, which is one more piece after the others; 0: there is none. */
   previewBytes: count,
-  pieceBytes: countFrom(1),
+  chunkBytes: countFrom(1),
   /** How many pieces have come. */
-  pieces: count,
+  chunks: count,
   type: text,
   /** Its pieces have positions above this one. */
   after: count,
@@ -74,24 +74,24 @@ export const StoredFile = record({
 export type StoredFile = Of<typeof StoredFile>;
 
 /** How many pieces a file has without its preview. */
-export function contentPieces({ bytes, pieceBytes }: Pick<StoredFile, 'bytes' | 'pieceBytes'>): number {
-  return Math.ceil(bytes / pieceBytes);
+export function contentChunks({ bytes, chunkBytes }: Pick<StoredFile, 'bytes' | 'chunkBytes'>): number {
+  return Math.ceil(bytes / chunkBytes);
 }
 
 /** The length of a piece; 0: the file has none with this index. @param index from 1 */
-export function lengthOfPiece(file: Pick<StoredFile, 'bytes' | 'previewBytes' | 'pieceBytes'>, index: number): number {
-  const { bytes, previewBytes, pieceBytes } = file;
-  if (index > contentPieces(file)) return index === contentPieces(file) + 1 ? previewBytes : 0;
-  return Math.min(pieceBytes, bytes - (index - 1) * pieceBytes);
+export function lengthOfChunk(file: Pick<StoredFile, 'bytes' | 'previewBytes' | 'chunkBytes'>, index: number): number {
+  const { bytes, previewBytes, chunkBytes } = file;
+  if (index > contentChunks(file)) return index === contentChunks(file) + 1 ? previewBytes : 0;
+  return Math.min(chunkBytes, bytes - (index - 1) * chunkBytes);
 }
 
 export function isWhole(file: StoredFile): boolean {
-  return lengthOfPiece(file, file.pieces + 1) === 0;
+  return lengthOfChunk(file, file.chunks + 1) === 0;
 }
 
 /** What a file takes of a quota, bytes. */
 export function chargeOf({ bytes, previewBytes }: Pick<StoredFile, 'bytes' | 'previewBytes'>): number {
-  return Math.max(LEAST_BYTES, bytes + previewBytes);
+  return Math.max(MIN_BYTES, bytes + previewBytes);
 }
 
 /** A file is replaced, never changed in place, so a snapshot can share it. Lists are by age, also in a restored state. */
@@ -147,7 +147,7 @@ export class Files implements Table<StoredFile>, Releasing {
   /** Adds a file, or replaces the one with its id. */
   set(file: StoredFile): void {
     this.put(file);
-    this.state.note(`file ${file.number} ${file.pieces} ${file.room} ${file.line}`);
+    this.state.note(`file ${file.number} ${file.chunks} ${file.room} ${file.line}`);
   }
 
   private put(file: StoredFile): void {
@@ -163,7 +163,7 @@ export class Files implements Table<StoredFile>, Releasing {
     for (const file of files) {
       this.byId.delete(file.id);
       this.unindex(file);
-      if (file.pieces > 0) this.state.unerased.addFile(file);
+      if (file.chunks > 0) this.state.unerased.addFile(file);
       this.state.note(`no file ${file.number}`);
     }
   }
@@ -192,17 +192,17 @@ export class Files implements Table<StoredFile>, Releasing {
     this.drop(this.inRoom(room));
   }
 
-  isSweepDue(steady: number): boolean {
-    return this.overdue(steady).length > 0;
+  isSweepDue(monotonicTime: number): boolean {
+    return this.overdue(monotonicTime).length > 0;
   }
 
-  onSweep(steady: number): void {
-    this.drop(this.overdue(steady));
+  onSweep(monotonicTime: number): void {
+    this.drop(this.overdue(monotonicTime));
   }
 
   /** The files that have waited too long for their line. */
-  private overdue(steady: number): readonly StoredFile[] {
-    return this.inRoom('', ({ until }) => until < steady);
+  private overdue(monotonicTime: number): readonly StoredFile[] {
+    return this.inRoom('', ({ until }) => until < monotonicTime);
   }
 
   private unindex(file: StoredFile): void {
@@ -229,13 +229,13 @@ const upload = command(
     const id = idOfSecret(secret);
     // The next session repeats a command if it finds no event of it.
     if (state.table(Files).get(id)) return undefined;
-    const size = { bytes, previewBytes: previewBytes <= state.limits.filePieceBytes ? previewBytes : 0 };
+    const size = { bytes, previewBytes: previewBytes <= state.limits.fileChunkBytes ? previewBytes : 0 };
     const where = room === '' ? refuseMuted(state, person.key) : destinationOf(request, room);
     const refusal = typeof where === 'object' ? where : refuseSize(request, size);
     if (refusal) return refusal;
     if (!state.unerased.hasRoomForFile)
       return { code: 'list-full', message: 'too many deleted files wait to be erased; try again in a minute' };
-    beginFile(application, { id, ...size, pieceBytes: state.limits.filePieceBytes }, person);
+    beginFile(application, { id, ...size, chunkBytes: state.limits.fileChunkBytes }, person);
   },
 );
 
@@ -282,36 +282,36 @@ const share = command(
 export const uploads = feature({
   commands: [internal(upload), internal(cancelUpload), internal(share)],
   // Stands in the history for a piece of a file. No client gets it as an event.
-  events: [{ ...line('piece', 'written', {}), isBinary: true }],
+  events: [{ ...line('chunk', 'written', {}), isBinary: true }],
   tables: [Files],
 });
 
 /** Adds a file that has no pieces yet. @param sender undefined: it is imported, and its sender is no person */
 export function beginFile(
-  { state, steady }: Application,
-  file: Pick<StoredFile, 'id' | 'bytes' | 'previewBytes' | 'pieceBytes'>,
+  { state, monotonicTime }: Application,
+  file: Pick<StoredFile, 'id' | 'bytes' | 'previewBytes' | 'chunkBytes'>,
   sender: Person | undefined,
 ): void {
   const whose = { number: state.newNumber(), author: sender?.number ?? 0, share: shareOf(sender) };
-  const empty = { pieces: 0, type: DOWNLOAD, after: state.position, room: '', line: 0, until: steady + UPLOAD_MS };
+  const empty = { chunks: 0, type: DOWNLOAD, after: state.position, room: '', line: 0, until: monotonicTime + UPLOAD_MS };
   state.table(Files).set({ ...file, ...whose, ...empty });
 }
 
 /** A piece of a file, with its index from 1. Its server has checked who sends it. */
-export const Piece = typed('piece', { file: FileId, number: count, index: count, bytes });
-export type Piece = Of<typeof Piece>;
+export const UploadedChunk = typed('chunk', { file: FileId, number: count, index: count, bytes });
+export type UploadedChunk = Of<typeof UploadedChunk>;
 
 /** Only the next piece of a file counts. So one that comes twice, or too early, changes nothing. */
-export function applyPiece(application: Application, { file: id, number, index, bytes }: Omit<Piece, 'type'>): void {
-  const { state, steady } = application;
+export function applyChunk(application: Application, { file: id, number, index, bytes }: Omit<UploadedChunk, 'type'>): void {
+  const { state, monotonicTime } = application;
   const file = state.table(Files).get(id);
   // The file may be erased already, and the log has these bytes of it again.
   if (file?.number !== number) state.unerased.hasCopies = true;
-  else if (index === file.pieces + 1 && bytes.length > 0 && bytes.length === lengthOfPiece(file, index)) {
+  else if (index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index)) {
     state
       .table(Files)
-      .set({ ...file, pieces: index, type: index === 1 ? typeOf(bytes) : file.type, until: steady + UPLOAD_MS });
-    application.addPiece(file, index, bytes);
+      .set({ ...file, chunks: index, type: index === 1 ? typeOf(bytes) : file.type, until: monotonicTime + UPLOAD_MS });
+    application.addChunk(file, index, bytes);
   }
 }
 

@@ -8,7 +8,7 @@ import { withReason } from '../../chat/text';
 import { bareRoom } from '../../client/commands/actions';
 import type { ErrorEvent } from '../../client/session/events';
 import { DEFAULT_LEASE_MS, LEASE_OVER, Lease } from '../../client/session/lease';
-import { inertLine } from '../../client/text/sanitize';
+import { sanitizeLine } from '../../client/text/sanitize';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { groupOf } from '../../lib/processes';
@@ -89,7 +89,7 @@ class LockedRun {
     this.lease = new Lease(own.session, thisMachine, {
       ...{ name, room, why, wait, leaseMs: this.leaseMs },
       onWait: (holder) => {
-        tell(inertLine(withReason(`waiting for the lock ${name}, which ${holder.nick} holds`, holder.why)));
+        tell(sanitizeLine(withReason(`waiting for the lock ${name}, which ${holder.nick} holds`, holder.why)));
         onWaiting();
       },
       onRenewed: () => this.watch(),
@@ -110,7 +110,7 @@ class LockedRun {
       await this.own.inTime(Promise.race([this.waiting, this.lease.granted]));
       const fence = await this.lease.granted;
       if (this.ending) return statusOf(this.ending);
-      if (typeof fence !== 'number') throw new ExitError(EXIT.failure, inertLine(fence.message));
+      if (typeof fence !== 'number') throw new ExitError(EXIT.failure, sanitizeLine(fence.message));
       return await this.runCommand(command, fence);
     } finally {
       await settledWithin(RELEASE_MS, this.lease.release());
@@ -138,7 +138,7 @@ class LockedRun {
     const stopped = (status: number, why: string) => new ExitError(status, `${why}, so the command was stopped`);
     if (guarded === 'too-late' || lost?.code === LEASE_OVER)
       throw stopped(EXIT.unconfirmed, `the lease of ${name} was not renewed in time`);
-    if (lost) throw stopped(EXIT.failure, inertLine(lost.message));
+    if (lost) throw stopped(EXIT.failure, sanitizeLine(lost.message));
     if (guarded === 'killed') throw stopped(EXIT.failure, 'the process that guards it was killed');
     if (typeof end !== 'object') return typeof end === 'number' ? end : statusOf(end);
     if (end.code === 'ENOENT')

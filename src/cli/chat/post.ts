@@ -10,7 +10,7 @@ import type { UploadEvent } from '../../client/session/events';
 import type { FileToSend } from '../../client/session/transfers';
 import { fileAt } from '../../client/terminal/own-files';
 import { asCodeBlock } from '../../client/text/code';
-import { inertWithTabs } from '../../client/text/sanitize';
+import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { EXIT, ExitError } from '../../lib/exit';
 import { writeError } from '../../lib/log';
 import { tell } from '../context';
@@ -107,16 +107,16 @@ async function readInput(): Promise<string> {
  * What a program has printed, as a terminal would show it: without colours, and with only the last state of a line that shows
  * progress. If that is too long, its end is kept, where the error is.
  */
-export function messageOf(printed: string, isCode: boolean, mostBytes: number): string {
+export function messageOf(printed: string, isCode: boolean, maxBytes: number): string {
   const lines = printed
     .split('\n')
-    .map((line) => inertWithTabs(line.split('\r').findLast((part) => part !== '') ?? ''));
+    .map((line) => sanitizeWithTabs(line.split('\r').findLast((part) => part !== '') ?? ''));
   const whole = lines.join('\n').replace(/\n$/, '');
   const framed = (text: string) => (isCode ? asCodeBlock(text) : text);
-  if (!isLongerThan(framed(whole), mostBytes)) return framed(whole);
-  let end = whole.slice(-mostBytes);
+  if (!isLongerThan(framed(whole), maxBytes)) return framed(whole);
+  let end = whole.slice(-maxBytes);
   const cut = () => `${CUT}\n${framed(end.toWellFormed())}`;
-  while (end !== '' && isLongerThan(cut(), mostBytes)) end = end.slice(Math.ceil((utf8Length(cut()) - mostBytes) / 3));
+  while (end !== '' && isLongerThan(cut(), maxBytes)) end = end.slice(Math.ceil((utf8Length(cut()) - maxBytes) / 3));
   // From a whole line on, unless that leaves little.
   end = end.slice(end.slice(0, end.length / 4).indexOf('\n') + 1);
   return cut();

@@ -78,16 +78,16 @@ function entryOf(entry: Entry): string {
       return `open ${entry.session} ${entry.nick} (${entry.key}) at server ${entry.server}`;
     case 'touch':
       return `touch ${entry.sessions.length} of server ${entry.server}`;
-    case 'detach':
-      return `detach ${entry.session}`;
-    case 'birth':
-      return `birth ${entry.id}`;
+    case 'unassign':
+      return `unassign ${entry.session}`;
+    case 'log-id':
+      return `log-id ${entry.id}`;
     case 'version':
       return `version ${entry.version}`;
     case 'members':
       return `members ${entry.change.tickets.map(({ id }) => id).join(', ')}`;
-    case 'piece':
-      return `piece ${entry.index} of file ${entry.number}`;
+    case 'chunk':
+      return `chunk ${entry.index} of file ${entry.number}`;
     case 'active':
       return `${entry.on ? 'active' : 'idle'} ${entry.session}`;
     case 'expire':

@@ -19,7 +19,7 @@ export function askingServer<Result>(
   const codec = createPeerCodec(cluster);
   const requester = transport.connectRequester(rep);
   const ask: Ask = async (message) => {
-    const question = codec.encodePeer({ from: 0, birth: '', question: 0, wallMs: 0, message });
+    const question = codec.encodePeer({ from: 0, logId: '', question: 0, wallMs: 0, message });
     const answer = await requester.ask(question, ANSWER_TIMEOUT_MS);
     if (!answer) return 'silent';
     const envelope = codec.decodePeer(answer);

@@ -1,6 +1,6 @@
 /** `synod status`: asks all servers and balancers for their state, and shows it with everything that is wrong. */
 
-import { areOtherLogs, isBorn } from '../../chat/log-id';
+import { areOtherLogs, hasLogId } from '../../chat/log-id';
 import { healthInWords, table, votes } from '../../client/text/cluster';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
@@ -130,12 +130,12 @@ export function votersOf({ servers, members }: ClusterReport): readonly number[]
 /** The servers that answered, without those that have another log than most. */
 function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] {
   const answered = servers.filter((server) => 'pid' in server);
-  const having = (birth: string) => answered.filter((server) => server.birth === birth).length;
+  const having = (logId: string) => answered.filter((server) => server.logId === logId).length;
   const [common = ''] = answered
-    .map(({ birth }) => birth)
-    .filter(isBorn)
+    .map(({ logId }) => logId)
+    .filter(hasLogId)
     .sort((a, b) => having(b) - having(a));
-  return answered.filter(({ birth }) => !areOtherLogs(birth, common));
+  return answered.filter(({ logId }) => !areOtherLogs(logId, common));
 }
 
 function askServers(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
@@ -219,8 +219,8 @@ export function showReport(report: ClusterReport): string[] {
     ? healthInWords(votersOf(report).length, report.members.length, report.leader)
     : 'the servers were not asked, because no server key is on this host';
   const head = `cluster ${report.cluster}   leader ${report.leader === 0 ? 'none' : report.leader}   ${health}`;
-  const most = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));
-  const newest = report.servers.filter((server) => 'pid' in server).find(({ committed }) => committed === most);
+  const max = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));
+  const newest = report.servers.filter((server) => 'pid' in server).find(({ committed }) => committed === max);
   const rows = report.servers.map((server) =>
     'pid' in server
       ? [
@@ -228,7 +228,7 @@ export function showReport(report: ClusterReport): string[] {
           server.state === 'restoring' ? `restoring ${Math.floor(server.restored / 10)} %` : server.state,
           server.ballot,
           server.committed,
-          most - server.committed,
+          max - server.committed,
           server.clients,
           duration(server.uptimeMs),
           server.pid,
@@ -283,8 +283,8 @@ class Watch {
 
   async next({ leader, servers }: ClusterReport): Promise<Course> {
     const answered = servers.filter((server) => 'pid' in server);
-    const most = Math.max(...answered.map(({ committed }) => committed));
-    const lags = new Map(servers.map((server) => [server.id, 'pid' in server ? most - server.committed : undefined]));
+    const max = Math.max(...answered.map(({ committed }) => committed));
+    const lags = new Map(servers.map((server) => [server.id, 'pid' in server ? max - server.committed : undefined]));
     const leading = answered.find(({ id }) => id === leader);
     const rates = this.plots.add({ lags, traffic: leading && (await this.trafficOf(leading)) });
     return { rates, lines: this.plots.lines(process.stdout.columns || 80) };
@@ -326,7 +326,7 @@ export function problemsOf(
   lagRounds: number,
 ): readonly string[] {
   const answered = servers.filter((server) => 'pid' in server);
-  const most = ofCommonLog(servers).reduce<ServerStatus | undefined>((best, server) => {
+  const newestServer = ofCommonLog(servers).reduce<ServerStatus | undefined>((best, server) => {
     return best && best.committed >= server.committed ? best : server;
   }, undefined);
   const ofServers = servers.flatMap((server) => {
@@ -334,7 +334,7 @@ export function problemsOf(
     const words = [
       isMember ? '' : 'is not a member: finish the change with synod members, or remove it',
       isMember || server.state !== 'new' ? PROBLEM_OF_STATE[server.state] : '',
-      ...('pid' in server && most ? differences(server, most, leader, lagRounds) : []),
+      ...('pid' in server && newestServer ? differences(server, newestServer, leader, lagRounds) : []),
     ];
     return words.filter((each) => each !== '').map((each) => `server ${server.id} ${each}`);
   });
@@ -349,9 +349,9 @@ export function problemsOf(
 }
 
 /** How a server differs from the one that has committed the most. */
-function differences(server: ServerStatus, most: ServerStatus, leader: number, lagRounds: number): readonly string[] {
-  if (areOtherLogs(server.birth, most.birth)) return [`has another log than server ${most.id}`];
-  const lag = most.committed - server.committed;
+function differences(server: ServerStatus, newestServer: ServerStatus, leader: number, lagRounds: number): readonly string[] {
+  if (areOtherLogs(server.logId, newestServer.logId)) return [`has another log than server ${newestServer.id}`];
+  const lag = newestServer.committed - server.committed;
   const { clockAheadMs } = server;
   const clock = `${formatDuration(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead of' : 'behind'} the others`;
   return [

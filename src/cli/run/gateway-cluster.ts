@@ -11,13 +11,13 @@ import {
 } from '../../config/keys/gateway-secret';
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
 import { Authenticator } from '../../gateway/authenticator';
-import { type ClusterLink, connectOver } from '../../gateway/cluster-connection';
+import { type ClusterConnection, connectOver } from '../../gateway/cluster-connection';
 import { pageService } from '../../gateway/http/web-connection';
 import { ircMessage } from '../../gateway/irc/push-message';
 import { ircService } from '../../gateway/irc/service';
 import { type Deliver, PushSender } from '../../gateway/push/sender';
 import { pageMessage } from '../../gateway/push/web-message';
-import { GatewayLink } from '../../gateway/shared-connection';
+import { GatewayConnection } from '../../gateway/shared-connection';
 import { type Logger, logOf } from '../../lib/log';
 import { freshRandom, thisMachine } from '../../lib/machine';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
@@ -28,12 +28,12 @@ import type { GatewayFlags } from './gateway';
 /** Connects to the cluster, and makes what serves each protocol. @throws ConfigError, ExitError */
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
   const { cluster, limits } = target;
-  const link = linkTo(withOwnUrl(target, flags));
-  link.sharedLink.connect();
-  const url = link.wayIn?.() ?? '';
+  const connection = connectionTo(withOwnUrl(target, flags));
+  connection.sharedConnection.connect();
+  const url = connection.wayIn?.() ?? '';
   const name = flags.name ?? `${cluster || 'chat'}.synod`;
   const secret = secretOf(flags);
-  const pushes = pushSenderOf(link, secret, url, name);
+  const pushes = pushSenderOf(connection, secret, url, name);
   const irc = ircService({
     ...(flags.webPort !== undefined && { uploadUrl: new URL('upload/', url).href }),
     name,
@@ -42,22 +42,22 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     names: limits.chat,
     textBytes: limits.client.textBytes,
     authenticator: new Authenticator(secret, thisMachine.timers),
-    connect: connectOver(link),
+    connect: connectOver(connection),
     machine: thisMachine,
     log,
   });
-  const page = pageService(link, limits.clientIntake.frameBytes);
+  const page = pageService(connection, limits.clientIntake.frameBytes);
   const http =
     flags.webPort === undefined
       ? undefined
-      : new (await import('../../gateway/http/service')).HttpService(link, { url, sessionOf: irc.sessionOf }, log);
+      : new (await import('../../gateway/http/service')).HttpService(connection, { url, sessionOf: irc.sessionOf }, log);
   return {
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,
     protocols: { irc: irc.open, page },
     /** Handles the requests of the web port; undefined: there is none. */
     onRequest: http?.handle,
-    hasBalancer: () => link.sharedLink.isUp,
+    hasBalancer: () => connection.sharedConnection.isUp,
     close: () => Promise.all([http?.close(), pushes.close()]),
   };
 }
@@ -72,17 +72,17 @@ function withOwnUrl(target: Target, { webPort, tlsCert, tlsPort }: GatewayFlags)
   };
 }
 
-function linkTo({
+function connectionTo({
   endpoints,
   cluster,
   limits,
   security,
   wayIn,
-}: Target): ClusterLink & { readonly sharedLink: GatewayLink } {
+}: Target): ClusterConnection & { readonly sharedConnection: GatewayConnection } {
   const onName = namesTo(logOf('gateway'));
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
   const balancers = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
-  return { ...balancers, sharedLink: new GatewayLink(balancers), wayIn: () => wayIn };
+  return { ...balancers, sharedConnection: new GatewayConnection(balancers), wayIn: () => wayIn };
 }
 
 /** The secret that all gateways of a cluster share. Made if there is none. @throws ConfigError, ExitError */
@@ -92,14 +92,14 @@ export function secretOf(flags: GatewayFlags): Uint8Array {
   return readGatewaySecret(file);
 }
 
-function pushSenderOf(link: ClusterLink, secret: Uint8Array, url: string, server: string): PushSender {
+function pushSenderOf(connection: ClusterConnection, secret: Uint8Array, url: string, server: string): PushSender {
   const { publicKey, privateKey } = vapidKeysOf(secret);
   const { origin } = new URL(url || DEFAULT_URL);
   const visit = { signer: gatewaySigner(secret), nick: '', device: 'gateway', history: 0, visit: 'reading' } as const;
   const deliver: Deliver = async (...push) =>
     (await import('../../gateway/push/deliver')).deliver({ publicKey, privateKey, origin }, ...push);
   return new PushSender({
-    connect: (hooks) => new Client({ ...link, ...visit, ...hooks }),
+    connect: (hooks) => new Client({ ...connection, ...visit, ...hooks }),
     doorKey: gatewayKeyOf(secret),
     vapid: publicKey,
     write: (push) => (push.form === 'page' ? pageMessage(push) : ircMessage(push, server)),

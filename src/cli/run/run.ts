@@ -184,8 +184,8 @@ class Host {
     return { isAlive: true, isReady, state: isReady ? 'serving' : `not ready: ${waiting.join(', ')}` };
   }
 
-  private async until(holds: () => boolean, mostMs = Number.POSITIVE_INFINITY): Promise<void> {
-    for (const endMs = performance.now() + mostMs; !holds() && performance.now() < endMs; ) await sleep(POLL_MS);
+  private async until(holds: () => boolean, maxMs = Number.POSITIVE_INFINITY): Promise<void> {
+    for (const endMs = performance.now() + maxMs; !holds() && performance.now() < endMs; ) await sleep(POLL_MS);
   }
 
   private async welcome(): Promise<void> {

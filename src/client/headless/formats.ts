@@ -19,7 +19,7 @@ import {
 } from '../text/events';
 import type { RecentLines } from '../text/recent';
 import { ignoredAfter, ignoredInWords, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
-import { inertLine } from '../text/sanitize';
+import { sanitizeLine } from '../text/sanitize';
 
 /** How lines are read and printed. Each returned text includes its line breaks; '' prints nothing. */
 export interface LineFormat {
@@ -70,15 +70,15 @@ export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
       return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
     },
     help: (about) => `${helpLines(about, 'plain').join('\n')}\n`,
-    switched: (room) => `-- what you type goes to ${inertLine(roomLabel(room))} now\n`,
+    switched: (room) => `-- what you type goes to ${sanitizeLine(roomLabel(room))} now\n`,
     windowCommand: (command, nick) => {
       if (command.type !== 'ignore' && command.type !== 'unignore') return '';
       const after = ignoredAfter(ignored, command, nick);
-      if ('say' in after) return `-- ${inertLine(after.say)}\n`;
+      if ('say' in after) return `-- ${sanitizeLine(after.say)}\n`;
       const changed = ignoreList.change(after.ignored);
-      if ('problem' in changed) return `-- error: ${inertLine(changed.problem)}\n`;
+      if ('problem' in changed) return `-- error: ${sanitizeLine(changed.problem)}\n`;
       ignored = changed.ignored;
-      return `-- ${inertLine(ignoredInWords(ignored))}\n`;
+      return `-- ${sanitizeLine(ignoredInWords(ignored))}\n`;
     },
   };
 }
@@ -115,7 +115,7 @@ function linesOf(
         .filter((line) => line.type === 'message')
         .flatMap((line) => page.dated(line.time, logLine(line, ignored)));
     case 'status':
-      return remarks([`${event.state}: ${inertLine(event.reason)}`]);
+      return remarks([`${event.state}: ${sanitizeLine(event.reason)}`]);
     case 'seam':
       return remarks([outageText(event)]);
     case 'discontinuity':
@@ -135,7 +135,7 @@ function linesOf(
     case 'cluster':
       return remarks(clusterLines(event));
     case 'welcome':
-      return event.nick === nick ? [] : remarks([`your nick here is ${inertLine(event.nick)}`]);
+      return event.nick === nick ? [] : remarks([`your nick here is ${sanitizeLine(event.nick)}`]);
     case 'error': // Printed on standard error.
     case 'ack':
     case 'sent':

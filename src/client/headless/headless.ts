@@ -17,7 +17,7 @@ import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
 import { RecentLines } from '../text/recent';
 import { CALL_PAUSE_MS, calls } from '../text/relevance';
-import { inertLine } from '../text/sanitize';
+import { sanitizeLine } from '../text/sanitize';
 import type { LineFormat } from './formats';
 import { Output, readLines } from './streams';
 
@@ -393,7 +393,7 @@ class Headless {
   }
 
   private complain(line: string): void {
-    this.options.complain(inertLine(line));
+    this.options.complain(sanitizeLine(line));
   }
 
   private after(ms: number, then: () => void): NodeJS.Timeout {

@@ -13,9 +13,9 @@ export function checkTexts(given: Readonly<Record<string, unknown>>): void {
   for (const [name, value] of Object.entries(given)) if (typeof value !== 'string') throw badOption(name, 'a text');
 }
 
-export function checkNumber(name: string, value: unknown, least: number, most = Number.MAX_SAFE_INTEGER): void {
-  if (Number.isInteger(value) && Number(value) >= least && Number(value) <= most) return;
-  throw badOption(name, `a whole number from ${least} ${most === Number.MAX_SAFE_INTEGER ? 'on' : `to ${most}`}`);
+export function checkNumber(name: string, value: unknown, min: number, max = Number.MAX_SAFE_INTEGER): void {
+  if (Number.isInteger(value) && Number(value) >= min && Number(value) <= max) return;
+  throw badOption(name, `a whole number from ${min} ${max === Number.MAX_SAFE_INTEGER ? 'on' : `to ${max}`}`);
 }
 
 export function checkSignal(signal: unknown): void {

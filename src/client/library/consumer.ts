@@ -126,7 +126,7 @@ export class Consumer {
     this.lazily.clear();
     this.position = await this.lookUp();
     // The other copy may not be as far as this one was.
-    this.queue.putBack(this.uncommitted.splice(0));
+    this.queue.requeue(this.uncommitted.splice(0));
     this.handled = 0;
     for (let looks = 0; looks < STILL_LOOKS; ) {
       const next = await this.queue.peek();

@@ -37,7 +37,7 @@ export class EventQueue {
   }
 
   /** These come again, before all others. */
-  putBack(events: readonly ChatEvent[]): void {
+  requeue(events: readonly ChatEvent[]): void {
     if (this.isOver) return;
     this.events.unshift(...events);
     for (const { text } of events) this.bytes += utf8Length(text);

@@ -305,14 +305,14 @@ class OpenChat implements Chat {
     this.unread.add(event);
     // So many can wait if a post has no outcome, or if the program does not read.
     if (this.unread.fill <= 1) return;
-    const most = `${MAX_UNREAD} events, or ${MAX_UNREAD_BYTES / 2 ** 20} MB,`;
-    this.unread.end(new SynodError('too-slow', `more than ${most} waited to be read`));
+    const max = `${MAX_UNREAD} events, or ${MAX_UNREAD_BYTES / 2 ** 20} MB,`;
+    this.unread.end(new SynodError('too-slow', `more than ${max} waited to be read`));
   }
 
   /** Positions, indexes and fencing numbers mean something else in another log, so the program has to begin anew. */
   private endInOtherLog(event: ClientEvent): void {
     if (event.type !== 'error' || !isOtherLog(event.code)) return;
-    const what = event.code === 'log-put-back' ? 'put back to an older copy of its log' : 'set up anew';
+    const what = event.code === 'log-rolled-back' ? 'rolled back to an older copy of its log' : 'set up anew';
     this.finish({ ...event, message: `the cluster was ${what}, and what you have read may be gone; connect again` });
     this.session.drop();
   }

@@ -130,7 +130,7 @@ export function typingWords({ typists, current, time }: ChatModel): string {
 
 /** Tells the others now and then while a message is written, and when it is gone. Commands are nobody's business. */
 export function tellTyping(before: ChatModel, model: ChatModel): Updated {
-  const { typed, time, link } = model;
+  const { typed, time, connection } = model;
   const { name: room, draft, draftId } = model.current;
   if (draft === before.current.draft || draftId !== before.current.draftId || room === NO_ROOM) return noEffects(model);
   const on = /^(?!\/)\s*\S|^\/(reply|me) /.test(draft);
@@ -138,5 +138,5 @@ export function tellTyping(before: ChatModel, model: ChatModel): Updated {
   // A posted line says by itself that the typing is over.
   const isNews = on ? sinceMs >= TYPING_AGAIN_MS : sinceMs < TYPING_MS && model.posts === before.posts;
   const next = { ...model, typed: !on ? undefined : isNews ? { room, time } : typed };
-  return { model: next, effects: isNews && link.state === 'online' ? [{ type: 'typing', room, on }] : [] };
+  return { model: next, effects: isNews && connection.state === 'online' ? [{ type: 'typing', room, on }] : [] };
 }

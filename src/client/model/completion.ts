@@ -104,7 +104,7 @@ export function cancelCompletion(model: ChatModel): ChatModel {
 
 /** `/join` also completes rooms that are not known here yet, so it asks the server for them. */
 function askRooms(before: ChatModel, model: ChatModel): Updated {
-  if (!isJoining(before) || model.link.state !== 'online') return noEffects(model);
+  if (!isJoining(before) || model.connection.state !== 'online') return noEffects(model);
   const completing = model.current.draft;
   return { model: { ...model, completing }, effects: [ASK_ALL_ROOMS] };
 }

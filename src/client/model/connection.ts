@@ -13,7 +13,7 @@ import { isJoined } from './room';
 import { errorNotice, roomsOf } from './rooms';
 
 export interface Connection {
-  readonly link: StatusEvent;
+  readonly connection: StatusEvent;
   /** Since when the connection is in trouble, milliseconds since the epoch; undefined if it is not. */
   readonly troubleSince: number | undefined;
   /** The attempt to connect for the first time. Until it is overdue, the missing connection is no alarm. */
@@ -40,7 +40,7 @@ const START_MS = 30_000;
 
 export function firstConnection(time: number, startsCluster = false): Connection {
   return {
-    link: { type: 'status', state: 'connecting', server: 0, reason: 'looking for the cluster' },
+    connection: { type: 'status', state: 'connecting', server: 0, reason: 'looking for the cluster' },
     troubleSince: time,
     connecting: startsCluster
       ? { what: 'starting the cluster', until: time + START_MS }
@@ -51,16 +51,16 @@ export function firstConnection(time: number, startsCluster = false): Connection
   };
 }
 
-export function onStatus(model: ChatModel, link: StatusEvent): Updated {
-  const isOnline = link.state === 'online';
+export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
+  const isOnline = connection.state === 'online';
   const next = {
     ...model,
-    link,
+    connection,
     troubleSince: isOnline ? undefined : (model.troubleSince ?? model.time),
     connecting: isOnline ? undefined : model.connecting,
     nextTry: undefined,
   };
-  if (!isOnline || model.link.state === 'online') return noEffects(next);
+  if (!isOnline || model.connection.state === 'online') return noEffects(next);
   const asked = andThen(askMarkers(next), askAboutRooms);
   return model.connecting ? andThen(asked, fetchLastLines) : asked;
 }

@@ -49,13 +49,13 @@ export class List<T> implements Iterable<T> {
   }
 
   /** The first items, at most `most`. */
-  first(most: number): List<T> {
-    return List.owning(this.shared.slice(this.start, Math.min(this.end, this.start + most)));
+  first(max: number): List<T> {
+    return List.owning(this.shared.slice(this.start, Math.min(this.end, this.start + max)));
   }
 
   /** The last items, at most `most`. */
-  last(most: number): List<T> {
-    const start = Math.max(this.start, this.end - most);
+  last(max: number): List<T> {
+    const start = Math.max(this.start, this.end - max);
     // Copies the items once more were dropped than are left, so that the dropped ones can be freed.
     return start > this.end - start
       ? List.owning(this.shared.slice(start, this.end))

@@ -158,13 +158,13 @@ export function scrollToEnd(room: RoomModel): RoomModel {
 export function appendLine(room: RoomModel, line: Line): RoomModel {
   const { scrolled } = room;
   const lines = room.lines.with(line);
-  if (!scrolled) return dropOldest({ ...room, lines }, mostLines(lines, MAX_LINES));
+  if (!scrolled) return dropOldest({ ...room, lines }, maxLines(lines, MAX_LINES));
   const below = { ...scrolled, below: scrolled.below + 1 };
-  return dropOldest({ ...room, lines, scrolled: below }, mostLines(lines, MAX_LINES_SCROLLED));
+  return dropOldest({ ...room, lines, scrolled: below }, maxLines(lines, MAX_LINES_SCROLLED));
 }
 
 /** How many lines to keep. After a very long message that may be fewer than usual. */
-function mostLines(lines: List<Line>, usual: number): number {
+function maxLines(lines: List<Line>, usual: number): number {
   const unitsAt = (at: number) => {
     const line = lines.at(at);
     return line && 'text' in line ? line.text.length : 0;
@@ -272,22 +272,22 @@ function findPosition(lines: List<Line>, position: number, from: number): number
 }
 
 /** Keeps at most the newest `most` lines: older ones can be fetched again. */
-export function dropOldest(room: RoomModel, most: number): RoomModel {
+export function dropOldest(room: RoomModel, max: number): RoomModel {
   const { lines, scrolled } = room;
-  if (lines.length <= most) return room;
-  const below = scrolled && { ...scrolled, below: Math.min(scrolled.below, most - 1) };
-  return { ...room, lines: lines.last(most), scrolled: below, earlier: 'maybe' };
+  if (lines.length <= max) return room;
+  const below = scrolled && { ...scrolled, below: Math.min(scrolled.below, max - 1) };
+  return { ...room, lines: lines.last(max), scrolled: below, earlier: 'maybe' };
 }
 
 /**
  * Keeps at most the oldest `most` lines, for somebody who reads far above. The very last line stays, too: the gap before it
  * shows how many lines are missing.
  */
-export function dropNewest(room: RoomModel, most: number): RoomModel {
+export function dropNewest(room: RoomModel, max: number): RoomModel {
   const { lines, scrolled } = room;
-  const dropped = lines.length - most;
+  const dropped = lines.length - max;
   if (dropped <= 0) return room;
   const below = scrolled && { ...scrolled, below: Math.max(0, scrolled.below - dropped) };
   const last = lastLogLine(room);
-  return { ...room, lines: last ? lines.first(most - 1).with(last) : lines.first(most), scrolled: below };
+  return { ...room, lines: last ? lines.first(max - 1).with(last) : lines.first(max), scrolled: below };
 }

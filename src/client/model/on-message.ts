@@ -6,7 +6,7 @@ import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } f
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { CALL_PAUSE_MS, calls, isIgnored, isOfOthers } from '../text/relevance';
-import { inertLine } from '../text/sanitize';
+import { sanitizeLine } from '../text/sanitize';
 import { onTyping } from './attention';
 import { changeLines, changeTarget } from './changes';
 import { leaveRoom } from './drafts';
@@ -97,7 +97,7 @@ function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewe
   // An absolute difference, because this machine's clock may have been set back.
   if (Math.abs(time - notifiedAt) < CALL_PAUSE_MS) return undefined;
   const short = (words: string) =>
-    [...inertLine(words.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
+    [...sanitizeLine(words.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
   const title = isConversation(event.room) ? 'synod' : `synod #${short(event.room)}`;
   return { type: 'notify', how: preferences.notify, title, text: short(`${event.nick}: ${event.text}`) };
 }

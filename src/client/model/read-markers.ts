@@ -50,7 +50,7 @@ export function hasUnread(model: ChatModel): boolean {
 
 /** Asks how far this person has read elsewhere. */
 export function askMarkers(model: ChatModel): Updated {
-  if (model.areMarkersAsked || model.link.state !== 'online') return noEffects(model);
+  if (model.areMarkersAsked || model.connection.state !== 'online') return noEffects(model);
   const effects = [ask({ type: 'query', what: 'markers', name: '' }, ID)];
   return { model: { ...model, areMarkersAsked: true, markersAskedAt: model.time }, effects };
 }
@@ -91,8 +91,8 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
   if (room.readThrough === undefined || !isLooking(model)) return model;
   const { scrolled, lines, readThrough } = room;
   // This runs after every event, so the view is asked only if there may be something to mark.
-  const most = logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index ?? 0;
-  if (most <= readThrough && (scrolled || room.unread === 0)) return model;
+  const max = logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index ?? 0;
+  if (max <= readThrough && (scrolled || room.unread === 0)) return model;
   if (!scrolled) return changeCurrent(model, markAllRead);
   const [first, through] = visible(model, scrolled) ?? [0, 0];
   if (through <= readThrough) return model;
@@ -117,7 +117,7 @@ export function tellRead(model: ChatModel): Updated {
 
 /** The session sends read markers only now and then. That is too late for the device at which the person looks next. */
 export function tellReadNow(model: ChatModel): Updated {
-  if (!model.readMarkers || model.link.state !== 'online' || model.quitting) return noEffects(model);
+  if (!model.readMarkers || model.connection.state !== 'online' || model.quitting) return noEffects(model);
   const readMarkers = new Map(model.readMarkers);
   const effects: Effect[] = [];
   for (const { key, name: room, readThrough: index = 0, isKicked } of model.rooms.values()) {

@@ -105,7 +105,7 @@ export interface RoomViewer extends Viewer {
 }
 
 /** No view has more colours for nicks. */
-const MOST_COLOURS = 20;
+const MAX_COLOURS = 20;
 
 /** The state of a room when nothing is known of its log yet. */
 const NOTHING_HEARD = {
@@ -232,7 +232,7 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
 
 /** The people who should differ in colour, in the order in which they choose one. @param own the person's nick */
 export function nicksOf({ name, people }: RoomModel, own: string): readonly string[] {
-  return isConversation(name) ? [own, ...nicksIn(name)].sort() : people.slice(0, MOST_COLOURS).map(({ nick }) => nick);
+  return isConversation(name) ? [own, ...nicksIn(name)].sort() : people.slice(0, MAX_COLOURS).map(({ nick }) => nick);
 }
 
 /** The id of the question for earlier lines of a room. */

@@ -1,6 +1,6 @@
 /** The open rooms: how one is found, changed, opened, closed and shown. Pure. */
 import { fold } from '../../chat/names';
-import { inertWithTabs } from '../text/sanitize';
+import { sanitizeWithTabs } from '../text/sanitize';
 import { appendNotice, type NoticeLine } from './messages';
 import type { ChatModel } from './model';
 import { newRoom, type RoomModel, type RoomViewer, withConversation, withoutOldDivider } from './room';
@@ -22,7 +22,7 @@ export function findRoom({ rooms }: ChatModel, name: string): RoomModel | undefi
 export function roomToOpen({ current, drafts, draftIds, readMarkers, levels }: ChatModel, name: string): RoomModel {
   const room = newRoom(name, draftIds);
   if (room.key === current.key) return current;
-  const draft = inertWithTabs(drafts.find((each) => fold(each.name) === room.key)?.text ?? '');
+  const draft = sanitizeWithTabs(drafts.find((each) => fold(each.name) === room.key)?.text ?? '');
   return {
     ...room,
     draft,

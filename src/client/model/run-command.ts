@@ -88,16 +88,16 @@ export function enter(model: ChatModel): Updated {
 }
 
 /** @param most UTF-8 bytes of a message @returns one line that says how much too long a post is; '' if it is not */
-export function tooLong(action: Action, most: number): string {
+export function tooLong(action: Action, max: number): string {
   if (action.type !== 'command' || !(isPost(action.command) || action.command.type === 'edit')) return '';
   const bytes = utf8Length(withEmoji(action.command.text));
-  if (bytes <= most) return '';
-  return `the message is ${bytes - most} bytes too long: shorten it to ${most} and press Enter again`;
+  if (bytes <= max) return '';
+  return `the message is ${bytes - max} bytes too long: shorten it to ${max} and press Enter again`;
 }
 
 /** Says which command has to wait while there is no connection. */
 function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
-  const { state, server } = model.link;
+  const { state, server } = model.connection;
   // A message shows by itself that it waits, also if a join goes before it.
   if (effects.some((effect) => effect.type === 'post' && isPost(effect.command))) return model;
   // A server without a majority answers questions, but no commands.

@@ -111,9 +111,9 @@ export function afterChange(
   visible: VisibleMessages,
   cause?: ClientEvent,
 ): Updated {
-  const { current, link } = changed;
+  const { current, connection } = changed;
   const mayLackLines =
-    link.state === 'online' && (current.name !== before.current.name || before.link.state !== 'online');
+    connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
   const fetched = mayLackLines ? fetchFirstLines(changed) : { model: changed, effects: [] };
   // Lines from before a join come one by one. They are marked as read only when the join itself has come.
   const isComing = cause?.type === 'message' && cause.earlier === true;

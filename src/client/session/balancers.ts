@@ -6,7 +6,7 @@
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { randomInt } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
-import type { ClientTransport, Dealer, Frames, LinkState, OnLink } from '../../protocol/transport/transport';
+import type { ClientTransport, Dealer, Frames, ConnectionState, OnConnectionChange } from '../../protocol/transport/transport';
 import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 
 /** Silence is counted in ticks, so that a pause of this process does not count. There are none while nothing is awaited. */
@@ -15,7 +15,7 @@ const TICK_MS = 250;
 const ASK_AFTER_TICKS = 2;
 /** After this silence the others are asked. It doubles with each move, because the client's own network may be what is slow. */
 const PATIENCE_TICKS = 4;
-const MOST_PATIENCE_TICKS = 16;
+const MAX_PATIENCE_TICKS = 16;
 /** After this long with one balancer, patience is as short as at first. */
 const SETTLED_MS = 60_000;
 const ASK_EVERY_TICKS = 4;
@@ -31,22 +31,22 @@ export interface Balancers {
   readonly transport: ClientTransport;
   readonly machine: Machine;
   /** The client uses this, and has no connection of its own. */
-  readonly sharedLink?: SharedLink;
+  readonly sharedConnection?: SharedConnection;
 }
 
 /** A connection that many clients of one process share. It notices a silent balancer for all of them. */
-export interface SharedLink {
-  open(onFrames: OnFrames, onLink: OnLink): Dealer;
+export interface SharedConnection {
+  open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer;
 }
 
 type OnFrames = (frames: Frames) => Promise<void> | undefined;
 
 /** Like `connectDealer` of a transport. The owner says hello at the start, and whenever the connection opens again. */
-export function connectBalancers(balancers: Balancers, onFrames: OnFrames, onLink: OnLink): Dealer {
-  if (balancers.sharedLink) return balancers.sharedLink.open(onFrames, onLink);
+export function connectBalancers(balancers: Balancers, onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer {
+  if (balancers.sharedConnection) return balancers.sharedConnection.open(onFrames, onConnectionChange);
   const [first = '', second] = balancers.endpoints;
-  if (second === undefined) return balancers.transport.connectDealer(first, onFrames, onLink, 'tcp');
-  return new Failover(balancers, onFrames, onLink);
+  if (second === undefined) return balancers.transport.connectDealer(first, onFrames, onConnectionChange, 'tcp');
+  return new Failover(balancers, onFrames, onConnectionChange);
 }
 
 /** The public key that all balancers share. */
@@ -67,7 +67,7 @@ class Failover implements Dealer {
   /** What the current balancer last said about its servers; `unheard`: nothing on this connection. */
   private standing: 'unheard' | 'serves' | 'no-server' = 'unheard';
   /** What the owner knows of the connection. */
-  private told: LinkState | 'nothing' = 'nothing';
+  private told: ConnectionState | 'nothing' = 'nothing';
   /** The owner's first hello, until a connection opens. */
   private hello: Frames | undefined;
   /** When the client last went to another balancer, and the ticks since then. */
@@ -84,7 +84,7 @@ class Failover implements Dealer {
   constructor(
     private readonly balancers: Balancers,
     private readonly toOwner: OnFrames,
-    private readonly tellOwner: OnLink,
+    private readonly tellOwner: OnConnectionChange,
   ) {
     const { endpoints, machine } = balancers;
     this.alarm = new Alarm(machine, () => this.tick());
@@ -131,14 +131,14 @@ class Failover implements Dealer {
     const dealer = this.balancers.transport.connectDealer(
       endpoint,
       (frames) => this.onFrames(connection, frames),
-      (state, refused) => this.onLink(connection, state, refused),
+      (state, refused) => this.onConnectionChange(connection, state, refused),
       'tcp',
     );
     const connection: Connection = { endpoint, dealer, isUp: false };
     return connection;
   }
 
-  private onLink(connection: Connection, state: LinkState, refused?: RefusalReason): void {
+  private onConnectionChange(connection: Connection, state: ConnectionState, refused?: RefusalReason): void {
     connection.isUp = state === 'up';
     if (connection === this.current) {
       this.standing = 'unheard';
@@ -154,13 +154,13 @@ class Failover implements Dealer {
     if (connection !== this.current) {
       if (frame?.type === 'info' && this.others.includes(connection)) this.onOffer(connection, frame.info);
       if (frame?.type === 'check')
-        sendIfUp(connection, [encodeClient({ type: 'ping', attachment: 0, token: frame.token }), NO_PAYLOAD]);
+        sendIfUp(connection, [encodeClient({ type: 'ping', assignment: 0, token: frame.token }), NO_PAYLOAD]);
       return undefined;
     }
     // It was still in the socket when the connection closed. The owner has given up that attachment.
     if (!connection.isUp) return undefined;
     this.silentTicks = undefined;
-    if (frame?.type === 'attached') this.standing = 'serves';
+    if (frame?.type === 'assigned') this.standing = 'serves';
     else if (frame?.type === 'wait') this.standing = 'no-server';
     else if (frame?.type === 'info') this.standing = standingOf(frame.info);
     if (this.standing === 'serves') this.stopLooking();
@@ -177,7 +177,7 @@ class Failover implements Dealer {
     const { cluster } = this.balancers;
     const isBetter = info.phase === 'serving' || !this.current.isUp || this.isSilent;
     if (!isBetter || !next.isUp || (cluster !== '' && info.cluster !== cluster)) return;
-    if (this.current.isUp && this.isSilent) this.patienceTicks = Math.min(2 * this.patienceTicks, MOST_PATIENCE_TICKS);
+    if (this.current.isUp && this.isSilent) this.patienceTicks = Math.min(2 * this.patienceTicks, MAX_PATIENCE_TICKS);
     this.others = [this.current, ...this.others.filter((other) => other !== next)];
     this.stopLooking();
     this.current = next;
@@ -189,7 +189,7 @@ class Failover implements Dealer {
     this.tell('up');
   }
 
-  private tell(state: LinkState, refused?: RefusalReason): void {
+  private tell(state: ConnectionState, refused?: RefusalReason): void {
     if (this.isClosed || (state === 'down' && this.told !== 'up' && !refused)) return;
     this.told = state;
     if (this.hello) this.send(this.hello);

@@ -8,7 +8,7 @@ import type { ClientTransport, Dealer, Frames } from '../../protocol/transport/t
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../protocol/wire/proof';
-import { balancerKeyOf, connectBalancers, type SharedLink } from './balancers';
+import { balancerKeyOf, connectBalancers, type SharedConnection } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
 import { formOf, type Invitation, newCode } from './invitations';
@@ -24,13 +24,13 @@ const codecOf = rememberingLast(createClientCodec);
 const messageOf = rememberingLast((payload: Uint8Array, codec: ClientCodec) => codec.decodeMessage(payload));
 
 export interface ConnectOptions
-  extends Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint' | 'isOnSharedLink'> {
+  extends Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint' | 'isOnSharedConnection'> {
   /** The balancers' addresses for clients. */
   readonly endpoints: readonly string[];
   readonly transport: ClientTransport;
   readonly machine: Machine;
   /** A connection that this client shares with others. */
-  readonly sharedLink?: SharedLink;
+  readonly sharedConnection?: SharedConnection;
   readonly onEvent: (event: ClientEvent) => void;
   /** What all links to the cluster have (config/keys/invitation-link.ts). Without it, an invitation is only a code, and a file has no `url`. */
   readonly wayIn?: () => string;
@@ -69,7 +69,7 @@ export class Client {
       random: freshRandom(machine),
       newSalt,
       balancerKey,
-      isOnSharedLink: !!options.sharedLink,
+      isOnSharedConnection: !!options.sharedConnection,
     });
     this.alarm = new Alarm(machine, () => this.perform(this.session.tick(this.now(), this.listening)));
     this.transfers = new Transfers({
@@ -244,7 +244,7 @@ export class Client {
     const [route, payload] = frames;
     const frame = route && frames.length === 2 ? decodeToClient(route) : undefined;
     if (!frame) return; // Not of this protocol. If something is missing now, it is asked for again.
-    if (frame.type === 'attached') this.codec = codecOf(frame.cluster);
+    if (frame.type === 'assigned') this.codec = codecOf(frame.cluster);
     const message = frame.type === 'data' && payload ? messageOf(payload, this.codec) : undefined;
     if (message && 'bad' in message) return;
     this.perform(this.session.onFrame(frame, message, this.now()));

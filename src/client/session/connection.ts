@@ -4,9 +4,9 @@
  */
 import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
-import type { LinkState } from '../../protocol/transport/transport';
+import type { ConnectionState } from '../../protocol/transport/transport';
 import type { ClientRequest } from '../../protocol/wire/client';
-import { type Attachment, OLDEST_VERSION, type ToClientFrame, type Token } from '../../protocol/wire/frames';
+import { type Assignment, OLDEST_VERSION, type ToClientFrame, type Token } from '../../protocol/wire/frames';
 import { refusalInWords } from '../text/refusal';
 import type { EffectQueue } from './effects';
 import type { ClientLimits } from './limits';
@@ -26,9 +26,9 @@ export type PayloadOrder = 'next' | 'gap' | 'late';
 /** `tick` is called at least once a second. A process in which nothing ran for this long was suspended. */
 const STOPPED_MS = 2000;
 
-export class Link {
-  private phase: 'connecting' | 'waiting' | 'attached' = 'connecting';
-  private attachment: Attachment = 0;
+export class Connection {
+  private phase: 'connecting' | 'waiting' | 'assigned' = 'connecting';
+  private assignment: Assignment = 0;
   private serverId = 0;
   private name: string;
   private hasMajority = true;
@@ -62,7 +62,7 @@ export class Link {
     private readonly transportHasHeartbeat = false,
   ) {
     this.name = cluster;
-    this.helloAgain = new Retry(limits.silenceMs, limits.resendMostMs, random);
+    this.helloAgain = new Retry(limits.silenceMs, limits.resendMaxMs, random);
   }
 
   /** The server that serves this client; 0: none. */
@@ -105,8 +105,8 @@ export class Link {
     this.awakeMs = nowMs;
   }
 
-  isOf(attachment: Attachment): boolean {
-    return this.phase === 'attached' && attachment === this.attachment;
+  isOf(assignment: Assignment): boolean {
+    return this.phase === 'assigned' && assignment === this.assignment;
   }
 
   /** A payload with this number has arrived from the server. */
@@ -150,16 +150,16 @@ export class Link {
   }
 
   /** @returns whether the attachment is new */
-  onAttached({ attachment, server, reason, cluster }: FrameOf<'attached'>): boolean {
-    if (this.isOf(attachment)) return false;
+  onAssigned({ assignment, server, reason, cluster }: FrameOf<'assigned'>): boolean {
+    if (this.isOf(assignment)) return false;
     if (this.cluster === '') this.name = cluster;
     if (this.previous !== 0 && server !== this.previous) {
       this.out.emitStatus('rerouted', server, `was on server ${this.previous}, now on server ${server}`);
     } else if (reason === 'lagged') {
       this.out.emitStatus('rerouted', server, 'this client did not read fast enough; it reads what it missed');
     }
-    this.phase = 'attached';
-    this.attachment = attachment;
+    this.phase = 'assigned';
+    this.assignment = assignment;
     this.lastPayload = 0;
     this.serverId = server;
     this.previous = server;
@@ -191,7 +191,7 @@ export class Link {
 
   /** There is no server for this client now. */
   onWait({ reason, connected, needed }: FrameOf<'wait'>): void {
-    this.detach('waiting');
+    this.unassign('waiting');
     this.helloAgain.disarm();
     if (reason === 'starting') {
       const more = connected < needed ? '' : '; they are starting';
@@ -209,7 +209,7 @@ export class Link {
   onUnknown(nowMs: number): boolean {
     // A hello is on its way, so this frame answers an older message.
     if (this.phase === 'connecting') return false;
-    this.detach('connecting');
+    this.unassign('connecting');
     this.hello(nowMs);
     return true;
   }
@@ -219,7 +219,7 @@ export class Link {
    * @param refused why the balancer refused it
    * @returns whether the attachment is lost
    */
-  onSocket(state: LinkState, nowMs: number, refused?: RefusalReason): boolean {
+  onSocket(state: ConnectionState, nowMs: number, refused?: RefusalReason): boolean {
     const before = this.socket;
     this.socket = state;
     if (state === 'up') {
@@ -228,7 +228,7 @@ export class Link {
       if (before === 'down' && this.phase === 'connecting') this.hello(nowMs);
       return false;
     }
-    this.detach('connecting');
+    this.unassign('connecting');
     this.helloAgain.arm(nowMs);
     const refusal = refused && { address: this.endpoint || 'the balancer', bound: false, why: refused };
     this.refusalText = refusal ? refusalInWords(refusal, 'this client') : '';
@@ -252,7 +252,7 @@ export class Link {
     }
     if (this.transportHasHeartbeat) return false;
     if (nowMs - this.heardMs >= this.limits.silenceMs) {
-      this.detach('connecting');
+      this.unassign('connecting');
       this.emitNoAnswer();
       this.hello(nowMs);
       return true;
@@ -263,26 +263,26 @@ export class Link {
 
   /** Sends a request to the server. Without a server the request is dropped: the caller repeats it when there is one. */
   request(request: ClientRequest | Promise<ClientRequest>, nowMs: number): void {
-    if (this.phase !== 'attached') return;
+    if (this.phase !== 'assigned') return;
     this.unansweredMs ??= nowMs;
-    this.out.send({ type: 'data', attachment: this.attachment }, request);
+    this.out.send({ type: 'data', assignment: this.assignment }, request);
   }
 
   private ping(nowMs: number): void {
     this.pingedMs = nowMs;
     this.unansweredMs ??= nowMs;
-    this.out.send({ type: 'ping', attachment: this.attachment, token: this.token });
+    this.out.send({ type: 'ping', assignment: this.assignment, token: this.token });
   }
 
   bye(): void {
-    this.out.send({ type: 'bye', attachment: this.attachment });
+    this.out.send({ type: 'bye', assignment: this.assignment });
   }
 
   /** Repeats the hello, but not while the socket is down: it would queue all of them and send them at once. */
   private onNoAnswer(nowMs: number): void {
     this.emitNoAnswer();
     // The socket's monitor may be wrong, so after a while the hello is repeated anyway.
-    if (this.socket === 'up' || nowMs - this.helloMs >= this.limits.resendMostMs) this.sayHello(nowMs);
+    if (this.socket === 'up' || nowMs - this.helloMs >= this.limits.resendMaxMs) this.sayHello(nowMs);
   }
 
   private emitNoAnswer(): void {
@@ -302,9 +302,9 @@ export class Link {
     this.out.send({ type: 'hello', version: OLDEST_VERSION, cluster: this.cluster, previous: this.previous });
   }
 
-  private detach(phase: 'connecting' | 'waiting'): void {
+  private unassign(phase: 'connecting' | 'waiting'): void {
     this.phase = phase;
-    this.attachment = 0;
+    this.assignment = 0;
     this.serverId = 0;
   }
 }

@@ -1,7 +1,7 @@
 /** What a session wants done: frames to send, events to report, the state to save. */
 import type { ClientRequest } from '../../protocol/wire/client';
 import type { ClientFrame } from '../../protocol/wire/frames';
-import { type ClientEvent, idOf, type LinkState, NO_ORIGIN } from './events';
+import { type ClientEvent, idOf, type ConnectionState, NO_ORIGIN } from './events';
 import type { SavedSession } from './saved-session';
 
 /** `client.ts` carries these out in order. */
@@ -17,7 +17,7 @@ export type SessionEffect =
 /** The parts of a session add their effects here; the session returns them from each call. */
 export class EffectQueue {
   private effects: SessionEffect[] = [];
-  private lastStatus: { readonly state: LinkState; readonly server: number; readonly reason: string } | undefined;
+  private lastStatus: { readonly state: ConnectionState; readonly server: number; readonly reason: string } | undefined;
 
   send(frame: ClientFrame, request?: ClientRequest | Promise<ClientRequest>): void {
     if (request && 'then' in request) this.effects.push({ type: 'send-signed', frame, request });
@@ -40,7 +40,7 @@ export class EffectQueue {
   }
 
   /** Emits the state of the link if it has changed. */
-  emitStatus(state: LinkState, server: number, reason: string, connected?: number): void {
+  emitStatus(state: ConnectionState, server: number, reason: string, connected?: number): void {
     const last = this.lastStatus;
     if (last && last.state === state && last.server === server && last.reason === reason) return;
     this.lastStatus = { state, server, reason };

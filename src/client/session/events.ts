@@ -117,11 +117,11 @@ export interface CancelledEvent {
   readonly id: string;
 }
 
-export type LinkState = 'connecting' | 'waiting' | 'rerouted' | 'online' | 'no-majority' | 'slowed';
+export type ConnectionState = 'connecting' | 'waiting' | 'rerouted' | 'online' | 'no-majority' | 'slowed';
 
 export interface StatusEvent {
   readonly type: 'status';
-  readonly state: LinkState;
+  readonly state: ConnectionState;
   /** The server that serves this client; 0 for none. */
   readonly server: number;
   readonly reason: string;
@@ -202,15 +202,15 @@ export const NOT_POSTED = 'not-posted';
 /** Error code: another client has used the session, so its sequence numbers are no longer valid. */
 export const SESSION_SHARED = 'session-shared';
 /** Error code: the cluster was set up anew. */
-export const OTHER_BIRTH = 'other-birth';
+export const OTHER_LOG = 'other-log';
 /** Error code: all servers were restored from an older copy of the log. */
-export const LOG_PUT_BACK = 'log-put-back';
+export const LOG_ROLLED_BACK = 'log-rolled-back';
 /** After these errors the client starts a new session. */
-export const SESSION_GONE: readonly string[] = ['session-gone', OTHER_BIRTH, LOG_PUT_BACK];
+export const SESSION_GONE: readonly string[] = ['session-gone', OTHER_LOG, LOG_ROLLED_BACK];
 
 /** Whether the error means that the new session is in another log. */
 export function isOtherLog(code: string): boolean {
-  return code === OTHER_BIRTH || code === LOG_PUT_BACK;
+  return code === OTHER_LOG || code === LOG_ROLLED_BACK;
 }
 
 /** Earlier lines of a room. */

@@ -42,7 +42,7 @@ export class Identity {
   person = 0;
   private saltBytes: Uint8Array;
   private sessionId: SessionId;
-  private birthId: string;
+  private knownLogId: string;
   private isOpen: boolean;
   private signer: DeviceKey;
   /** The nick at the place that the client has read up to. Own events have it. */
@@ -61,7 +61,7 @@ export class Identity {
   constructor(
     nick: string,
     private readonly options: IdentityOptions,
-    saved?: Pick<SavedSession, 'device' | 'salt' | 'birth' | 'nick'>,
+    saved?: Pick<SavedSession, 'device' | 'salt' | 'logId' | 'nick'>,
   ) {
     this.nickThen = saved?.nick ?? nick;
     this.nickNow = this.nickThen;
@@ -69,8 +69,8 @@ export class Identity {
     this.signer = (isOther && options.otherSigner?.()) || options.signer;
     this.saltBytes = saved?.salt ?? options.newSalt();
     this.sessionId = sessionOf(this.signer.key, this.saltBytes);
-    this.birthId = saved?.birth ?? '';
-    this.isOpen = this.birthId !== '';
+    this.knownLogId = saved?.logId ?? '';
+    this.isOpen = this.knownLogId !== '';
   }
 
   get nick(): string {
@@ -86,8 +86,8 @@ export class Identity {
   }
 
   /** The id of the log that this client reads; '' before the first welcome. */
-  get birth(): string {
-    return this.birthId;
+  get logId(): string {
+    return this.knownLogId;
   }
 
   get session(): SessionId {
@@ -110,10 +110,10 @@ export class Identity {
     cluster: string,
     seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>,
   ): OpenRequest | Promise<OpenRequest> {
-    const { signer, salt, nick, session, birth, isOpen: resume } = this;
+    const { signer, salt, nick, session, logId, isOpen: resume } = this;
     const { device, code = '', named = false, guest = false, balancerKey } = this.options;
     const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
-    const isNew = birth === '';
+    const isNew = logId === '';
     const signed = (signature: Uint8Array): OpenRequest => ({
       type: 'open',
       key: signer.key,
@@ -126,16 +126,16 @@ export class Identity {
       guest,
       visit: this.options.visit,
       ...seen,
-      birth,
+      logId,
       resume,
     });
     return 'then' in proof ? proof.then(signed) : signed(proof);
   }
 
   /** @returns whether the client has to read on from where it was */
-  onWelcome({ birth, nick, position }: Extract<ServerMessage, { readonly type: 'welcome' }>): boolean {
-    const readsOn = this.birthId !== '';
-    this.birthId = birth;
+  onWelcome({ logId, nick, position }: Extract<ServerMessage, { readonly type: 'welcome' }>): boolean {
+    const readsOn = this.knownLogId !== '';
+    this.knownLogId = logId;
     this.isOpen = true;
     if (this.codeState !== 'used') this.options.onFirstWelcome?.();
     this.codeState = 'used';
@@ -170,7 +170,7 @@ export class Identity {
     this.saltBytes = this.options.newSalt();
     this.sessionId = sessionOf(this.signer.key, this.saltBytes);
     this.isOpen = false;
-    if (!sameLog) this.birthId = '';
+    if (!sameLog) this.knownLogId = '';
   }
 
   /** This device was removed. @returns whether there is a code to come back with */

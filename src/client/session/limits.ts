@@ -19,9 +19,9 @@ export interface ClientLimits {
   readonly pingMs: number;
   /** A balancer that is silent for this long counts as gone. */
   readonly silenceMs: number;
-  /** A command or question without an answer is sent again after this time. The pause doubles up to `resendMostMs`. */
+  /** A command or question without an answer is sent again after this time. The pause doubles up to `resendMaxMs`. */
   readonly resendMs: number;
-  readonly resendMostMs: number;
+  readonly resendMaxMs: number;
 }
 
 /** The longest name of a room or person that is sent, in UTF-16 units. A longer one is valid nowhere. */

@@ -2,14 +2,14 @@
  * Sums up each outage, the time that a session was without a server: why, how long, and what happened to the lines that were on
  * their way. The summary comes once all of these lines have an outcome.
  */
-import type { AttachReason } from '../../protocol/wire/frames';
+import type { AssignReason } from '../../protocol/wire/frames';
 import type { OutageEvent, OutageReason } from './events';
 import type { GapDetector } from './gaps';
 
 /**
  * The reason for an outage, by the reason that the balancer gives for the new server; undefined: the balancer does not know.
  */
-const REASONS: Readonly<Record<AttachReason, OutageReason | undefined>> = {
+const REASONS: Readonly<Record<AssignReason, OutageReason | undefined>> = {
   lost: 'lost',
   left: 'left',
   differed: 'differed',
@@ -95,7 +95,7 @@ export class Outages {
    * @param unservedMs how long the last server had been silent when the balancer noticed it
    * @param lastPayloadMs when the last server sent something to this client
    */
-  onAttached(why: AttachReason, unservedMs: number, lastPayloadMs: number): void {
+  onAssigned(why: AssignReason, unservedMs: number, lastPayloadMs: number): void {
     const { outage } = this;
     if (!outage || outage.reason) return;
     outage.reason = REASONS[why] ?? outage.fallbackReason;

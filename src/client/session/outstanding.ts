@@ -245,14 +245,14 @@ export class Outstanding {
     const from = Math.max(this.sentThrough + 1, this.firstSeq);
     const end = Math.min(this.lastSeq, this.firstSeq + window - 1, from + groupCommands - 1);
     const oldest = this.commands[this.first];
-    const most = oldest ? oldest.bytesThrough - oldest.bytes + windowBytes : 0;
+    const max = oldest ? oldest.bytesThrough - oldest.bytes + windowBytes : 0;
     const group: OutstandingCommand[] = [];
     let bytes = 0;
     for (let seq = from; seq <= end; seq += 1) {
       const command = this.commands[this.first + seq - this.firstSeq] as OutstandingCommand;
       bytes += command.bytes;
       if (group.length > 0 && bytes > groupBytes) break;
-      if (command !== oldest && command.bytesThrough > most) break;
+      if (command !== oldest && command.bytesThrough > max) break;
       command.sends += 1;
       group.push(command);
       this.sentThrough = seq;

@@ -90,7 +90,7 @@ export class Posts {
     private readonly isSaved: boolean,
     private readonly submit: (firstSeq: number, settled: number, commands: readonly Command[]) => void,
   ) {
-    this.again = new Retry(limits.resendMs, limits.resendMostMs, random);
+    this.again = new Retry(limits.resendMs, limits.resendMaxMs, random);
   }
 
   restore(saved: SavedCommands): void {
@@ -371,8 +371,8 @@ export class Posts {
 
   private refuseMore(): { readonly code: string; readonly message: string } | undefined {
     const { size, bytes } = this.outstanding;
-    const most = this.isSaved ? Math.min(this.limits.queue, MAX_SAVED_COMMANDS) : this.limits.queue;
-    if (size >= most) return { code: 'queue-full', message: `more than ${most} posts wait to be confirmed` };
+    const max = this.isSaved ? Math.min(this.limits.queue, MAX_SAVED_COMMANDS) : this.limits.queue;
+    if (size >= max) return { code: 'queue-full', message: `more than ${max} posts wait to be confirmed` };
     if (!this.isSaved || bytes < MAX_SAVED_BYTES) return undefined;
     return { code: 'queue-full', message: `more than ${MAX_SAVED_BYTES} bytes wait to be confirmed` };
   }

@@ -34,12 +34,12 @@ import type { SearchQuestion } from './searches';
 
 type SentQuestion = Extract<
   ClientRequest,
-  { readonly type: 'history' | 'search' | 'query' | 'why' | 'cluster' | 'place' | 'piece' | 'content' | 'pushes' }
+  { readonly type: 'history' | 'search' | 'query' | 'why' | 'cluster' | 'place' | 'chunk' | 'content' | 'pushes' }
 >;
 type WithoutId<Full> = Full extends SentQuestion ? Omit<Full, 'id'> : never;
 /** A question without its id, which `ask` assigns. */
 export type Question = PlainQuestion | SearchQuestion | ThreadQuestion | { readonly type: 'inbox' };
-export type QuietQuestion = Extract<SingleQuestion, { readonly type: 'piece' | 'content' | 'pushes' }>;
+export type QuietQuestion = Extract<SingleQuestion, { readonly type: 'chunk' | 'content' | 'pushes' }>;
 type SingleQuestion = WithoutId<SentQuestion>;
 type PlainQuestion = Exclude<SingleQuestion, QuietQuestion | { readonly type: 'search' }>;
 /** The thread of the line with this index; 0: of the last line. */
@@ -100,14 +100,14 @@ export class Questions {
 
   /** @param send returns false if questions of this kind cannot be sent now */
   constructor(
-    { resendMs, resendMostMs, questionsAtOnce }: ClientLimits,
+    { resendMs, resendMaxMs, questionsAtOnce }: ClientLimits,
     random: Random,
     private readonly out: EffectQueue,
     private readonly nowMs: () => number,
     private readonly send: (question: SentQuestion) => boolean,
     private readonly own: OwnKnowledge,
   ) {
-    this.again = new Retry(resendMs, resendMostMs, random);
+    this.again = new Retry(resendMs, resendMaxMs, random);
     this.atOnce = questionsAtOnce;
   }
 

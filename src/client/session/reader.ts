@@ -32,11 +32,11 @@ export class LogReader {
   private knownPosition = 0;
 
   constructor(
-    { resendMs, resendMostMs }: ClientLimits,
+    { resendMs, resendMaxMs }: ClientLimits,
     random: Random,
     private readonly out: LogReaderOut,
   ) {
-    this.again = new Retry(resendMs, resendMostMs, random);
+    this.again = new Retry(resendMs, resendMaxMs, random);
   }
 
   /** Whether everything that was missed has been read, so that the server now delivers new events. */

@@ -5,10 +5,10 @@ export class Retry {
   private dueMs = Number.POSITIVE_INFINITY;
   private pauseMs: number;
 
-  /** @param firstMs the first pause; each is twice as long as the one before, up to `mostMs` */
+  /** @param firstMs the first pause; each is twice as long as the one before, up to `maxMs` */
   constructor(
     private readonly firstMs: number,
-    private readonly mostMs: number,
+    private readonly maxMs: number,
     private readonly random: Random,
   ) {
     this.pauseMs = firstMs;
@@ -37,7 +37,7 @@ export class Retry {
   /** Whether to ask again now. True once after each pause. */
   due(nowMs: number): boolean {
     if (nowMs < this.dueMs) return false;
-    this.pauseMs = Math.min(2 * this.pauseMs, this.mostMs);
+    this.pauseMs = Math.min(2 * this.pauseMs, this.maxMs);
     this.dueMs = nowMs + this.jittered();
     return true;
   }

@@ -40,7 +40,7 @@ export interface RoomsOptions {
   /** Whether to show tags of IRC clients, and in pages also the events that are folded into their target. */
   readonly tags?: boolean;
   /** Whether it shares its connection with others. That notices a silent balancer, so the session can rest. */
-  readonly isOnSharedLink?: boolean;
+  readonly isOnSharedConnection?: boolean;
 }
 
 /** The clients on a shared link get the same events of the log, and so can share what they make of them. */
@@ -239,10 +239,10 @@ export class Rooms {
 
   private countWantedBefore({ kind, room, index }: WireEvent | Entry): number {
     const unseen = Math.max(0, index - (this.shown.get(room) ?? 0));
-    const most = this.rejoining.has(room) ? MAX_PAGE_LINES : this.options.history;
+    const max = this.rejoining.has(room) ? MAX_PAGE_LINES : this.options.history;
     // A welcome may name a room whose join is not read yet. Then the lines between the entry and the join are wanted, too.
     if (kind === 'join') this.rejoining.delete(room);
-    return Math.min(unseen, most);
+    return Math.min(unseen, max);
   }
 
   private showDelayed({ event, earlier, later = [] }: DelayedEvent): void {
@@ -263,7 +263,7 @@ export class Rooms {
   /** @param later for a line from before the join: the events that have a line of its page as their target */
   private show(event: WireEvent | Entry, later?: readonly WireEvent[]): void {
     if (event.kind === 'entry') return this.showEntry(event);
-    const shown = this.options.isOnSharedLink ? sharedEventOf(event) : eventOf(event);
+    const shown = this.options.isOnSharedConnection ? sharedEventOf(event) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
     // Conversations are left out, because strangers may begin as many as they like.
     if (!isConversation(event.room)) this.shown.set(event.room, event.index);

@@ -6,7 +6,7 @@
 import { Command } from '../../chat/commands';
 import { Name, PersonKey, SessionId } from '../../chat/ids';
 import { MAX_STRING_BYTES } from '../../chat/limits';
-import { BirthId } from '../../chat/log-id';
+import { LogId } from '../../chat/log-id';
 import { hexOf } from '../../lib/format';
 import { checked, converted, count, listOf, type Of, record, textLike } from '../../lib/schema';
 import { SALT_BYTES } from '../../protocol/wire/proof';
@@ -37,7 +37,7 @@ export const SavedSession = checked(
       hexOf,
     ),
     /** The id of the log that has the session; '' before the first welcome, when nothing has been sent yet. */
-    birth: BirthId,
+    logId: LogId,
     /** The last position seen, and its epoch (chat/epochs.ts); '' when the epoch is not known. */
     position: count,
     epoch: Name,
@@ -53,11 +53,11 @@ export const SavedSession = checked(
     /** Commands that may be in the log with the number that they had in a session which has ended. `at`: their number now. */
     earlier: listOf(record({ at: count, session: SessionId, seq: count }), MAX_LISTED_COMMANDS),
   }),
-  ({ birth, settled, sent, done, commands }) =>
+  ({ logId, settled, sent, done, commands }) =>
     sent >= settled &&
     sent <= settled + commands.length &&
     done.every((seq) => seq > settled && seq <= sent) &&
-    (birth !== '' || sent === 0),
+    (logId !== '' || sent === 0),
   'its sequence numbers do not fit',
 );
 export type SavedSession = Of<typeof SavedSession>;
@@ -115,7 +115,7 @@ export class SessionSaver {
     // The session is closed only after all other commands have an outcome, so nothing is left to save.
     this.isDone = posts.hasClosed;
     if (this.isDone) return this.out.saveFirst(undefined);
-    const urgent = `${identity.session} ${identity.birth} ${posts.version}`;
+    const urgent = `${identity.session} ${identity.logId} ${posts.version}`;
     const other = `${reader.position} ${posts.size}`;
     if (urgent === this.urgent && (other === this.other || nowMs - this.savedMs < SAVE_MS)) return;
     this.urgent = urgent;
@@ -132,8 +132,8 @@ export class SessionSaver {
 
   private snapshot(): SavedSession {
     const { identity, posts, reader, rooms } = this.parts;
-    const { device, nick, salt, birth } = identity;
+    const { device, nick, salt, logId } = identity;
     const { position, epoch } = reader;
-    return { device, nick, salt, birth, position, epoch, rooms: rooms.names, ...posts.save() };
+    return { device, nick, salt, logId, position, epoch, rooms: rooms.names, ...posts.save() };
   }
 }

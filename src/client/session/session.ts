@@ -17,14 +17,14 @@ import { MAX_WATCHED } from '../../chat/limits';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
-import type { LinkState } from '../../protocol/transport/transport';
+import type { ConnectionState } from '../../protocol/transport/transport';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { AckRun, ClientRequest, ServerMessage, WireEvent } from '../../protocol/wire/client';
 import type { ToClientFrame } from '../../protocol/wire/frames';
-import { Link, type PayloadOrder } from './connection';
+import { Connection, type PayloadOrder } from './connection';
 import { EffectQueue, type SessionEffect } from './effects';
 import { Erasures } from './erasures';
-import { isOtherLog, NO_ORIGIN, OTHER_BIRTH, SESSION_GONE, SESSION_SHARED } from './events';
+import { isOtherLog, NO_ORIGIN, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
 import { type ClientLimits, MAX_NAME_UNITS } from './limits';
@@ -73,7 +73,7 @@ type MessageOf<Type extends ServerMessage['type']> = Extract<ServerMessage, { re
 type Effects = readonly SessionEffect[];
 
 export class ClientSession {
-  private stage: 'detached' | 'opening' | 'reading' | 'ended' = 'detached';
+  private stage: 'unassigned' | 'opening' | 'reading' | 'ended' = 'unassigned';
   private nowMs = 0;
   /** The server with which the session was last up to date; 0 if it has none now. */
   private servedBy = 0;
@@ -92,7 +92,7 @@ export class ClientSession {
 
   private readonly out = new EffectQueue();
   private readonly identity: Identity;
-  private readonly link: Link;
+  private readonly connection: Connection;
   private readonly openAgain: Retry;
   private readonly posts: Posts;
   private readonly markers: ReadMarkers;
@@ -110,22 +110,22 @@ export class ClientSession {
     const resumed = outbox?.saved;
     const { out } = this;
     const isSaved = outbox !== undefined;
-    const request = (asked: ClientRequest) => this.link.request(asked, this.nowMs);
+    const request = (asked: ClientRequest) => this.connection.request(asked, this.nowMs);
     const askHistory: AskHistory = (page, onEvents) => this.questions.askHistory(page, onEvents);
     const forget = (question: number) => this.questions.forget(question);
 
     this.spareNicks = [...spareNicks];
     this.after = options.after ?? Number.POSITIVE_INFINITY;
     this.identity = new Identity(nick, options, resumed);
-    this.link = new Link(
+    this.connection = new Connection(
       cluster,
       endpoint,
       limits,
       random,
       out,
-      options.isOnSharedLink || options.transportHasHeartbeat,
+      options.isOnSharedConnection || options.transportHasHeartbeat,
     );
-    this.openAgain = new Retry(limits.resendMs, limits.resendMostMs, random);
+    this.openAgain = new Retry(limits.resendMs, limits.resendMaxMs, random);
     this.posts = new Posts(limits, random, out, isSaved, (firstSeq, settled, commands) => {
       const { session } = this.identity;
       const group = encodeEntry({ type: 'group', session, firstSeq, settled, commands: toGroupCommands(commands) });
@@ -190,7 +190,7 @@ export class ClientSession {
 
   /** The server that serves this client; 0 for none. */
   get server(): number {
-    return this.link.server;
+    return this.connection.server;
   }
 
   get ended(): boolean {
@@ -199,7 +199,7 @@ export class ClientSession {
 
   /** Why the balancer refuses the connection; '' if it does not. */
   get refusal(): string {
-    return this.link.refusal;
+    return this.connection.refusal;
   }
 
   /** Commands without an outcome. */
@@ -223,14 +223,14 @@ export class ClientSession {
    */
   nextTryMs(nowMs: number): number | undefined {
     if (this.stage === 'opening') return this.openAgain.leftMs(nowMs);
-    return this.stage === 'reading' ? this.posts.nextTryMs(nowMs) : this.link.nextTryMs(nowMs);
+    return this.stage === 'reading' ? this.posts.nextTryMs(nowMs) : this.connection.nextTryMs(nowMs);
   }
 
   /** How long after the last call the next `tick` is due, milliseconds; it may be never. */
   get tickMs(): number {
     const { stage, reader, posts, questions, erasures, markers } = this;
     const isResting = reader.isResting && posts.size + questions.size === 0 && erasures.isResting && markers.isResting;
-    return stage === 'reading' && isResting ? Math.max(TICK_MS, this.link.restMs(this.nowMs)) : TICK_MS;
+    return stage === 'reading' && isResting ? Math.max(TICK_MS, this.connection.restMs(this.nowMs)) : TICK_MS;
   }
 
   /** How far the log was read. */
@@ -246,7 +246,7 @@ export class ClientSession {
 
   start(nowMs: number): Effects {
     this.nowMs = nowMs;
-    this.link.start(nowMs);
+    this.connection.start(nowMs);
     return this.out.take();
   }
 
@@ -291,7 +291,7 @@ export class ClientSession {
   typing(room: string, on: boolean, nowMs: number): Effects {
     this.nowMs = nowMs;
     const isName = room.length <= MAX_NAME_UNITS && room.isWellFormed();
-    if (this.stage === 'reading' && isName) this.link.request({ type: 'typing', room, on }, nowMs);
+    if (this.stage === 'reading' && isName) this.connection.request({ type: 'typing', room, on }, nowMs);
     return this.out.take();
   }
 
@@ -303,7 +303,7 @@ export class ClientSession {
     if (this.stage !== 'reading') return [];
     // What they have read last must be known before their pushes are sent.
     if (!on) this.sendPosts();
-    this.link.request({ type: 'active', on }, nowMs);
+    this.connection.request({ type: 'active', on }, nowMs);
     return this.finishStep();
   }
 
@@ -341,10 +341,10 @@ export class ClientSession {
   tick(nowMs: number, listening = true): Effects {
     this.nowMs = nowMs;
     if (this.ended) return [];
-    if (!listening) this.link.onHeard(nowMs);
-    if (this.link.tick(nowMs)) this.onDisconnected();
-    if (this.stage === 'opening' && this.openAgain.due(nowMs)) this.link.request({ type: 'greet' }, nowMs);
-    if (this.stage !== 'detached') this.questions.tick();
+    if (!listening) this.connection.onHeard(nowMs);
+    if (this.connection.tick(nowMs)) this.onDisconnected();
+    if (this.stage === 'opening' && this.openAgain.due(nowMs)) this.connection.request({ type: 'greet' }, nowMs);
+    if (this.stage !== 'unassigned') this.questions.tick();
     if (this.stage === 'reading') {
       this.reader.tick(nowMs);
       this.posts.tick(nowMs);
@@ -389,22 +389,22 @@ export class ClientSession {
   onFrame(received: ToClientFrame, message: ServerMessage | undefined, nowMs: number): Effects {
     this.nowMs = nowMs;
     if (this.ended) return [];
-    const frame = this.link.onFrame(received, nowMs);
+    const frame = this.connection.onFrame(received, nowMs);
     switch (frame?.type) {
-      case 'attached':
-        if (this.link.onAttached(frame)) {
+      case 'assigned':
+        if (this.connection.onAssigned(frame)) {
           this.onServerLost();
           this.news = undefined;
-          this.outages.onAttached(frame.reason, frame.unservedMs, this.link.lastPayloadMs);
+          this.outages.onAssigned(frame.reason, frame.unservedMs, this.connection.lastPayloadMs);
           this.open();
         }
         break;
       case 'wait':
-        this.link.onWait(frame);
-        this.onDetached();
+        this.connection.onWait(frame);
+        this.onUnassigned();
         break;
       case 'unknown':
-        if (this.link.onUnknown(nowMs)) this.onDetached();
+        if (this.connection.onUnknown(nowMs)) this.onUnassigned();
         break;
       case 'refused':
         this.fail('refused', frame.reason);
@@ -413,8 +413,8 @@ export class ClientSession {
         this.onThrottled(frame.framesPerSec);
         break;
       case 'data':
-        if (message && this.link.isOf(frame.attachment)) {
-          const order = this.link.onPayload(frame.number, nowMs);
+        if (message && this.connection.isOf(frame.assignment)) {
+          const order = this.connection.onPayload(frame.number, nowMs);
           if (order === 'gap') this.reader.onMissed(nowMs);
           this.onMessage(message, order);
         }
@@ -427,9 +427,9 @@ export class ClientSession {
    * The socket's connection to the balancer has opened or closed, so the session need not wait for a timeout.
    * @param refused why the balancer refused it
    */
-  onSocket(state: LinkState, nowMs: number, refused?: RefusalReason): Effects {
+  onSocket(state: ConnectionState, nowMs: number, refused?: RefusalReason): Effects {
     this.nowMs = nowMs;
-    if (!this.ended && this.link.onSocket(state, nowMs, refused)) this.onDisconnected();
+    if (!this.ended && this.connection.onSocket(state, nowMs, refused)) this.onDisconnected();
     return this.out.take();
   }
 
@@ -441,13 +441,13 @@ export class ClientSession {
 
   /** The balancer is gone. */
   private onDisconnected(): void {
-    this.onServerLost(this.link.goneSinceMs(this.nowMs));
-    this.onDetached();
+    this.onServerLost(this.connection.goneSinceMs(this.nowMs));
+    this.onUnassigned();
   }
 
-  private onDetached(): void {
+  private onUnassigned(): void {
     this.onServerLost();
-    this.stage = 'detached';
+    this.stage = 'unassigned';
     this.reader.pause();
   }
 
@@ -469,7 +469,7 @@ export class ClientSession {
     this.reader.pause();
     if (!this.options.withoutSession) {
       this.openAgain.arm(this.nowMs);
-      this.link.request({ type: 'greet' }, this.nowMs);
+      this.connection.request({ type: 'greet' }, this.nowMs);
     }
     this.questions.askAll();
   }
@@ -478,7 +478,7 @@ export class ClientSession {
     if (this.stage !== 'opening') return; // The greeting was sent twice.
     const { position, epoch } = this.reader;
     const seen = { position, epoch, settled: this.posts.highestSettled };
-    this.link.request(this.identity.open(nonce, this.link.clusterName, seen), this.nowMs);
+    this.connection.request(this.identity.open(nonce, this.connection.clusterName, seen), this.nowMs);
   }
 
   private onWelcome(welcome: MessageOf<'welcome'>): void {
@@ -492,7 +492,7 @@ export class ClientSession {
     if (!readsOn) this.reader.restart(Math.min(position, this.after));
     this.after = Number.POSITIVE_INFINITY;
     const { nick } = this.identity;
-    this.link.onMajority(true, '');
+    this.connection.onMajority(true, '');
     this.stage = 'reading';
     this.openAgain.disarm();
     this.out.emit({
@@ -509,7 +509,7 @@ export class ClientSession {
     this.outages.onSentAgain(this.posts.flushAll(this.nowMs));
     this.questions.askAll();
     this.reader.catchUp(this.nowMs);
-    if (this.nowMs - this.activeMs < ACTIVE_WAIT_MS) this.link.request({ type: 'active', on: true }, this.nowMs);
+    if (this.nowMs - this.activeMs < ACTIVE_WAIT_MS) this.connection.request({ type: 'active', on: true }, this.nowMs);
   }
 
   private onRefused(code: string, message: string): void {
@@ -528,11 +528,11 @@ export class ClientSession {
     }
     if ((code === 'device-removed' || code === 'removed') && this.identity.useCode()) return this.open();
     // The server, or this client, does not know the balancer's new key yet. The session is opened again later.
-    if (code === 'bad-proof') return this.link.emitRefused(message);
+    if (code === 'bad-proof') return this.connection.emitRefused(message);
     if (!isGone) return this.fail(code, message);
     // Only once: if the refusal arrives a second time, the session was replaced already and has no welcome yet.
-    const { isWelcome, birth } = this.identity;
-    if (isWelcome || (isOtherLog(code) && birth !== '')) this.replaceSession(code, message);
+    const { isWelcome, logId } = this.identity;
+    if (isWelcome || (isOtherLog(code) && logId !== '')) this.replaceSession(code, message);
   }
 
   private onNickInUse(code: string, message: string): void {
@@ -552,7 +552,7 @@ export class ClientSession {
     else {
       if (code === SESSION_SHARED) posts.assumeSavedWereSent();
       const rooms = sameLog ? [] : this.rooms.restart();
-      this.outages.onPostsLost(posts.restartUnknowing(code !== OTHER_BIRTH || !this.isRestored, rooms));
+      this.outages.onPostsLost(posts.restartUnknowing(code !== OTHER_LOG || !this.isRestored, rooms));
       this.out.emitError(code, `${message}; starting a new session`);
       this.markers.restart(sameLog);
     }
@@ -578,7 +578,7 @@ export class ClientSession {
     this.stage = 'ended';
     this.saver.finish(this.nowMs);
     const lost = this.posts.giveUp();
-    this.link.bye();
+    this.connection.bye();
     this.out.emit({ type: 'ended', status: lost > 0 && status === EXIT.ok ? EXIT.unconfirmed : status });
   }
 
@@ -632,7 +632,7 @@ export class ClientSession {
         this.questions.onError(message);
         return this.outages.onProgress(this.progress);
       case 'slowed':
-        return this.link.emitSlowed(message.perSecond);
+        return this.connection.emitSlowed(message.perSecond);
       case 'presence':
         return this.onPresence(message);
       case 'typing': {
@@ -655,7 +655,7 @@ export class ClientSession {
     this.outages.onProgress(this.progress);
     this.reader.onAcknowledged(position, this.nowMs);
     // Posts may have been slowed down. Now none is waiting.
-    if (this.posts.size === 0 && this.reader.live) this.link.emitOnline();
+    if (this.posts.size === 0 && this.reader.live) this.connection.emitOnline();
     this.sendPosts();
   }
 
@@ -675,14 +675,14 @@ export class ClientSession {
 
   /** The client has read everything that it missed. */
   private onLive(): void {
-    this.servedBy = this.link.server;
+    this.servedBy = this.connection.server;
     const before = this.identity.onLive();
     if (before !== undefined) this.emitNick(before, this.reader.position);
     this.rooms.enter();
     this.outages.onSentAgain(this.posts.resolve());
     this.sendPosts();
     this.outages.onLive(this.servedBy, this.progress, this.nowMs);
-    this.link.emitOnline();
+    this.connection.emitOnline();
   }
 
   /** The next event of the log. */
@@ -750,7 +750,7 @@ export class ClientSession {
   }
 
   private onState(hasMajority: boolean, reason: string): void {
-    this.link.onMajority(hasMajority, reason);
-    if (this.reader.live) this.link.emitOnline();
+    this.connection.onMajority(hasMajority, reason);
+    if (this.reader.live) this.connection.emitOnline();
   }
 }

@@ -136,7 +136,7 @@ export class Transfers {
       let ack = await unlessCancelled(
         this.post({ type: 'upload', secret, room, bytes, previewBytes: file.preview?.length ?? 0 }),
       );
-      await unlessCancelled(this.sendPieces(upload, id));
+      await unlessCancelled(this.sendChunks(upload, id));
       upload.isPosted = true;
       if (upload.isCancelled) await cancelled;
       if (room !== '' && !file.isUnposted)
@@ -150,29 +150,29 @@ export class Transfers {
   }
 
   /** A server takes only the next piece. If one gets lost, those after it are sent again. */
-  private async sendPieces(upload: Upload, id: string): Promise<void> {
+  private async sendChunks(upload: Upload, id: string): Promise<void> {
     const { file } = upload;
-    const send = (index: number, bytes: Uint8Array) => this.ask<'stored'>({ type: 'piece', file: id, index, bytes });
-    const { pieceBytes, previewBytes } = await send(0, new Uint8Array(0));
-    const whole = Math.ceil(file.bytes / pieceBytes);
+    const send = (index: number, bytes: Uint8Array) => this.ask<'stored'>({ type: 'chunk', file: id, index, bytes });
+    const { chunkBytes, previewBytes } = await send(0, new Uint8Array(0));
+    const whole = Math.ceil(file.bytes / chunkBytes);
     const all = whole + (previewBytes > 0 ? 1 : 0);
     const open: { readonly bytes: Uint8Array; answer: ReturnType<typeof send> }[] = [];
     for (let stored = 0; stored < all && !upload.isCancelled; ) {
       for (let at = stored + open.length; open.length < WINDOW && at < all; at += 1) {
-        const bytes = at === whole ? (file.preview as Uint8Array) : await readPart(file, at * pieceBytes, pieceBytes);
+        const bytes = at === whole ? (file.preview as Uint8Array) : await readPart(file, at * chunkBytes, chunkBytes);
         open.push({ bytes, answer: send(at + 1, bytes) });
       }
       const [first] = open as [(typeof open)[number]];
-      let { pieces } = await first.answer;
+      let { chunks } = await first.answer;
       // That answer may be from before the last piece was stored.
-      if (pieces <= stored) ({ pieces } = await send(stored + 1, first.bytes));
-      if (pieces < stored)
+      if (chunks <= stored) ({ chunks } = await send(stored + 1, first.bytes));
+      if (chunks < stored)
         throw new TransferError('no-such-file', 'the servers went back to an older copy; send it again');
-      if (pieces === stored) first.answer = send(stored + 1, first.bytes);
+      if (chunks === stored) first.answer = send(stored + 1, first.bytes);
       else {
         open.shift();
         stored += 1;
-        if (!upload.isCancelled) this.tell(upload, Math.min(file.bytes, stored * pieceBytes));
+        if (!upload.isCancelled) this.tell(upload, Math.min(file.bytes, stored * chunkBytes));
       }
     }
   }
@@ -214,8 +214,8 @@ export class Transfers {
   }
 }
 
-async function readPart(file: FileToSend, offset: number, most: number): Promise<Uint8Array> {
-  const length = Math.min(most, file.bytes - offset);
+async function readPart(file: FileToSend, offset: number, max: number): Promise<Uint8Array> {
+  const length = Math.min(max, file.bytes - offset);
   const bytes = await file.read(offset, length);
   if (bytes.length !== length) throw new TransferError('bad-file', 'it got shorter while it was sent');
   return bytes;

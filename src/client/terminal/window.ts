@@ -15,7 +15,7 @@ import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
 import type { Transfers } from '../session/transfers';
-import { inertLine } from '../text/sanitize';
+import { sanitizeLine } from '../text/sanitize';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
@@ -394,7 +394,7 @@ function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Pref
 }
 
 function complain(message: string): void {
-  writeError(`synod chat: ${inertLine(message)}\n`);
+  writeError(`synod chat: ${sanitizeLine(message)}\n`);
 }
 
 /** Makes pauses in a flood of events from the cluster, so that keys are handled in between. */

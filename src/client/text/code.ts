@@ -15,7 +15,7 @@ export function isInCodeBlock(draft: string): boolean {
 
 /** A text as a block of code. Its fence is longer than any within it. */
 export function asCodeBlock(text: string): string {
-  const longest = (text.match(/`+/g) ?? []).reduce((most, { length }) => Math.max(most, length), 2);
+  const longest = (text.match(/`+/g) ?? []).reduce((max, { length }) => Math.max(max, length), 2);
   const fence = '`'.repeat(longest + 1);
   return `${fence}\n${text}\n${fence}`;
 }

@@ -37,7 +37,7 @@ export interface NamedEmoji {
 /**
  * Emoji whose name starts with a text, then those whose name contains it. Shorter names come first, so an exact match leads.
  */
-export function emojiNamed(part: string, most: number): readonly NamedEmoji[] {
+export function emojiNamed(part: string, max: number): readonly NamedEmoji[] {
   const starting: NamedEmoji[] = [];
   const containing: NamedEmoji[] = [];
   for (const [name, emoji] of byName()) {
@@ -45,7 +45,7 @@ export function emojiNamed(part: string, most: number): readonly NamedEmoji[] {
     else if (name.includes(part)) containing.push({ name, emoji });
   }
   const byLength = (a: NamedEmoji, b: NamedEmoji) => a.name.length - b.name.length;
-  return [...starting.sort(byLength), ...containing.sort(byLength)].slice(0, most);
+  return [...starting.sort(byLength), ...containing.sort(byLength)].slice(0, max);
 }
 
 const table = new Map<string, string>();

@@ -24,7 +24,7 @@ import { hasCodeBlock } from './code';
 import { clockOf, dateOf } from './dates';
 import { folded } from './folding';
 import { badgesFor, isIgnored, withoutIgnored } from './relevance';
-import { inertLine, inertWithTabs } from './sanitize';
+import { sanitizeLine, sanitizeWithTabs } from './sanitize';
 
 /** The longest quotation, in UTF-16 units. */
 const QUOTED_UNITS = 60;
@@ -56,30 +56,30 @@ export function logLine(
   answered?: MessageEvent,
 ): string {
   if (event.type === 'message')
-    return messageLine(event, ignored, answered, hasCodeBlock(event.text) ? withMargin : inertLine);
+    return messageLine(event, ignored, answered, hasCodeBlock(event.text) ? withMargin : sanitizeLine);
   return `${clockOf(event.time)} ${whereOf(event)} ${eventText(event)}`;
 }
 
 /** Further lines get a mark, so that none can pass for another message. */
 function withMargin(text: string): string {
-  return inertWithTabs(text).replaceAll('\n', '\n| ');
+  return sanitizeWithTabs(text).replaceAll('\n', '\n| ');
 }
 
 function whereOf({ room }: { readonly room: string }): string {
-  return isConversation(room) ? `(${inertLine(room)})` : `#${inertLine(room)}`;
+  return isConversation(room) ? `(${sanitizeLine(room)})` : `#${sanitizeLine(room)}`;
 }
 
 function messageLine(
   line: MessageEvent,
   ignored: readonly string[] = [],
   answered?: MessageEvent,
-  shown = inertLine,
+  shown = sanitizeLine,
 ): string {
   const { time, nick, nickNow = nick, action, notice, target } = line;
   const text =
     target === undefined ? shownText(line) : `[re ${quotation(target, answered, ignored)}] ${shownText(line)}`;
-  const who = inertLine(nickNow) + botMark(line);
-  const badges = badgesFor(line, ignored).map(({ label }) => ` [${inertLine(label)}]`);
+  const who = sanitizeLine(nickNow) + botMark(line);
+  const badges = badgesFor(line, ignored).map(({ label }) => ` [${sanitizeLine(label)}]`);
   const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${shown(text)}`;
   return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
 }
@@ -135,32 +135,32 @@ export function threadLines({ room, lines, more }: ThreadEvent, ignored: readonl
   const rows = withoutIgnored(ignored, lines).map((line) => {
     const { index, time, nick, nickNow = nick, target } = line;
     const isOfFirst = target === undefined || target === lines[0]?.index;
-    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${inertLine(`<${nickNow}${botMark(line)}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(shortened(line))}`)}`;
+    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${sanitizeLine(`<${nickNow}${botMark(line)}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(shortened(line))}`)}`;
   });
-  return [inertLine(head), ...rows];
+  return [sanitizeLine(head), ...rows];
 }
 
 /** What somebody did, such as joining a room, in words. */
 export function eventText(event: RoomEvent): string {
   const { event: kind, nick, text } = event;
-  if (kind === 'away') return inertLine(`${nick} is away: ${text}`);
-  if (kind === 'online' || kind === 'offline') return inertLine(`${nick} is ${kind === 'online' ? 'here' : kind}`);
-  return inertLine(wordsOf(kind, event));
+  if (kind === 'away') return sanitizeLine(`${nick} is away: ${text}`);
+  if (kind === 'online' || kind === 'offline') return sanitizeLine(`${nick} is ${kind === 'online' ? 'here' : kind}`);
+  return sanitizeLine(wordsOf(kind, event));
 }
 
 /** What the link of an invitation does. */
 export function invitationWords({ what, nick }: Pick<InvitedEvent, 'what' | 'nick'>): string {
   const works = `it works once, within ${what === 'invite' ? 'ten minutes' : 'a week'}, in a browser or as synod chat LINK`;
   const ended = what === 'recover' ? `all devices and passwords of ${nick} have stopped working; ` : '';
-  return inertLine(`${ended}whoever uses this link is ${what === 'invite' ? 'you' : nick}; ${works}`);
+  return sanitizeLine(`${ended}whoever uses this link is ${what === 'invite' ? 'you' : nick}; ${works}`);
 }
 
 /** What to do with a new code. What has to be copied is on a line of its own. */
 export function invitationLines(invited: InvitedEvent): readonly string[] {
   const { what, nick, code, link, token } = invited;
-  if (token) return [inertLine(`whoever has this token is ${nick}; it is shown only now`), token];
+  if (token) return [sanitizeLine(`whoever has this token is ${nick}; it is shown only now`), token];
   if (what === 'add-hook')
-    return [inertLine(`what is sent to this address is posted as ${nick}; it is shown only now`), link ?? ''];
+    return [sanitizeLine(`what is sent to this address is posted as ${nick}; it is shown only now`), link ?? ''];
   if (what === 'add-password') return [`log in to IRC as ${nick} with this password; it is shown only now`, code];
   const byCode = `synod chat --join ${code}`;
   if (link === undefined)
@@ -184,7 +184,7 @@ export function foundWords({ room, text, lines, before, indexed }: Omit<FoundEve
   ];
   const partial =
     indexed === undefined ? '' : `the index is only ${indexed} % built, so the latest lines are left out: `;
-  return inertLine(`${partial}${many}${room && ` in ${roomLabel(room)}`} for ${text}${rest.filter(Boolean).join('')}`);
+  return sanitizeLine(`${partial}${many}${room && ` in ${roomLabel(room)}`} for ${text}${rest.filter(Boolean).join('')}`);
 }
 
 /** A found line around its first match, on one line and safe to print. The parts at odd places are matches. */
@@ -203,13 +203,13 @@ export function foundParts({ text, matches, file }: FoundLine, unitsBefore = EXC
   const parts = cuts.slice(1).map((to, at) => text.slice(cuts[at], to));
   if (start > 0) parts[0] = `…${parts[0]}`;
   parts[parts.length - 1] += `${end < text.length ? '…' : ''}${file ? ` [${fileWords(file, text)}]` : ''}`;
-  return parts.map((part) => inertLine(part.toWellFormed().replace(/\s+/g, ' ')));
+  return parts.map((part) => sanitizeLine(part.toWellFormed().replace(/\s+/g, ' ')));
 }
 
 /** A found line with its date. @param mark what becomes of a match */
 export function foundLine(line: FoundLine, mark = (match: string) => `«${match}»`): string {
   const text = foundParts(line).map((part, at) => (at % 2 === 1 ? mark(part) : part));
-  return `${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} <${inertLine(line.nickNow ?? line.nick)}${botMark(line)}> ${text.join('')}`;
+  return `${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} <${sanitizeLine(line.nickNow ?? line.nick)}${botMark(line)}> ${text.join('')}`;
 }
 
 /** What a search has found. Lines of ignored people are only counted. */
@@ -227,7 +227,7 @@ export function fileWords({ name, bytes }: Attachment, text = ''): string {
 export function auditLines({ lines }: HistoryEvent): readonly string[] {
   const head = lines.length === 0 ? 'operators have done nothing yet' : 'what operators did';
   const rows = lines.map(
-    ({ time, nick, text }) => `  ${dateOf(time)} ${clockOf(time)} ${inertLine(nick)} ${inertLine(text)}`,
+    ({ time, nick, text }) => `  ${dateOf(time)} ${clockOf(time)} ${sanitizeLine(nick)} ${sanitizeLine(text)}`,
   );
   return [head, ...rows];
 }
@@ -240,17 +240,17 @@ export function datedLine(line: MessageEvent): string {
 /** The answer to a query, such as `/names`. */
 export function answerLines(answer: AnswerEvent): readonly string[] {
   const inWords = (time: number, withClock = false) => (withClock ? `${dateOf(time)} ${clockOf(time)}` : dateOf(time));
-  return answerWords(answer, answer.name, inWords).map(inertLine);
+  return answerWords(answer, answer.name, inWords).map(sanitizeLine);
 }
 
 /** What waits for the person. */
 export function inboxLines({ conversations, lines }: InboxEvent, ignored: readonly string[]): readonly string[] {
   const waiting = conversations.filter(({ room }) => !isIgnored(ignored, room.slice(1)));
   const rows = [
-    ...waiting.map(({ room, unread }) => `${inertLine(room)}: ${counted(unread, 'unread line')}`),
+    ...waiting.map(({ room, unread }) => `${sanitizeLine(room)}: ${counted(unread, 'unread line')}`),
     ...withoutIgnored(ignored, lines).map(
       (line) =>
-        `${line.unread ? 'unread: ' : ''}${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} ${inertLine(quotation(line.index, line))}`,
+        `${line.unread ? 'unread: ' : ''}${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} ${sanitizeLine(quotation(line.index, line))}`,
     ),
   ];
   return rows.length === 0

@@ -2,13 +2,13 @@
 import { counted } from '../../lib/format';
 
 /** A message with more lines or UTF-16 units than this is folded, … */
-const MOST = { lines: 16, units: 2000 };
+const MAX = { lines: 16, units: 2000 };
 /** … to so many. */
 const SHOWN = { lines: 10, units: 1000 };
 
 /** @returns undefined if the text is short. `rest`: how much is not shown, in words */
 export function folded(text: string): { readonly start: string; readonly rest: string } | undefined {
-  if (text.length <= MOST.units && text.split('\n', MOST.lines + 1).length <= MOST.lines) return undefined;
+  if (text.length <= MAX.units && text.split('\n', MAX.lines + 1).length <= MAX.lines) return undefined;
   const start = text
     .slice(0, SHOWN.units)
     .replace(/[\ud800-\udbff]$/, '')

@@ -1,5 +1,5 @@
 /** Finds links in a text. Pure. */
-import { inert } from './sanitize';
+import { sanitize } from './sanitize';
 
 /** Stand around a link in what `markLinks` returns. Text of others cannot contain them. */
 export const [LINK_START, LINK_END] = ['\u0001', '\u0002'];
@@ -37,7 +37,7 @@ function lengthOf(found: string): number {
 
 /** Text of others in parts: every second one is a link. */
 export function splitAtLinks(text: string): readonly string[] {
-  return markLinks(inert(text)).split(MARKED);
+  return markLinks(sanitize(text)).split(MARKED);
 }
 
 /** The addresses in a text, in order. */

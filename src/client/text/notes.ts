@@ -4,7 +4,7 @@ import { clipped } from '../../chat/text';
 import { linkTo } from '../commands/place';
 import type { MessageEvent } from '../session/events';
 import { plainOf } from './markdown';
-import { inertLine } from './sanitize';
+import { sanitizeLine } from './sanitize';
 
 /** Even with three bytes for each, and the longest names, a push has less than 4,096 bytes. */
 const BODY_UNITS = 300;
@@ -50,7 +50,7 @@ export function noteOf(line: MessageEvent, reader: string): Note {
   return {
     tag: tagOf(line),
     title: clipped(nick + place, TITLE_UNITS),
-    body: inertLine(said.replace(/\s+/g, ' ')),
+    body: sanitizeLine(said.replace(/\s+/g, ' ')),
     time,
     room: clipped(room, TITLE_UNITS),
     index,

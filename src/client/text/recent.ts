@@ -19,11 +19,11 @@ export class RecentLines {
   private lines: RecentLine[] = [];
 
   /** @param most it keeps between this many lines and twice as many, of all rooms together */
-  constructor(private readonly most: number) {}
+  constructor(private readonly max: number) {}
 
   add(event: MessageEvent | RoomEvent): void {
     if (event.type === 'message') {
-      if (this.lines.length >= 2 * this.most) this.lines = this.lines.slice(this.most);
+      if (this.lines.length >= 2 * this.max) this.lines = this.lines.slice(this.max);
       this.lines.push(kept(event));
     } else if (changesText(event)) {
       this.lines = this.lines.map((line) => (isInSameRoom(line, event) ? kept(afterLater(line, event)) : line));

@@ -15,13 +15,13 @@ const CONTROLS =
 const TAB_STOP = 4;
 
 /** Removes escape sequences, control characters and lone surrogates. Line breaks and tabs stay. */
-export function inertWithTabs(text: string): string {
+export function sanitizeWithTabs(text: string): string {
   return text.toWellFormed().replace(SEQUENCES, '').replace(CONTROLS, '');
 }
 
 /** The same, but a tab becomes spaces up to the next stop. */
-export function inert(text: string): string {
-  const harmless = inertWithTabs(text);
+export function sanitize(text: string): string {
+  const harmless = sanitizeWithTabs(text);
   if (!harmless.includes('\t')) return harmless;
   const filled = (part: string) => part + ' '.repeat(TAB_STOP - (part.length % TAB_STOP));
   const expanded = (line: string) =>
@@ -33,6 +33,6 @@ export function inert(text: string): string {
 }
 
 /** Like `inert`, but on one line: line breaks become ⏎. */
-export function inertLine(text: string): string {
-  return inert(text).replaceAll('\n', ' ⏎ ');
+export function sanitizeLine(text: string): string {
+  return sanitize(text).replaceAll('\n', ' ⏎ ');
 }

@@ -9,7 +9,7 @@ import type { ChatSession } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
 import type { Content, FileToSend, TransferError } from '../../client/session/transfers';
 import { newKey, signerOfKey } from '../../lib/secret-keys';
-import type { ClusterLink } from '../cluster-connection';
+import type { ClusterConnection } from '../cluster-connection';
 import { HttpError, type Problem, respond, statusOf } from './api/responses';
 import { FairBudget, FairQueue } from './fairness';
 import { type PendingRequest, type Requests, STALL_MS, STALLED } from './requests';
@@ -44,8 +44,8 @@ const LAG_MS = 250;
 /** The limit for the chunks of all downloads that their clients have not read yet. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 
-export function fileRoutes(link: ClusterLink, requests: Requests, options: FileOptions) {
-  const downloads = new Downloads(link);
+export function fileRoutes(connection: ClusterConnection, requests: Requests, options: FileOptions) {
+  const downloads = new Downloads(connection);
   const asText = (headers: object) => (why: Problem) =>
     respond(`${why.message}\n`, 'text/plain; charset=utf-8', statusOf(why.code), headers);
   return new Hono<{ Bindings: Bindings }>()
@@ -75,8 +75,8 @@ class Downloads {
   private readonly queue: FairQueue;
   private readonly unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
 
-  constructor(private readonly link: ClusterLink) {
-    this.queue = new FairQueue(link.limits.questionsAtOnce);
+  constructor(private readonly connection: ClusterConnection) {
+    this.queue = new FairQueue(connection.limits.questionsAtOnce);
   }
 
   async send(request: PendingRequest, file: Wanted): Promise<Response | undefined> {
@@ -84,7 +84,7 @@ class Downloads {
     request.abortOnHangUp();
     request.setTimeout();
     const { media, size } = await this.read(request, file, 0, 0).catch(async () => {
-      await request.wait(new Promise<void>((resolve) => this.link.machine.timers.after(LAG_MS, resolve)));
+      await request.wait(new Promise<void>((resolve) => this.connection.machine.timers.after(LAG_MS, resolve)));
       return this.read(request, file, 0, 0);
     });
     const range = rangeOf(incoming.headers.range, size);
@@ -123,7 +123,7 @@ class Downloads {
   /** @param length at most so many bytes; 0 for a lookup @throws HttpError */
   private read(request: PendingRequest, { id, isPreview }: Wanted, offset: number, length: number): Promise<Content> {
     const anonymous = { nick: '', device: '', history: 0, withoutSession: true, onEvent: () => {} };
-    this.client ??= new Client({ ...this.link, ...anonymous, signer: signerOfKey(newKey()) });
+    this.client ??= new Client({ ...this.connection, ...anonymous, signer: signerOfKey(newKey()) });
     const { transfers } = this.client;
     const [content, withdraw] = this.queue.add(length > 0 ? id : '', request.http.address, () =>
       transfers.read(id, offset, length, isPreview).catch((error: TransferError) => {

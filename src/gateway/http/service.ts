@@ -2,7 +2,7 @@
 import { Hono } from 'hono';
 import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
-import type { ClusterLink } from '../cluster-connection';
+import type { ClusterConnection } from '../cluster-connection';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/service';
 import { type FileOptions, fileRoutes } from './files';
@@ -19,15 +19,15 @@ export class HttpService {
   private readonly app: Hono<{ Bindings: Bindings }>;
 
   constructor(
-    private readonly link: ClusterLink,
+    private readonly connection: ClusterConnection,
     options: FileOptions,
     log: Logger,
   ) {
-    this.requests = new Requests(link.machine.timers, log);
-    this.callers = new Callers(link);
+    this.requests = new Requests(connection.machine.timers, log);
+    this.callers = new Callers(connection);
     this.app = new Hono<{ Bindings: Bindings }>()
-      .route('/', apiRoutes(link, this.requests, this.callers, options.url))
-      .route('/', fileRoutes(link, this.requests, options))
+      .route('/', apiRoutes(connection, this.requests, this.callers, options.url))
+      .route('/', fileRoutes(connection, this.requests, options))
       .route('/', pageFiles)
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {
@@ -45,6 +45,6 @@ export class HttpService {
   /** Refuses new requests, ends event streams, and answers all accepted requests. Takes at most 6 s. */
   async close(): Promise<void> {
     await this.requests.close();
-    await settledWithin(CLOSE_SESSIONS_MS, this.callers.close(), this.link.machine);
+    await settledWithin(CLOSE_SESSIONS_MS, this.callers.close(), this.connection.machine);
   }
 }

@@ -11,7 +11,7 @@ import { keyText } from '../../lib/signer';
 import type { Dealer, Frames } from '../../protocol/transport/transport';
 import { createClientCodec } from '../../protocol/wire/client';
 import { decodeClient, decodeToClient, encodeClient, encodeToClient } from '../../protocol/wire/frames';
-import type { ClusterLink } from '../cluster-connection';
+import type { ClusterConnection } from '../cluster-connection';
 import type { Handler, OpenHandler } from '../connections';
 import { LoginThrottle } from '../login-throttle';
 import type { Output } from '../output';
@@ -26,7 +26,7 @@ export interface Greeting {
 }
 
 /** What the connections of all pages share. */
-export interface PageGateway extends ClusterLink {
+export interface PageGateway extends ClusterConnection {
   /** A larger frame would close the link that other clients use, too. */
   readonly frameBytes: number;
   readonly throttle: LoginThrottle;
@@ -47,24 +47,24 @@ const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
 /** Pages get the same payload, one after the other. */
 const payloadText = rememberingLast(toBase64);
 
-export function pageService(link: ClusterLink, frameBytes: number): OpenHandler {
-  const gateway = { ...link, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };
-  return (address, output) => new PageLink(gateway, address, output);
+export function pageService(connection: ClusterConnection, frameBytes: number): OpenHandler {
+  const gateway = { ...connection, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };
+  return (address, output) => new PageConnection(gateway, address, output);
 }
 
-export class PageLink implements Handler {
+export class PageConnection implements Handler {
   isAdmitted = false;
   isGone = false;
   private readonly dealer: Dealer;
   private codec = createClientCodec('');
   /** 0: it has none now; undefined: it has had none with this balancer. */
-  private attachment: number | undefined;
+  private assignment: number | undefined;
   /** The device's key, once it has named one. */
   private key = '';
   private isOpening = false;
   /** The line with an `open` that has to wait for its turn. */
   private held: string | undefined;
-  private isLinked = false;
+  private isConnected = false;
   /** It has said hello in this second, and has no answer yet. */
   private hasAsked = false;
   private silentTicks = 0;
@@ -89,11 +89,11 @@ export class PageLink implements Handler {
           limits,
           heartbeatMs: 1000 * HEARTBEAT_TICKS,
         };
-        this.isLinked = state === 'up';
+        this.isConnected = state === 'up';
         this.hasAsked = false;
         if (state === 'up') output.send(JSON.stringify(greeting));
         else if (endpoints.length > 1) this.onBalancerLost();
-        else if (this.attachment !== undefined) this.onClose();
+        else if (this.assignment !== undefined) this.onClose();
       },
     );
   }
@@ -108,7 +108,7 @@ export class PageLink implements Handler {
 
   /** The page stays connected, shows that it is reconnecting, and is greeted again when the gateway has another balancer. */
   private onBalancerLost(): void {
-    this.attachment = undefined;
+    this.assignment = undefined;
     this.output.send(UNKNOWN);
   }
 
@@ -131,15 +131,15 @@ export class PageLink implements Handler {
     if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
     if (frame.type === 'hello' && this.hasAsked) return;
     this.hasAsked ||= frame.type === 'hello';
-    if (frame.type === 'ping') return this.onPing(frame.attachment);
+    if (frame.type === 'ping') return this.onPing(frame.assignment);
     const passed =
-      frame.type === 'data' ? frame.attachment === (this.attachment || -1) && this.allowed(payload, line) : NOTHING;
+      frame.type === 'data' ? frame.assignment === (this.assignment || -1) && this.allowed(payload, line) : NOTHING;
     if (passed) this.dealer.send([encodeClient(frame), passed]);
   }
 
   /** Only a page of 0.2.0 that is still open pings the balancer. The gateway's link has one heartbeat for all, so it answers itself. */
-  private onPing(attachment: number): void {
-    if (this.isLinked) this.sendUnlessFull(attachment === (this.attachment ?? 0) ? PONG : UNKNOWN);
+  private onPing(assignment: number): void {
+    if (this.isConnected) this.sendUnlessFull(assignment === (this.assignment ?? 0) ? PONG : UNKNOWN);
   }
 
   /** The request as the server gets it; undefined: not at all. */
@@ -160,12 +160,12 @@ export class PageLink implements Handler {
   private toPage(frames: Frames): Promise<void> | undefined {
     const [route, payload] = frames;
     const frame = route && decodeToClient(route);
-    if (!frame || !payload || (frame.type === 'data' && frame.attachment !== this.attachment)) return undefined;
+    if (!frame || !payload || (frame.type === 'data' && frame.assignment !== this.assignment)) return undefined;
     if (frame.type !== 'data') this.hasAsked = false;
-    if (frame.type === 'attached') {
-      this.attachment = frame.attachment;
+    if (frame.type === 'assigned') {
+      this.assignment = frame.assignment;
       this.codec = createClientCodec(frame.cluster);
-    } else if (frame.type === 'wait' || frame.type === 'unknown') this.attachment &&= 0;
+    } else if (frame.type === 'wait' || frame.type === 'unknown') this.assignment &&= 0;
     else if (frame.type === 'data' && this.isOpening) this.onAnswer(payload);
     this.output.send(`${toBase64(route)} ${payloadText(payload)}`);
     if (frame.type === 'refused') this.onClose();

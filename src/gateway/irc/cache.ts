@@ -64,7 +64,7 @@ export class GatewayCache {
   private readonly profiles = new Map<number, Profile>();
   /** By the person's number. Only somebody who is known not to be a guest has an account. */
   private readonly isGuest = new Map<number, boolean>();
-  private most = 0;
+  private max = 0;
   private readonly awayTexts = new Map<string, string>();
   private readonly topicChanges = new Map<string, TopicChange>();
   /** The folded nicks of the people in each room that a connection is in, by folded room. */
@@ -111,9 +111,9 @@ export class GatewayCache {
   }
 
   /** The most people that were ever here, as far as the gateway was told. @param now how many are here now */
-  mostPeople(now: number): number {
-    this.most = Math.max(this.most, now);
-    return this.most;
+  maxPeople(now: number): number {
+    this.max = Math.max(this.max, now);
+    return this.max;
   }
 
   setMembers(room: string, nicks: readonly string[]): void {

@@ -309,7 +309,7 @@ export class Connection implements Handler, Recipient {
       if (!this.isIn && command === 'JOIN' && params[0] === '') this.isIrssi = true;
       if (!entry) reply.numeric(ERR.UNKNOWNCOMMAND, command, 'Unknown command');
       else if (!this.isIn && !entry.early) reply.numeric(ERR.NOTREGISTERED, 'Say who you are first: NICK and USER');
-      else if (params.length < (entry.least ?? 0)) {
+      else if (params.length < (entry.min ?? 0)) {
         reply.numeric(ERR.NEEDMOREPARAMS, command, 'Not enough parameters');
       } else {
         // Only posts may follow each other before the first has an outcome.

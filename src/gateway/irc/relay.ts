@@ -93,7 +93,7 @@ export function linesOfMessage(
       return [{ part: start, isConcat }, ...more.map((rest) => ({ part: rest, isConcat: true }))];
     });
     if (parts.length > 1) {
-      const answers = atMost(parts, { part: LEFT_OUT, isConcat: false }).map(({ part, isConcat }): OutgoingMessage => {
+      const answers = capped(parts, { part: LEFT_OUT, isConcat: false }).map(({ part, isConcat }): OutgoingMessage => {
         return { tags: isConcat ? { [CONCAT]: '' } : {}, source, command, params: [target, part] };
       });
       const start = { tags: first, source, params: ['draft/multiline', target] };
@@ -102,13 +102,13 @@ export function linesOfMessage(
   }
   const later = formatTags(tags).length > REPEATED_CHARS ? shared : { ...shared, ...tags };
   const parts = lines.flatMap(({ part }) => splitLine(part, bytes));
-  return atMost(parts, LEFT_OUT).map((part, at) => {
+  return capped(parts, LEFT_OUT).map((part, at) => {
     return { tags: at === 0 ? first : later, source, command, params: params(part) };
   });
 }
 
 /** @param rest stands for those that are left out */
-function atMost<Line>(lines: readonly Line[], rest: Line): readonly Line[] {
+function capped<Line>(lines: readonly Line[], rest: Line): readonly Line[] {
   return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES - 1), rest];
 }
 

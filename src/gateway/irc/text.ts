@@ -48,11 +48,11 @@ export function splitLine(line: string, bytes: number, whole = false): readonly 
   let rest = line;
   while (rest !== '') {
     // Very long names may leave no room at all. Four bytes hold any character, so the loop ends.
-    const most = shorten(rest.slice(0, Math.max(4, bytes) + 1), Math.max(4, bytes));
-    const isCut = most.length < rest.length && rest[most.length] !== ' ';
-    const space = isCut ? most.lastIndexOf(' ') + (whole ? 1 : 0) : 0;
+    const max = shorten(rest.slice(0, Math.max(4, bytes) + 1), Math.max(4, bytes));
+    const isCut = max.length < rest.length && rest[max.length] !== ' ';
+    const space = isCut ? max.lastIndexOf(' ') + (whole ? 1 : 0) : 0;
     // Not a short part, only because a long word comes next.
-    const part = space > most.length / 2 ? most.slice(0, space) : most;
+    const part = space > max.length / 2 ? max.slice(0, space) : max;
     parts.push(part);
     rest = rest.slice(part.length);
     if (!whole) rest = rest.replace(/^ /, '');

@@ -58,7 +58,7 @@ const WARN_MS = 60_000;
 export class PushSender {
   /** False if the chat is known to have no subscription. */
   isInUse = true;
-  private link: { readonly session: ChatSession; readonly client: Client } | undefined;
+  private connection: { readonly session: ChatSession; readonly client: Client } | undefined;
   private readonly alarm: Alarm;
   private readonly underWay = new Map<number, number>();
   /** The calls of the lines up to here were added. */
@@ -84,13 +84,13 @@ export class PushSender {
 
   /** Lets another gateway take over at once. */
   async close(): Promise<void> {
-    const { link } = this;
-    this.link = undefined;
+    const { connection } = this;
+    this.connection = undefined;
     this.alarm.clear();
     this.cancelRetry();
     this.stopAsking();
-    if (link) await settledWithin(GOODBYE_MS, link.session.close(), this.options.machine);
-    link?.session.drop();
+    if (connection) await settledWithin(GOODBYE_MS, connection.session.close(), this.options.machine);
+    connection?.session.drop();
   }
 
   private open(): void {
@@ -102,7 +102,7 @@ export class PushSender {
     };
     const session: ChatSession = new ChatSession(connect, {
       onEvent: ({ type }) => {
-        if (this.link?.session !== session) return;
+        if (this.connection?.session !== session) return;
         if (type === 'ended') this.onRefused(session.problem.code);
         if (type !== 'welcome') return;
         // It may be another log.
@@ -110,7 +110,7 @@ export class PushSender {
         this.askSoon();
       },
     });
-    this.link = { session, client };
+    this.connection = { session, client };
   }
 
   private onRefused(code: string): void {
@@ -128,22 +128,22 @@ export class PushSender {
   private askSoon(afterMs = 0): void {
     this.isStale ||= afterMs === 0;
     const pauseMs = this.askedMs + PAUSE_MS - this.options.machine.clock.monotonicMs();
-    if (this.link && !this.isAsking) this.alarm.within(Math.max(afterMs, pauseMs));
+    if (this.connection && !this.isAsking) this.alarm.within(Math.max(afterMs, pauseMs));
   }
 
   private async step(): Promise<void> {
-    const { link, after } = this;
-    if (!link) return;
+    const { connection, after } = this;
+    if (!connection) return;
     [this.isAsking, this.isStale] = [true, false];
     this.askedMs = this.options.machine.clock.monotonicMs();
     const question = { type: 'pushes', after, busy: packBusy(this.underWay) } as const;
     const answered = new Promise<Answer | ErrorEvent | undefined>((resolve) => {
       this.stopAsking = () => resolve(undefined);
-      link.client.askQuietly(question, resolve);
+      connection.client.askQuietly(question, resolve);
     });
     const answer = await answered;
     let againMs: number | undefined = ERROR_MS;
-    if (answer?.type === 'pushes') againMs = await this.onAnswer(link.session, answer);
+    if (answer?.type === 'pushes') againMs = await this.onAnswer(connection.session, answer);
     this.isAsking = false;
     if (answer?.type === 'error' && answer.code === 'not-allowed') this.onRefused(answer.code);
     else if (this.isStale) this.askSoon();

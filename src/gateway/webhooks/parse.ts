@@ -3,7 +3,7 @@
  * mostly the body decides what it is: JSON, a URL-encoded form, or bare text.
  */
 import { isLongerThan, shorten, utf8Length } from '../../chat/text';
-import { inertWithTabs } from '../../client/text/sanitize';
+import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { decodeText, type Unreadable } from './charset';
 import { jsonText, WORD_KEYS } from './formats';
 import { beginningOf, fieldsOf, listOf } from './json';
@@ -118,7 +118,7 @@ function parsed(text: string): unknown {
 
 /** Without colours, and without blank lines at its ends. The first line keeps its indent, as that of a table needs it. */
 function tidy(text: string): string {
-  const harmless = inertWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
+  const harmless = sanitizeWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
   return harmless.slice(harmless.lastIndexOf('\n', harmless.search(/\S/)) + 1);
 }
 

@@ -5,14 +5,14 @@
 import type { Dealer, EventType, Publisher, Reply, Request, Router, Socket, Subscriber } from 'zeromq';
 import { AddressSearch, addressOf, isName, type Name, partsOf } from './names';
 import { INSECURE, type OnRefusal, type RefusalReason, type SocketSecurity } from './security';
-import { type LinkState, type OnLink, TransportError } from './transport';
+import { type ConnectionState, type OnConnectionChange, TransportError } from './transport';
 
 // ---- Binding --------------------------------------------------------------------------------------------------------
 
 /** If ZeroMQ has not released the port yet, binding is tried again after this long, milliseconds … */
 const REBIND_MS = 5;
 /** … and this often. After that somebody else must have the port. */
-const MOST_REBINDS = 1000;
+const MAX_REBINDS = 1000;
 
 /**
  * A socket's binding to its address.
@@ -50,7 +50,7 @@ export class Binding {
     // This does the same as `unbind`, but at once. `unbind` works on another thread, while this thread may be reading.
     this.socket.disconnect(this.endpoint);
     this.endpoint = undefined;
-    this.bindAgain(MOST_REBINDS);
+    this.bindAgain(MAX_REBINDS);
   }
 
   private bindAgain(tries: number): void {
@@ -86,7 +86,7 @@ export interface ConnectionOptions {
   readonly retryMs: number;
   readonly nameOf: (host: string) => Name;
   /** Is told if the host's name has no address. */
-  readonly onLink: OnLink;
+  readonly onConnectionChange: OnConnectionChange;
 }
 
 /**
@@ -113,7 +113,7 @@ export class Connection {
     if (!parts || !isName(parts.host)) return;
     this.search = new AddressSearch(options.nameOf(parts.host), parts.port, {
       onAddress: (endpoint) => this.connectTo(endpoint),
-      onTrouble: (trouble) => socket.closed || options.onLink('down', trouble),
+      onTrouble: (trouble) => socket.closed || options.onConnectionChange('down', trouble),
     });
   }
 
@@ -131,7 +131,7 @@ export class Connection {
     if (type === 'handshake') {
       this.isUp = true;
       this.search?.stop();
-    } else if (LOST.includes(type) || LINK_LOST.includes(type)) {
+    } else if (LOST.includes(type) || CONNECTION_LOST.includes(type)) {
       if (!this.isUp && LOST.includes(type)) this.search?.onHandshakeFailed();
       this.isUp = false;
       this.search?.start();
@@ -207,7 +207,7 @@ function addressError(address: string, cause: unknown): TransportError {
 export type OnEvent = (type: EventType, code?: string) => void;
 
 /** Events after which the connection is gone. `connect:delay` also comes when ZeroMQ was told to disconnect. */
-const LINK_LOST: readonly EventType[] = ['disconnect', 'connect:delay'];
+const CONNECTION_LOST: readonly EventType[] = ['disconnect', 'connect:delay'];
 
 /**
  * Reads events until ZeroMQ has released the socket. That happens after it has sent everything.
@@ -224,20 +224,20 @@ export async function readMonitor(socket: Socket, onEvent: OnEvent): Promise<voi
 }
 
 /**
- * Calls `onLink` when the one connection of a socket opens or closes, and when it is refused. Other failed attempts
+ * Calls `onConnectionChange` when the one connection of a socket opens or closes, and when it is refused. Other failed attempts
  * change nothing.
  */
-export function linkEvents(socket: Socket, onLink: OnLink): OnEvent {
-  let known: LinkState = 'down';
+export function connectionEvents(socket: Socket, onConnectionChange: OnConnectionChange): OnEvent {
+  let known: ConnectionState = 'down';
   return (type, code) => {
     if (socket.closed) return;
     const refused = refusalOf(type, code, socket);
     // A connection that was accepted before cannot be refused. Its data was damaged on the way.
-    if (refused && known === 'down') return onLink('down', refused);
-    const state = type === 'handshake' ? 'up' : refused || LINK_LOST.includes(type) ? 'down' : known;
+    if (refused && known === 'down') return onConnectionChange('down', refused);
+    const state = type === 'handshake' ? 'up' : refused || CONNECTION_LOST.includes(type) ? 'down' : known;
     if (state === known) return;
     known = state;
-    onLink(state);
+    onConnectionChange(state);
   };
 }
 

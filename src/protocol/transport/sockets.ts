@@ -195,12 +195,12 @@ export class ZeroMqRequester implements Requester {
   constructor(
     private readonly socket: RequestSocket,
     private readonly guard: SizeGuard,
-    private readonly most: number,
+    private readonly max: number,
   ) {}
 
   ask(question: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
     if (this.socket.closed || !this.guard.maySend([question])) return Promise.resolve(undefined);
-    if (this.waiting.length >= this.most) {
+    if (this.waiting.length >= this.max) {
       this.guard.drop([question], 'sent', 'backlog');
       return Promise.resolve(undefined);
     }

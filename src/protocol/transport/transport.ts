@@ -12,10 +12,10 @@ export type Frames = readonly Uint8Array[];
 export type PeerKey = string;
 
 /** Whether a socket's connection is open, as ZeroMQ reports it. This is a hint, not a proof. */
-export type LinkState = 'up' | 'down';
+export type ConnectionState = 'up' | 'down';
 
 /** @param refused why the connection was refused or cannot be tried, if that is known */
-export type OnLink = (state: LinkState, refused?: RefusalReason) => void;
+export type OnConnectionChange = (state: ConnectionState, refused?: RefusalReason) => void;
 
 /**
  * How a connection notices that the other end is gone: by ZMTP heartbeats, which is the default, or by TCP alone. The latter is for an owner
@@ -76,7 +76,7 @@ export interface RouterHandlers {
 export interface Transport {
   /** @throws TransportError if the address is in use or not allowed */
   bindPublisher(address: string): Promise<Publisher>;
-  connectSubscriber(address: string, onMessage: (payload: Uint8Array) => void, onLink: OnLink): Closable;
+  connectSubscriber(address: string, onMessage: (payload: Uint8Array) => void, onConnectionChange: OnConnectionChange): Closable;
   /** `answer` must be called exactly once for each question. Only then the next question is read. */
   bindReplier(
     address: string,
@@ -92,7 +92,7 @@ export interface Transport {
   connectDealer(
     address: string,
     onMessage: (frames: Frames) => void | Promise<void>,
-    onLink: OnLink,
+    onConnectionChange: OnConnectionChange,
     liveness?: Liveness,
   ): Dealer;
   /** The public key, in Z85, that the process at this address must have; '' without encryption. */

@@ -6,7 +6,7 @@ import {
   Binding,
   Connection,
   disconnectEvents,
-  linkEvents,
+  connectionEvents,
   type OnEvent,
   readMonitor,
   refusalEvents,
@@ -27,7 +27,7 @@ import {
   ZeroMqRouter,
   ZeroMqSubscriber,
 } from './sockets';
-import type { Closable, Intake, Liveness, OnLink, RouterHandlers, Transport } from './transport';
+import type { Closable, Intake, Liveness, OnConnectionChange, RouterHandlers, Transport } from './transport';
 
 /** The most connections that wait to be accepted. When a balancer restarts, all clients connect at once. */
 const BACKLOG = 4096;
@@ -62,7 +62,7 @@ export function createZeroMqTransport(options: ZeroMqOptions): Transport {
 /** An open socket, and what is needed to close it. */
 interface Open {
   readonly socket: Socket & { linger: number };
-  readonly link: Closable & { flushed?(timeoutMs: number): Promise<void> };
+  readonly wrapper: Closable & { flushed?(timeoutMs: number): Promise<void> };
   /** Resolves when ZeroMQ has released the socket, after sending everything. */
   readonly ended: Promise<void>;
   /** Undefined for a bound socket. */
@@ -122,11 +122,11 @@ class ZeroMqTransport implements Transport {
     return publisher;
   }
 
-  connectSubscriber(address: string, onMessage: (payload: Uint8Array) => void, onLink: OnLink): ZeroMqSubscriber {
+  connectSubscriber(address: string, onMessage: (payload: Uint8Array) => void, onConnectionChange: OnConnectionChange): ZeroMqSubscriber {
     const socket = new Subscriber({ ...this.connectingToServer(), ...this.receiving });
     socket.subscribe();
-    const link = new ZeroMqSubscriber(socket, this.guard(address));
-    const subscriber = this.connected(address, socket, link, onLink);
+    const wrapper = new ZeroMqSubscriber(socket, this.guard(address));
+    const subscriber = this.connected(address, socket, wrapper, onConnectionChange);
     void subscriber.receiveAll(onMessage);
     return subscriber;
   }
@@ -161,11 +161,11 @@ class ZeroMqTransport implements Transport {
       mandatory: true,
       handover: false,
     });
-    const link = new ZeroMqRouter(socket, this.guard(address), handlers);
+    const wrapper = new ZeroMqRouter(socket, this.guard(address), handlers);
     const router = this.opened(
       address,
       socket,
-      link,
+      wrapper,
       disconnectEvents(socket, () => handlers.onDisconnect()),
     );
     await this.bound(address, socket);
@@ -173,14 +173,14 @@ class ZeroMqTransport implements Transport {
     return router;
   }
 
-  connectDealer(address: string, onMessage: OnFrames, onLink: OnLink, liveness?: Liveness): ZeroMqDealer {
+  connectDealer(address: string, onMessage: OnFrames, onConnectionChange: OnConnectionChange, liveness?: Liveness): ZeroMqDealer {
     const byTcp = liveness === 'tcp' && {
       ...this.keepalive(),
       tcpMaxRetransmitTimeout: this.options.limits.zmtpTimeoutMs,
     };
     const socket = new Dealer({ ...this.all, ...this.connecting, ...this.sending, ...this.receiving, ...byTcp });
-    const link = new ZeroMqDealer(socket, this.guard(address), this.options.limits);
-    const dealer = this.connected(address, socket, link, onLink);
+    const wrapper = new ZeroMqDealer(socket, this.guard(address), this.options.limits);
+    const dealer = this.connected(address, socket, wrapper, onConnectionChange);
     void dealer.receiveAll(onMessage);
     return dealer;
   }
@@ -197,22 +197,22 @@ class ZeroMqTransport implements Transport {
   }
 
   /** Sends first what waits in the socket's outbox, then what ZeroMQ has queued for it. */
-  private async closeOne({ socket, link, ended }: Open, deadlineMs: number): Promise<void> {
+  private async closeOne({ socket, wrapper, ended }: Open, deadlineMs: number): Promise<void> {
     const leftMs = () => Math.max(0, Math.ceil(deadlineMs - performance.now()));
-    await link.flushed?.(leftMs());
+    await wrapper.flushed?.(leftMs());
     if (!socket.closed) socket.linger = leftMs();
-    link.close();
+    wrapper.close();
     await settledWithin(leftMs() + RELEASE_MS, ended);
   }
 
   /** Call this before binding or connecting, so that the monitor misses no event. */
-  private opened<Link extends Open['link']>(
+  private opened<Wrapper extends Open['wrapper']>(
     address: string,
     socket: Open['socket'],
-    link: Link,
+    wrapper: Wrapper,
     onEvent: OnEvent = () => {},
     connection?: Connection,
-  ): Link {
+  ): Wrapper {
     const onRefusal = refusalEvents(socket, address, connection === undefined, this.options.onRefusal ?? (() => {}));
     const ended = readMonitor(socket, (type, code) => {
       onEvent(type, code);
@@ -222,28 +222,28 @@ class ZeroMqTransport implements Transport {
       this.open.delete(open);
       connection?.close();
     });
-    const open = { socket, link, ended, connection };
+    const open = { socket, wrapper, ended, connection };
     this.open.add(open);
-    return link;
+    return wrapper;
   }
 
   /** @throws TransportError */
-  private connected<Link extends Open['link']>(
+  private connected<Wrapper extends Open['wrapper']>(
     address: string,
     socket: Subscriber | Request | Dealer,
-    link: Link,
-    onLink: OnLink = () => {},
-  ): Link {
+    wrapper: Wrapper,
+    onConnectionChange: OnConnectionChange = () => {},
+  ): Wrapper {
     const { limits, security } = this.options;
     const connection = new Connection(socket, address, {
       security,
       retryMs: REFUSED_PAUSES * limits.reconnectMaxMs,
       nameOf: (host) => this.nameOf(host),
-      onLink,
+      onConnectionChange,
     });
-    this.opened(address, socket, link, linkEvents(socket, onLink), connection);
+    this.opened(address, socket, wrapper, connectionEvents(socket, onConnectionChange), connection);
     connection.connect();
-    return link;
+    return wrapper;
   }
 
   private nameOf(host: string): Name {

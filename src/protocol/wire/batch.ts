@@ -39,12 +39,12 @@ export function decodeGroup(bytes: Uint8Array): Group | Bad {
 }
 
 /** @param commands encoded entries */
-export function encodeBatch({ time, steady }: LogTime, commands: readonly Uint8Array[]): Buffer {
-  invariant(isCount(time) && isCount(steady), `a batch of the time ${time}, steady ${steady}`);
+export function encodeBatch({ time, monotonicTime }: LogTime, commands: readonly Uint8Array[]): Buffer {
+  invariant(isCount(time) && isCount(monotonicTime), `a batch of the time ${time}, monotonic ${monotonicTime}`);
   const size = commands.reduce((sum, { length }) => sum + LENGTH_BYTES + length, TIMES_BYTES);
   const bytes = Buffer.allocUnsafe(size);
   bytes.writeDoubleBE(time);
-  bytes.writeDoubleBE(steady, TIMES_BYTES / 2);
+  bytes.writeDoubleBE(monotonicTime, TIMES_BYTES / 2);
   let at = TIMES_BYTES;
   for (const command of commands) {
     writeU32(bytes, at, command.length);
@@ -71,8 +71,8 @@ export function changeIn(value: Uint8Array, generation: number): MemberChange | 
 export function decodeBatch(bytes: Uint8Array, isWanted?: (start: number) => boolean): DecodedBatch | Bad {
   if (bytes.length < TIMES_BYTES) return { bad: 'truncated' };
   const times = new DataView(bytes.buffer, bytes.byteOffset, TIMES_BYTES);
-  const [time, steady] = [times.getFloat64(0), times.getFloat64(TIMES_BYTES / 2)];
-  if (!isCount(time) || !isCount(steady)) return { bad: 'time is not a whole number of milliseconds' };
+  const [time, monotonicTime] = [times.getFloat64(0), times.getFloat64(TIMES_BYTES / 2)];
+  if (!isCount(time) || !isCount(monotonicTime)) return { bad: 'time is not a whole number of milliseconds' };
   const entries: Entry[] = [];
   const sizes: number[] = [];
   let passedOver = 0;
@@ -90,5 +90,5 @@ export function decodeBatch(bytes: Uint8Array, isWanted?: (start: number) => boo
       sizes.push(end - start);
     }
   }
-  return { time, steady, entries, sizes, passedOver };
+  return { time, monotonicTime, entries, sizes, passedOver };
 }

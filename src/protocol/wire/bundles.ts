@@ -19,7 +19,7 @@ export interface Parcel {
 
 export interface Bundle {
   /** The gateway counts up each time that it begins again. */
-  readonly link: number;
+  readonly connectionId: number;
   /** Each side counts its bundles from 1, modulo 2³². One that is out of turn ends the link. */
   readonly number: number;
   readonly parcels: readonly Parcel[];
@@ -42,12 +42,12 @@ export function bytesOf({ routes, payload }: Parcel): number {
 }
 
 /** Groups parcels, in their order, into bodies of at most so many bytes. A larger parcel is a group of its own. */
-export function inGroups(parcels: readonly Parcel[], mostBytes: number): readonly (readonly Parcel[])[] {
+export function inGroups(parcels: readonly Parcel[], maxBytes: number): readonly (readonly Parcel[])[] {
   let [group, bytes]: [Parcel[], number] = [[], 0];
   const groups = [group];
   for (const parcel of parcels) {
     const more = bytesOf(parcel);
-    if (bytes > 0 && bytes + more > mostBytes) {
+    if (bytes > 0 && bytes + more > maxBytes) {
       [group, bytes] = [[], 0];
       groups.push(group);
     }
@@ -57,10 +57,10 @@ export function inGroups(parcels: readonly Parcel[], mostBytes: number): readonl
   return groups;
 }
 
-export function encodeBundle({ link, number, parcels }: Bundle): readonly [Uint8Array, Uint8Array] {
+export function encodeBundle({ connectionId, number, parcels }: Bundle): readonly [Uint8Array, Uint8Array] {
   const header = new Uint8Array(HEADER_BYTES);
   header[0] = KIND;
-  writeU32(header, 1, link);
+  writeU32(header, 1, connectionId);
   writeU32(header, 5, number);
   const body = Buffer.allocUnsafe(parcels.reduce((bytes, parcel) => bytes + bytesOf(parcel), 0));
   let at = 0;
@@ -96,7 +96,7 @@ export function decodeBundle(frames: readonly Uint8Array[]): Bundle | undefined 
     parcels.push({ routes, payload: body.subarray(at, at + length) });
     at += length;
   }
-  return { link: readU32(header, 1), number: readU32(header, 5), parcels };
+  return { connectionId: readU32(header, 1), number: readU32(header, 5), parcels };
 }
 
 /** A routing frame and its payload. */
@@ -107,7 +107,7 @@ export function bundled(messages: readonly Message[]): readonly Message[] {
   if (messages.length < 2) return messages;
   const all = messages.map(([route, payload]) => ({ routes: [{ channel: 0, route }], payload }));
   return inGroups(all, BUNDLED_BYTES).flatMap((parcels) =>
-    parcels.length > 1 ? [encodeBundle({ link: 0, number: 0, parcels })] : messagesOf(parcels),
+    parcels.length > 1 ? [encodeBundle({ connectionId: 0, number: 0, parcels })] : messagesOf(parcels),
   );
 }
 

@@ -18,9 +18,10 @@
 import { FileId } from '../../chat/attachments';
 import { Visit } from '../../chat/commands';
 import { Name, SessionId } from '../../chat/ids';
-import { BirthId } from '../../chat/log-id';
+import { LogId } from '../../chat/log-id';
 import { Answer, QueryKind } from '../../chat/queries';
 import { QUERY_FIELDS } from '../../chat/search-query';
+import { sessionCodeFromWire, sessionCodeToWire } from '../../lib/legacy-names';
 import {
   bytes,
   bytesOf,
@@ -92,7 +93,7 @@ export const ClientRequest = union(
     epoch: Name,
     settled: count,
     /** The birth id of the log in which `position` was seen; '' if the client has seen none. */
-    birth: BirthId,
+    logId: LogId,
     resume: flag,
     visit: optional(Visit),
   }),
@@ -114,7 +115,7 @@ export const ClientRequest = union(
   /** The person writes in a room, or has stopped. It has no answer, may get lost, and is stored nowhere. */
   typed('typing', { room: Name, on: flag }),
   /** A piece of an upload of this person, by its index from 1. With the index 0 it only asks how far the upload is. */
-  typed('piece', { id: count, file: FileId, index: count, bytes }),
+  typed('chunk', { id: count, file: FileId, index: count, bytes }),
   /** At most `length` bytes of a file, or of its preview. It needs no session: the id of the file is the right to it. */
   typed('content', { id: count, file: FileId, isPreview: flag, offset: count, length: count }),
   /** The person has touched this device, or has put it away. It has no answer. While they are active, their pushes wait. */
@@ -205,7 +206,7 @@ export const ServerMessage = union(
     nick: text,
     /** The last position applied when the session was opened. */
     position: count,
-    birth: BirthId,
+    logId: LogId,
     /** The log's time, milliseconds since the epoch. */
     time: count,
     /** The sequence of the session's last command in the log. */
@@ -223,7 +224,7 @@ export const ServerMessage = union(
      * has ended.
      */
     nick: text,
-    code: text,
+    code: converted(text, sessionCodeFromWire, sessionCodeToWire),
     message: text,
   }),
   typed('acks', { runs: listOf(AckRun) }),
@@ -280,7 +281,7 @@ export const ServerMessage = union(
   /** Somebody else writes in one of the person's rooms, or has stopped. `person`: their number. */
   typed('typing', { room: text, nick: text, person: count, on: flag }),
   /** The answer to `piece`: how many pieces the log has, and how the file has to be cut. */
-  typed('stored', { id: count, pieces: count, pieceBytes: countFrom(1), previewBytes: count }),
+  typed('stored', { id: count, chunks: count, chunkBytes: countFrom(1), previewBytes: count }),
   /** The answer to `content`, maybe with fewer bytes. `media` and `size` are the type and the length of all of it. */
   typed('content', { id: count, media: text, size: count, bytes }),
   PushesAnswer,

@@ -44,8 +44,8 @@ export function isSpoken(version: number, newest = PROTOCOL_VERSION): boolean {
   return version >= OLDEST_VERSION && version <= newest;
 }
 
-const Attachment = countTo(2 ** 32 - 1);
-export type Attachment = number;
+const Assignment = countTo(2 ** 32 - 1);
+export type Assignment = number;
 
 /** A number that cannot be guessed. A client that sends it back has read the message that contained it. */
 const Token = count;
@@ -61,7 +61,7 @@ const version = countTo(255);
  * 2³². A gap tells the client that payloads were lost, and it reads what it missed.
  */
 export interface Addressee {
-  readonly attachment: Attachment;
+  readonly assignment: Assignment;
   readonly number: number;
 }
 
@@ -71,8 +71,8 @@ export const FromClient = union(
   /** I want a server. `previous`: the server that served me last; 0 for none. `cluster`: its name, or '' for any cluster. */
   typed('hello', { version, cluster: ClusterName, previous: ServerId }),
   /** I am here. `token`: the last one that I was told, 0 for none. It shows that I have read all that came before it. */
-  typed('ping', { attachment: Attachment, token: Token }),
-  typed('bye', { attachment: Attachment }),
+  typed('ping', { assignment: Assignment, token: Token }),
+  typed('bye', { assignment: Assignment }),
   /** Asks how the balancer is; needs no hello. */
   typed('info-request', {}),
 );
@@ -81,10 +81,10 @@ export const FromClient = union(
 export type ClientFrame =
   | Of<typeof FromClient>
   /** The payload is for the server of this attachment. */
-  | { readonly type: 'data'; readonly attachment: Attachment };
+  | { readonly type: 'data'; readonly assignment: Assignment };
 
 /** Why a client got this attachment. */
-const AttachReason = oneOf([
+const AssignReason = oneOf([
   'new',
   /** Any reason that is not in this list. */
   'moved',
@@ -99,7 +99,7 @@ const AttachReason = oneOf([
   /** Its server had another history than the others. */
   'differed',
 ]);
-export type AttachReason = Of<typeof AttachReason>;
+export type AssignReason = Of<typeof AssignReason>;
 
 /** Why a client has no server. */
 const WaitReason = oneOf(['starting', 'no-server', 'no-majority']);
@@ -117,10 +117,10 @@ export type BalancerInfo = Of<typeof BalancerInfo>;
 
 export const ToClient = union(
   /** You are served by this server now: open your session there. */
-  typed('attached', {
-    attachment: Attachment,
+  typed('assigned', {
+    assignment: Assignment,
     server: ServerId,
-    reason: AttachReason,
+    reason: AssignReason,
     /** How many milliseconds the previous server had not been serving when the balancer noticed; 0 if not known. */
     unservedMs: count,
     cluster: ClusterName,
@@ -166,7 +166,7 @@ export const FromServer = union(
     clients: count,
   }),
   /** The server has ended this attachment. The client has to say hello again. */
-  typed('detach', { attachment: Attachment }),
+  typed('unassign', { assignment: Assignment }),
   /** Move my clients: this server is stopped, or its history differs from that of a majority. */
   typed('leaving', { differs: flag }),
 );
@@ -196,13 +196,13 @@ export const ToServer = union(
    * are void.
    */
   typed('beat', { instance: Instance, connected: count, needed: count }),
-  typed('attach', { attachment: Attachment }),
-  typed('gone', { attachment: Attachment }),
+  typed('assign', { assignment: Assignment }),
+  typed('gone', { assignment: Assignment }),
   typed('refused', { reason: RefuseReason }),
 );
 
 /** From the balancer to a server. */
-export type ToServerFrame = Of<typeof ToServer> | { readonly type: 'data'; readonly attachment: Attachment };
+export type ToServerFrame = Of<typeof ToServer> | { readonly type: 'data'; readonly assignment: Assignment };
 
 // ---- Bytes --------------------------------------------------------------------------------------------------------
 //
@@ -220,23 +220,23 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export function encodeClient(frame: ClientFrame): Uint8Array {
-  return frame.type === 'data' ? laid(KINDS.client, frame.attachment) : written(KINDS.client, FromClient, frame);
+  return frame.type === 'data' ? laid(KINDS.client, frame.assignment) : written(KINDS.client, FromClient, frame);
 }
 
 export function decodeClient(bytes: Uint8Array): ClientFrame | undefined {
   if (bytes[0] !== KINDS.client + DATA) return read(KINDS.client, FromClient, bytes);
-  return bytes.length === 5 ? { type: 'data', attachment: readU32(bytes, 1) } : undefined;
+  return bytes.length === 5 ? { type: 'data', assignment: readU32(bytes, 1) } : undefined;
 }
 
 export function encodeToClient(frame: ToClientFrame): Uint8Array {
-  if (frame.type === 'data') return laid(KINDS.toClient, frame.attachment, frame.number);
+  if (frame.type === 'data') return laid(KINDS.toClient, frame.assignment, frame.number);
   return written(KINDS.toClient, ToClient, frame);
 }
 
 export function decodeToClient(bytes: Uint8Array): ToClientFrame | undefined {
   if (bytes[0] !== KINDS.toClient + DATA) return read(KINDS.toClient, ToClient, bytes);
   if (bytes.length !== 9) return undefined;
-  return { type: 'data', attachment: readU32(bytes, 1), number: readU32(bytes, 5) };
+  return { type: 'data', assignment: readU32(bytes, 1), number: readU32(bytes, 5) };
 }
 
 export function encodeServer(frame: ServerFrame): Uint8Array {
@@ -247,8 +247,8 @@ export function encodeServer(frame: ServerFrame): Uint8Array {
   const bytes = new Uint8Array(1 + 8 * to.length);
   bytes[0] = KINDS.server + DATA;
   let at = 1;
-  for (const { attachment, number } of to) {
-    writeU32(bytes, at, attachment);
+  for (const { assignment, number } of to) {
+    writeU32(bytes, at, assignment);
     writeU32(bytes, at + 4, number);
     at += 8;
   }
@@ -261,18 +261,18 @@ export function decodeServer(bytes: Uint8Array): ServerFrame | undefined {
   if (!Number.isInteger(readers) || readers > MAX_FAN_OUT) return undefined;
   const to = new Array<Addressee>(readers);
   for (let index = 0; index < readers; index += 1) {
-    to[index] = { attachment: readU32(bytes, 1 + 8 * index), number: readU32(bytes, 5 + 8 * index) };
+    to[index] = { assignment: readU32(bytes, 1 + 8 * index), number: readU32(bytes, 5 + 8 * index) };
   }
   return { type: 'data', to };
 }
 
 export function encodeToServer(frame: ToServerFrame): Uint8Array {
-  return frame.type === 'data' ? laid(KINDS.toServer, frame.attachment) : written(KINDS.toServer, ToServer, frame);
+  return frame.type === 'data' ? laid(KINDS.toServer, frame.assignment) : written(KINDS.toServer, ToServer, frame);
 }
 
 export function decodeToServer(bytes: Uint8Array): ToServerFrame | undefined {
   if (bytes[0] !== KINDS.toServer + DATA) return read(KINDS.toServer, ToServer, bytes);
-  return bytes.length === 5 ? { type: 'data', attachment: readU32(bytes, 1) } : undefined;
+  return bytes.length === 5 ? { type: 'data', assignment: readU32(bytes, 1) } : undefined;
 }
 
 function laid(kind: number, ...numbers: readonly number[]): Uint8Array {

@@ -6,7 +6,7 @@
 import { MemberChange, Ticket } from '../../chat/cluster';
 import { Tip } from '../../chat/epochs';
 import { Rescue } from '../../chat/features/people';
-import { BirthId } from '../../chat/log-id';
+import { LogId } from '../../chat/log-id';
 import {
   bytes,
   converted,
@@ -51,7 +51,7 @@ export const ServerStatus = record({
   applied: count,
   clients: count,
   uptimeMs: count,
-  birth: BirthId,
+  logId: LogId,
   /** The last position applied and a digest of the chat state there: equal on all servers at equal rounds. */
   position: count,
   digest: text,
@@ -148,13 +148,13 @@ const MemberReport = record({
   /** The newest version that it speaks, and the one that its log has switched on. */
   speaks: count,
   version: count,
-  birth: BirthId,
+  logId: LogId,
   generation: count,
   members: Ids,
   /** All that have ever been members. */
   used: listOf(ServerId),
   /** The servers whose broadcasts it gets. */
-  linked: Ids,
+  connected: Ids,
   committed: count,
   /** How much of a peer's history it has received, 0 to 1000; undefined: it is not fetching one. */
   restored: optional(countTo(1000)),
@@ -200,28 +200,28 @@ const LatestSnapshot = typed('LatestSnapshot', {
 });
 export type LatestSnapshot = Of<typeof LatestSnapshot>;
 
-const piece = { name: FileName, offset: count };
+const chunk = { name: FileName, offset: count };
 
 /** Asks for a piece of a file, from `offset` on. */
-const FetchPiece = typed('FetchPiece', piece);
-export type FetchPiece = Of<typeof FetchPiece>;
+const FetchChunk = typed('FetchChunk', chunk);
+export type FetchChunk = Of<typeof FetchChunk>;
 
-const FilePiece = typed('FilePiece', {
-  ...piece,
+const FileChunk = typed('FileChunk', {
+  ...chunk,
   /** Empty if the sender does not have the file, or cannot read it yet: then `waitMs` says when to ask again. */
   bytes,
   /** How long to wait before the next question. */
   waitMs: wait,
 });
-export type FilePiece = Of<typeof FilePiece>;
+export type FileChunk = Of<typeof FileChunk>;
 
-export type RestoreMessage = Of<typeof FindSnapshot> | LatestSnapshot | FetchPiece | FilePiece;
+export type RestoreMessage = Of<typeof FindSnapshot> | LatestSnapshot | FetchChunk | FileChunk;
 
 // ---- Between servers that do not have the same log ----------------------------------------------------------------
 
 /** The sender has no log yet. `disk` is the name of its folder if that was restored, else '' (server/peers/founding.ts). */
-const Unborn = typed('Unborn', { disk: textLike(/^([0-9a-f]{16})?$/, 'the name of a folder') });
-export type Unborn = Of<typeof Unborn>;
+const NoLogId = typed('NoLogId', { disk: textLike(/^([0-9a-f]{16})?$/, 'the name of a folder') });
+export type NoLogId = Of<typeof NoLogId>;
 
 /** The answer to any question of a server that is not known to have the same log (server/peers/peer-logs.ts). */
 const Declined = typed('Declined', { isForked: flag });
@@ -235,7 +235,7 @@ const Typing = typed('Typing', { people: listOf(record({ person: text, room: tex
 export type Typing = Of<typeof Typing>;
 
 /** What servers say to each other. */
-export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | Unborn | Declined | Typing;
+export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | NoLogId | Declined | Typing;
 
 // ---- The payload --------------------------------------------------------------------------------------------------
 
@@ -246,8 +246,8 @@ export const PeerMessage = union(
   StatusReply,
   FindSnapshot,
   LatestSnapshot,
-  FetchPiece,
-  FilePiece,
+  FetchChunk,
+  FileChunk,
   StateDigest,
   TrafficRequest,
   TrafficReply,
@@ -255,7 +255,7 @@ export const PeerMessage = union(
   CheckupReply,
   MembersRequest,
   MembersReply,
-  Unborn,
+  NoLogId,
   Declined,
   RescueRequest,
   RescueReply,
@@ -264,7 +264,7 @@ export const PeerMessage = union(
 
 export const PeerEnvelope = record({
   /** The birth id of the sender's log; '' if it has none yet. */
-  birth: BirthId,
+  logId: LogId,
   /** The id of the sender; 0 if the sender is not a server. */
   from: ServerId,
   /** On REQ/REP: the number of the question, which its answer repeats. On PUB/SUB: the newest version that the sender speaks. */

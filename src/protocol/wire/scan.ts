@@ -52,11 +52,11 @@ function kindOf(first: number): number {
 const OPEN = new Uint32Array(MAX_DEPTH);
 
 /**
- * @param mostValues limit on the number of values, counting arrays and everything in them
+ * @param maxValues limit on the number of values, counting arrays and everything in them
  * @param bomTexts is filled here: if text number n starts with a byte order mark (U+FEFF), entry n gets its bytes
  * @returns '' if the bytes are one well-formed value of the allowed kinds, otherwise why not
  */
-export function scan(bytes: Uint8Array, mostValues: number, bomTexts: Uint8Array[] = []): string {
+export function scan(bytes: Uint8Array, maxValues: number, bomTexts: Uint8Array[] = []): string {
   const end = bytes.length;
   let at = 0;
   let depth = 0;
@@ -86,7 +86,7 @@ export function scan(bytes: Uint8Array, mostValues: number, bomTexts: Uint8Array
     if (length > end - at) return 'a length beyond the end';
     if (kind === ARRAY) {
       values += length;
-      if (values > mostValues) return `more than ${mostValues} values`;
+      if (values > maxValues) return `more than ${maxValues} values`;
       if (depth === MAX_DEPTH) return `nested deeper than ${MAX_DEPTH}`;
       OPEN[depth] = left;
       depth += 1;

@@ -1,27 +1,27 @@
 /** The clients that balancers attached to this server, by attachment, session and person. */
 import type { PersonKey, SessionId } from '../../chat/ids';
 import type { TokenBucket } from '../../lib/rate';
-import type { Addressee, Attachment } from '../../protocol/wire/frames';
+import type { Addressee, Assignment } from '../../protocol/wire/frames';
 
 /** Each balancer numbers its attachments by itself, below this number. */
 const PER_BALANCER = 2 ** 32;
 
 /** Within a server, the number of an attachment also says whose it is. @param balancer its place in the list, from 0 */
-export function attachmentOf(balancer: number, onWire: Attachment): Attachment {
+export function assignmentOf(balancer: number, onWire: Assignment): Assignment {
   return balancer * PER_BALANCER + onWire;
 }
 
-export function balancerOf(attachment: Attachment): number {
-  return Math.floor(attachment / PER_BALANCER);
+export function balancerOf(assignment: Assignment): number {
+  return Math.floor(assignment / PER_BALANCER);
 }
 
 /** The number by which its balancer knows an attachment. */
-export function onWire(attachment: Attachment): Attachment {
-  return attachment % PER_BALANCER;
+export function onWire(assignment: Assignment): Assignment {
+  return assignment % PER_BALANCER;
 }
 
-export interface AttachedClient {
-  readonly attachment: Attachment;
+export interface AssignedClient {
+  readonly assignment: Assignment;
   /** What the client has to sign to open a session; undefined until it asks. */
   nonce: Uint8Array | undefined;
   /** Limits how often it may try to open a session. */
@@ -45,24 +45,24 @@ export interface AttachedClient {
 }
 
 /** The address of the client's next message. Call this once for each message, because it counts them. */
-export function address(client: AttachedClient): Addressee {
+export function address(client: AssignedClient): Addressee {
   client.sent = (client.sent + 1) >>> 0;
-  return { attachment: client.attachment, number: client.sent };
+  return { assignment: client.assignment, number: client.sent };
 }
 
-export class AttachedClients {
-  private readonly byAttachment = new Map<Attachment, AttachedClient>();
-  private readonly bySession = new Map<SessionId, AttachedClient>();
-  private readonly byPerson = new Map<PersonKey, Set<AttachedClient>>();
+export class AssignedClients {
+  private readonly byAssignment = new Map<Assignment, AssignedClient>();
+  private readonly bySession = new Map<SessionId, AssignedClient>();
+  private readonly byPerson = new Map<PersonKey, Set<AssignedClient>>();
 
   get size(): number {
-    return this.byAttachment.size;
+    return this.byAssignment.size;
   }
 
-  attach(attachment: Attachment): void {
-    if (this.byAttachment.has(attachment)) return;
-    this.byAttachment.set(attachment, {
-      attachment,
+  assign(assignment: Assignment): void {
+    if (this.byAssignment.has(assignment)) return;
+    this.byAssignment.set(assignment, {
+      assignment,
       nonce: undefined,
       opens: undefined,
       session: '',
@@ -76,21 +76,21 @@ export class AttachedClients {
     });
   }
 
-  get(attachment: Attachment): AttachedClient | undefined {
-    return this.byAttachment.get(attachment);
+  get(assignment: Assignment): AssignedClient | undefined {
+    return this.byAssignment.get(assignment);
   }
 
-  ofSession(session: SessionId): AttachedClient | undefined {
+  ofSession(session: SessionId): AssignedClient | undefined {
     return this.bySession.get(session);
   }
 
   /** The clients of a person whose session is open here. */
-  ofPerson(person: PersonKey): Iterable<AttachedClient> {
+  ofPerson(person: PersonKey): Iterable<AssignedClient> {
     return this.byPerson.get(person) ?? [];
   }
 
   /** The client's session is open, and belongs to this person. */
-  open(client: AttachedClient, person: PersonKey): void {
+  open(client: AssignedClient, person: PersonKey): void {
     if (client.person === person) return;
     this.close(client);
     client.person = person;
@@ -103,7 +103,7 @@ export class AttachedClients {
    * Connects the client with the session that it asks for.
    * @returns the other client that had this session on this server until now, if any
    */
-  bind(client: AttachedClient, session: SessionId): AttachedClient | undefined {
+  bind(client: AssignedClient, session: SessionId): AssignedClient | undefined {
     if (client.session !== '' && this.bySession.get(client.session) === client) this.bySession.delete(client.session);
     const previous = this.bySession.get(session);
     // A repeated or late `open` changes nothing: the client ignores its answer and stays live.
@@ -118,23 +118,23 @@ export class AttachedClients {
   }
 
   /** The session could not be opened, or has ended. The client may ask for another one. */
-  release(client: AttachedClient): void {
+  release(client: AssignedClient): void {
     this.bySession.delete(client.session);
     this.close(client);
     client.session = '';
   }
 
   /** Ends the attachment. */
-  detach(attachment: Attachment): AttachedClient | undefined {
-    const client = this.byAttachment.get(attachment);
+  unassign(assignment: Assignment): AssignedClient | undefined {
+    const client = this.byAssignment.get(assignment);
     if (!client) return undefined;
-    this.byAttachment.delete(attachment);
+    this.byAssignment.delete(assignment);
     this.close(client);
     if (this.bySession.get(client.session) === client) this.bySession.delete(client.session);
     return client;
   }
 
-  private close(client: AttachedClient): void {
+  private close(client: AssignedClient): void {
     const own = this.byPerson.get(client.person);
     own?.delete(client);
     if (own?.size === 0) this.byPerson.delete(client.person);
@@ -143,12 +143,12 @@ export class AttachedClients {
     client.watched = [];
   }
 
-  all(): IterableIterator<AttachedClient> {
-    return this.byAttachment.values();
+  all(): IterableIterator<AssignedClient> {
+    return this.byAssignment.values();
   }
 
-  attachments(): readonly Attachment[] {
-    return [...this.byAttachment.keys()];
+  assignments(): readonly Assignment[] {
+    return [...this.byAssignment.keys()];
   }
 
   /** The sessions that are open here, which means that their `open` is committed. */

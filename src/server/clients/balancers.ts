@@ -3,10 +3,10 @@
  * A balancer is named by its place in the configuration's list, from 0.
  */
 import { EXIT } from '../../lib/exit';
-import { type Attachment, OLDEST_VERSION, REFUSAL_WORDS, type RefuseReason } from '../../protocol/wire/frames';
+import { type Assignment, OLDEST_VERSION, REFUSAL_WORDS, type RefuseReason } from '../../protocol/wire/frames';
 import type { Housekeeping } from '../housekeeping';
 import type { ServerParts } from '../parts';
-import { type AttachedClient, address, balancerOf } from './assigned';
+import { type AssignedClient, address, balancerOf } from './assigned';
 
 /** A balancer answers each beat. After this many without an answer, this server probably does not get its clients' messages either. */
 const UNANSWERED_BEATS = 8;
@@ -24,7 +24,7 @@ interface Balancer {
   told: { readonly serving: boolean; readonly clients: number };
   refuses: boolean;
   /** The attachments that were ended because it is silent; undefined if it is not. */
-  abandoned: readonly Attachment[] | undefined;
+  abandoned: readonly Assignment[] | undefined;
 }
 
 export class Balancers {
@@ -57,8 +57,8 @@ export class Balancers {
   onBeat(at: number, instance: string, nowMs: number): void {
     const balancer = this.get(at);
     if (instance === balancer.instance) {
-      for (const attachment of balancer.abandoned ?? []) {
-        this.parts.send({ type: 'toBalancer', frame: { type: 'detach', attachment } });
+      for (const assignment of balancer.abandoned ?? []) {
+        this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
       }
     } else if (balancer.instance !== '') this.dropClients(at);
     Object.assign(balancer, { instance, heardMs: nowMs, refuses: false, abandoned: undefined });
@@ -109,10 +109,10 @@ export class Balancers {
     }
   }
 
-  private dropClients(at: number): readonly Attachment[] {
-    const attachments = this.clientsOf(at).map(({ attachment }) => attachment);
-    for (const attachment of attachments) this.housekeeping.onGone(attachment);
-    return attachments;
+  private dropClients(at: number): readonly Assignment[] {
+    const assignments = this.clientsOf(at).map(({ assignment }) => assignment);
+    for (const assignment of assignments) this.housekeeping.onGone(assignment);
+    return assignments;
   }
 
   private beat(at: number, nowMs: number): void {
@@ -132,7 +132,7 @@ export class Balancers {
         instance: options.instance,
         leads: view.leader === options.id,
         majority: view.majority,
-        established: chat.birth !== '',
+        established: chat.logId !== '',
         ...balancer.told,
       },
     });
@@ -144,8 +144,8 @@ export class Balancers {
     return this.housekeeping.serving() && unheardMs < UNANSWERED_BEATS * this.parts.options.limits.server.beatMs;
   }
 
-  private clientsOf(at: number): readonly AttachedClient[] {
-    return [...this.parts.clients.all()].filter(({ attachment }) => balancerOf(attachment) === at);
+  private clientsOf(at: number): readonly AssignedClient[] {
+    return [...this.parts.clients.all()].filter(({ assignment }) => balancerOf(assignment) === at);
   }
 
   private get(at: number): Balancer {

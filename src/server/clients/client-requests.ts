@@ -27,7 +27,7 @@ import {
   TOO_MANY_QUESTIONS,
   type WireRun,
 } from '../../protocol/wire/client';
-import type { Attachment } from '../../protocol/wire/frames';
+import type { Assignment } from '../../protocol/wire/frames';
 import type { History } from '../../store/history/history';
 import { firstLine, positionOf, type RoomSpan } from '../../store/history/places';
 import {
@@ -46,7 +46,7 @@ import type { PushRequests } from '../push/push-requests';
 import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
 import { readFound, searchedRooms } from '../search/results';
-import { type AttachedClient, address } from './assigned';
+import { type AssignedClient, address } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { readContent } from './downloads';
 import { LineChecks } from './message-checks';
@@ -57,7 +57,7 @@ import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'piece' | 'pushes'>;
+type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'chunk' | 'pushes'>;
 type Done = (bytes: number) => void;
 
 /** The most bytes that a run of events takes in a message besides its texts, … */
@@ -98,11 +98,11 @@ export class ClientRequests {
     this.checks = new LineChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
   }
 
-  onRequest(attachment: Attachment, request: ClientRequest | { readonly bad: string }): void {
-    const client = this.parts.clients.get(attachment);
+  onRequest(assignment: Assignment, request: ClientRequest | { readonly bad: string }): void {
+    const client = this.parts.clients.get(assignment);
     if (!client) {
       // The balancer thinks that this client is attached here. Ending the attachment makes the client reconnect.
-      this.parts.send({ type: 'toBalancer', frame: { type: 'detach', attachment } });
+      this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
       return;
     }
     if ('bad' in request) {
@@ -144,20 +144,20 @@ export class ClientRequests {
   }
 
   /** A client may ask this without a session, because no session can be opened while there is no majority. */
-  private onClusterAsked(client: AttachedClient, request: RequestOf<'cluster'>): void {
-    const isTaken = this.parts.questions.ask(`attachment ${client.attachment}`, (done) => {
-      if (this.parts.clients.get(client.attachment) === client) this.onCluster(client, request);
+  private onClusterAsked(client: AssignedClient, request: RequestOf<'cluster'>): void {
+    const isTaken = this.parts.questions.ask(`assignment ${client.assignment}`, (done) => {
+      if (this.parts.clients.get(client.assignment) === client) this.onCluster(client, request);
       done(0);
     });
     if (!isTaken) this.tellTooMany(client, request.id);
   }
 
   private onOpened(
-    client: AttachedClient,
+    client: AssignedClient,
     request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
-    if (request.type !== 'read' && request.type !== 'piece' && this.parts.chat.isHook(client.person)) {
+    if (request.type !== 'read' && request.type !== 'chunk' && this.parts.chat.isHook(client.person)) {
       const id = 'id' in request ? request.id : 0;
       return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message: 'a hook reads nothing' });
     }
@@ -170,18 +170,18 @@ export class ClientRequests {
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
     // These may wait for the log or the index, and must not hold up the session's reading.
-    const line = request.type === 'piece' || request.type === 'search' ? `${request.type} ${session}` : session;
+    const line = request.type === 'chunk' || request.type === 'search' ? `${request.type} ${session}` : session;
     const isTaken = this.parts.questions.ask(line, start, payerFor(this.parts.chat, person));
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
   }
 
-  private tellTooMany(client: AttachedClient, id: number): void {
+  private tellTooMany(client: AssignedClient, id: number): void {
     const message = `${this.parts.options.limits.server.questionsOfClient} questions have no answer yet`;
     this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUESTIONS, message });
   }
 
   /** @param done call this exactly once, with the size of the answer in bytes, even if there is no answer */
-  private onQuestion(client: AttachedClient, request: Question, done: Done): void {
+  private onQuestion(client: AssignedClient, request: Question, done: Done): void {
     switch (request.type) {
       case 'read':
         return this.onRead(client, request, done);
@@ -193,8 +193,8 @@ export class ClientRequests {
         return this.onQuery(client, request, done);
       case 'why':
         return this.onWhy(client, request, done);
-      case 'piece':
-        return this.uploads.onPiece(client, request, done);
+      case 'chunk':
+        return this.uploads.onChunk(client, request, done);
       case 'place':
         return this.onPlace(client, request, done);
       case 'pushes':
@@ -204,7 +204,7 @@ export class ClientRequests {
     }
   }
 
-  private onSubmit(client: AttachedClient, request: RequestOf<'submit'>): void {
+  private onSubmit(client: AssignedClient, request: RequestOf<'submit'>): void {
     const group = decodeGroup(request.group);
     if ('bad' in group) {
       this.tell(client, { type: 'error', id: 0, seq: 0, code: 'bad-request', message: group.bad });
@@ -232,7 +232,7 @@ export class ClientRequests {
     this.checks.add(client, group, request.group);
   }
 
-  private onChecked(client: AttachedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {
+  private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {
     if (!this.isOpen(client, id)) return;
     const { chat, pending } = this.parts;
     const count = countOfAll(commands);
@@ -245,7 +245,7 @@ export class ClientRequests {
   }
 
   /** Sends what the person missed, page by page. After the last page the client is live. */
-  private onRead(client: AttachedClient, { after, watched = '' }: RequestOf<'read'>, done: Done): void {
+  private onRead(client: AssignedClient, { after, watched = '' }: RequestOf<'read'>, done: Done): void {
     client.watched =
       watched === '' ? [] : watched.split(',', MAX_WATCHED).map((nick) => fold(nick.slice(0, MAX_NAME_UNITS)));
     const { person } = client;
@@ -269,7 +269,7 @@ export class ClientRequests {
    * @param answer tells it to the client, and returns the approximate size of the answer, bytes
    */
   private read<Result>(
-    client: AttachedClient,
+    client: AssignedClient,
     id: number,
     done: Done,
     reading: () => Work<Result>,
@@ -306,7 +306,7 @@ export class ClientRequests {
   }
 
   /** @returns the approximate size of the answer, bytes */
-  private tellMissed(client: AttachedClient, after: number, missed: Missed): number {
+  private tellMissed(client: AssignedClient, after: number, missed: Missed): number {
     const { chat } = this.parts;
     const events = this.shown(missed.events.filter((event) => chat.keeps(event)).map(runOf));
     const runs = this.fitting(events);
@@ -326,7 +326,7 @@ export class ClientRequests {
     return bytesOf(runs);
   }
 
-  private onHistory(client: AttachedClient, request: RequestOf<'history'>, done: Done): void {
+  private onHistory(client: AssignedClient, request: RequestOf<'history'>, done: Done): void {
     const { id, room } = request;
     const query = this.pageOf(client, request);
     if (!query) return done(0);
@@ -347,7 +347,7 @@ export class ClientRequests {
     });
   }
 
-  private onSearch(client: AttachedClient, request: RequestOf<'search'>, done: Done): void {
+  private onSearch(client: AssignedClient, request: RequestOf<'search'>, done: Done): void {
     const { id, room: name, onlyJoined, ...query } = request;
     const { person, session } = client;
     const problem = refuseQuery(request);
@@ -375,7 +375,7 @@ export class ClientRequests {
   }
 
   private tellFound(
-    client: AttachedClient,
+    client: AssignedClient,
     { id, text, room }: RequestOf<'search'>,
     { places, before, indexed }: NonNullable<IndexResult['found']> & { readonly indexed: number },
     done: Done,
@@ -402,7 +402,7 @@ export class ClientRequests {
    * Somebody with a session gets the file only if they may read its message. A gateway asks without a session, for whoever has the
    * file's link, which only that message contains. All such clients together get as much as one person.
    */
-  private onContent(client: AttachedClient, request: RequestOf<'content'>): void {
+  private onContent(client: AssignedClient, request: RequestOf<'content'>): void {
     const { id, isPreview } = request;
     const { questions, options } = this.parts;
     const error = (code: string, message: string): ServerMessage => ({ type: 'error', id, seq: 0, code, message });
@@ -422,10 +422,10 @@ export class ClientRequests {
     };
     const start = (done: Done) => this.read(client, id, done, reading, answer);
     const payer = payerFor(this.parts.chat, client.person || 'links');
-    if (!questions.ask(`content ${client.attachment}`, start, payer)) this.tellTooMany(client, id);
+    if (!questions.ask(`content ${client.assignment}`, start, payer)) this.tellTooMany(client, id);
   }
 
-  private onPlace(client: AttachedClient, request: RequestOf<'place'>, done: Done): void {
+  private onPlace(client: AssignedClient, request: RequestOf<'place'>, done: Done): void {
     const room = this.readable(client, request.id, request.room);
     if (room === undefined) return done(0);
     // The room may have ended by the time that it is read.
@@ -437,7 +437,7 @@ export class ClientRequests {
     });
   }
 
-  private onPushes(client: AttachedClient, request: RequestOf<'pushes'>, done: Done): void {
+  private onPushes(client: AssignedClient, request: RequestOf<'pushes'>, done: Done): void {
     const { id } = request;
     this.pushes.onAsked(client);
     const reading = () => this.pushes.read(client, request);
@@ -450,7 +450,7 @@ export class ClientRequests {
 
   /** Which lines a client asks for. If it may not read them, tells it so and returns undefined. */
   private pageOf(
-    client: AttachedClient,
+    client: AssignedClient,
     { id, room: name, before, limit }: RequestOf<'history'>,
   ): PageQuery | undefined {
     const { chat, options } = this.parts;
@@ -469,7 +469,7 @@ export class ClientRequests {
    * The key of the room that a client means by this name. If it may not read the room, tells it so and returns undefined. Reading
    * takes a while, and may find lines that were said after the reader left. So ask again before lines are sent.
    */
-  private readable(client: AttachedClient, id: number, name: string): string | undefined {
+  private readable(client: AssignedClient, id: number, name: string): string | undefined {
     const { chat } = this.parts;
     const room = chat.resolveRoom(client.person, name);
     if (room !== undefined && mayRead(chat, client.person, room)) return room;
@@ -494,12 +494,12 @@ export class ClientRequests {
   }
 
   /** Reading took a while. Checks that the client is still attached, and with the same session. */
-  private isOpen(client: AttachedClient, session: SessionId): boolean {
-    const isHere = this.parts.clients.get(client.attachment) === client;
+  private isOpen(client: AssignedClient, session: SessionId): boolean {
+    const isHere = this.parts.clients.get(client.assignment) === client;
     return isHere && client.session === session && !client.opening;
   }
 
-  private onQuery(client: AttachedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
+  private onQuery(client: AssignedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
     const { chat: state, options } = this.parts;
     const device = state.sessions.get(client.session)?.device ?? '';
     const asking = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
@@ -511,7 +511,7 @@ export class ClientRequests {
   }
 
   /** Reads the event first, because only the event says which round it is from, and whether it is of this room. */
-  private onWhy(client: AttachedClient, request: RequestOf<'why'>, done: Done): void {
+  private onWhy(client: AssignedClient, request: RequestOf<'why'>, done: Done): void {
     const { id } = request;
     const room = this.readable(client, id, request.room);
     if (room === undefined) return done(0);
@@ -524,7 +524,7 @@ export class ClientRequests {
     });
   }
 
-  private onCluster(client: AttachedClient, { id }: RequestOf<'cluster'>): void {
+  private onCluster(client: AssignedClient, { id }: RequestOf<'cluster'>): void {
     const { options, view } = this.parts;
     const { role, ballot } = view();
     const servers = serverSummaries(this.parts);
@@ -532,7 +532,7 @@ export class ClientRequests {
     this.tell(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
   }
 
-  private tellNotOpen(client: AttachedClient, request: ClientRequest): void {
+  private tellNotOpen(client: AssignedClient, request: ClientRequest): void {
     if (this.openings.isOpening(client)) return; // It sent more before its welcome, and will send that again.
     const id = 'id' in request ? request.id : 0;
     this.tell(client, {
@@ -544,7 +544,7 @@ export class ClientRequests {
     });
   }
 
-  private tell(client: AttachedClient, message: ServerMessage): void {
+  private tell(client: AssignedClient, message: ServerMessage): void {
     this.parts.send({ type: 'toClients', to: [address(client)], message });
   }
 

@@ -11,19 +11,19 @@ import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
 import type { AckRun, ServerMessage, WireRun } from '../../protocol/wire/client';
-import type { AttachedClient, AttachedClients } from './assigned';
+import type { AssignedClient, AssignedClients } from './assigned';
 
 /** One more message costs about as much as so many more addressees of a message. */
 const MESSAGE_COST = 4;
 
 /** Events, and the clients that get them. */
 export interface Delivery {
-  readonly clients: readonly AttachedClient[];
+  readonly clients: readonly AssignedClient[];
   readonly runs: readonly WireRun[];
 }
 
 /** What to send to the live clients attached here. */
-export function deliveriesOf(applied: Applied, chat: ChatState, clients: AttachedClients): readonly Delivery[] {
+export function deliveriesOf(applied: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const { runs, audiences } = applied;
   const [audience] = audiences;
   if (!audience || clients.size === 0) return [];
@@ -62,11 +62,11 @@ export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState)
 }
 
 /** Handles rounds with several audiences. Clients that get the same stretches of runs form a group. */
-function grouped({ runs, audiences }: Applied, chat: ChatState, clients: AttachedClients): readonly Delivery[] {
+function grouped({ runs, audiences }: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const stretches = stretchesOf(audiences);
-  const stretchesFor = new Map<AttachedClient, number[]>();
+  const stretchesFor = new Map<AssignedClient, number[]>();
   // If rooms alternate, the same audience has many stretches.
-  const live = new Map<readonly PersonKey[], readonly AttachedClient[]>();
+  const live = new Map<readonly PersonKey[], readonly AssignedClient[]>();
   stretches.forEach(({ audience, from }, number) => {
     const listeners = live.get(audience) ?? readersOf(runs[from] as EventRun, audience, chat, clients);
     live.set(audience, listeners);
@@ -76,7 +76,7 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Attache
       else stretchesFor.set(client, [number]);
     }
   });
-  const groups = new Map<string, { members: AttachedClient[]; reader: PersonKey; runs: readonly EventRun[] }>();
+  const groups = new Map<string, { members: AssignedClient[]; reader: PersonKey; runs: readonly EventRun[] }>();
   for (const [client, numbers] of stretchesFor) {
     const own = numbers.map((number) => stretches[number] as Stretch);
     // The people in a conversation see it under different names.
@@ -128,19 +128,19 @@ function readersOf(
   { room, position }: EventRun,
   audience: readonly PersonKey[],
   chat: ChatState,
-  clients: AttachedClients,
-): readonly AttachedClient[] {
+  clients: AssignedClients,
+): readonly AssignedClient[] {
   return liveOf(audience, clients).filter(
     ({ person }) => mayRead(chat, person, room, position) || !chat.people.has(person),
   );
 }
 
-function liveOf(audience: readonly PersonKey[], clients: AttachedClients): readonly AttachedClient[] {
+function liveOf(audience: readonly PersonKey[], clients: AssignedClients): readonly AssignedClient[] {
   if (clients.size < audience.length) {
     const wanted = new Set(audience);
     return [...clients.all()].filter(({ live, person }) => live && wanted.has(person));
   }
-  const live: AttachedClient[] = [];
+  const live: AssignedClient[] = [];
   for (const person of new Set(audience)) {
     for (const client of clients.ofPerson(person)) if (client.live) live.push(client);
   }

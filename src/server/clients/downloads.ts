@@ -1,35 +1,35 @@
 /** Reads a part of a file for a client. */
 import { typeOf } from '../../chat/attachments';
-import { contentPieces, type StoredFile } from '../../chat/features/uploads';
+import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
-import { readPiece } from '../../store/history/chunks';
+import { readFileChunk } from '../../store/history/chunks';
 import type { History } from '../../store/history/history';
 import type { Work } from '../../store/journal/work';
 
 type ContentRequest = Extract<ClientRequest, { readonly type: 'content' }>;
 
-/** @param mostBytes of the answer, unless one piece has more @returns undefined: a piece is not there */
+/** @param maxBytes of the answer, unless one piece has more @returns undefined: a piece is not there */
 export function* readContent(
   history: History,
   file: StoredFile,
   { id, offset, length, isPreview }: ContentRequest,
-  mostBytes: number,
+  maxBytes: number,
 ): Work<Extract<ServerMessage, { readonly type: 'content' }> | undefined> {
-  const { number, pieceBytes, bytes: size } = file;
+  const { number, chunkBytes, bytes: size } = file;
   if (isPreview) {
-    const all = yield* readPiece(history, number, contentPieces(file) + 1);
+    const all = yield* readFileChunk(history, number, contentChunks(file) + 1);
     return (
       all && { type: 'content', id, media: typeOf(all), size: all.length, bytes: all.subarray(offset, offset + length) }
     );
   }
-  const first = Math.floor(offset / pieceBytes);
-  const end = Math.min(size, offset + length, (first + Math.ceil(mostBytes / pieceBytes)) * pieceBytes);
+  const first = Math.floor(offset / chunkBytes);
+  const end = Math.min(size, offset + length, (first + Math.ceil(maxBytes / chunkBytes)) * chunkBytes);
   const bytes = new Uint8Array(Math.max(0, end - offset));
-  for (let at = offset, index = first + 1; at < end; at = index * pieceBytes, index += 1) {
-    const piece = yield* readPiece(history, number, index);
-    if (!piece) return undefined;
-    const start = (index - 1) * pieceBytes;
-    bytes.set(piece.subarray(at - start, end - start), at - offset);
+  for (let at = offset, index = first + 1; at < end; at = index * chunkBytes, index += 1) {
+    const chunk = yield* readFileChunk(history, number, index);
+    if (!chunk) return undefined;
+    const start = (index - 1) * chunkBytes;
+    bytes.set(chunk.subarray(at - start, end - start), at - offset);
   }
   return { type: 'content', id, media: file.type, size, bytes };
 }

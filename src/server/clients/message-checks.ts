@@ -14,7 +14,7 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import { lineAt } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
-import type { AttachedClient } from './assigned';
+import type { AssignedClient } from './assigned';
 import { payerFor } from './tree-rate';
 
 interface Submitted {
@@ -29,22 +29,22 @@ const MAX_LOOKED_UP = 128;
 
 export class LineChecks {
   /** The first of each client is being checked. */
-  private readonly waiting = new WeakMap<AttachedClient, Submitted[]>();
+  private readonly waiting = new WeakMap<AssignedClient, Submitted[]>();
 
   /** @param onChecked gets each group in its turn, and the entry for the log */
   constructor(
     private readonly parts: ServerParts,
-    private readonly onChecked: (client: AttachedClient, group: Group, entry: Uint8Array) => void,
+    private readonly onChecked: (client: AssignedClient, group: Group, entry: Uint8Array) => void,
   ) {}
 
   /** @param bytes the group as the client has encoded it */
-  add(client: AttachedClient, group: Group, bytes: Uint8Array): void {
+  add(client: AssignedClient, group: Group, bytes: Uint8Array): void {
     const waiting = this.waiting.get(client);
     if (!waiting) this.next(client, [{ group, bytes }]);
     else if (waiting.length < MAX_WAITING) waiting.push({ group, bytes });
   }
 
-  private next(client: AttachedClient, waiting: Submitted[]): void {
+  private next(client: AssignedClient, waiting: Submitted[]): void {
     for (let first = waiting[0]; first; first = waiting[0]) {
       if (linesAskedBy(first.group).length > 0) return this.check(client, first.group, waiting);
       waiting.shift();
@@ -54,7 +54,7 @@ export class LineChecks {
   }
 
   /** It counts as a question, so one person's checks hold up nobody else. */
-  private check(client: AttachedClient, group: Group, waiting: Submitted[]): void {
+  private check(client: AssignedClient, group: Group, waiting: Submitted[]): void {
     const { questions, files } = this.parts;
     const { session, person } = client;
     const giveUp = () => void this.waiting.delete(client);

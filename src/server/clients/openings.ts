@@ -9,15 +9,15 @@ import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
-import type { Attachment } from '../../protocol/wire/frames';
+import type { Assignment } from '../../protocol/wire/frames';
 import { hashOfCode, isProof, NONCE_BYTES, sessionOf } from '../../protocol/wire/proof';
 import type { ServerParts } from '../parts';
-import { type AttachedClient, address } from './assigned';
+import { type AssignedClient, address } from './assigned';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 
 /** At most as many openings are checked at once as the limit allows in this time, so that other work does not wait long. */
-const MOST_AT_ONCE_MS = 20;
+const MAX_AT_ONCE_MS = 20;
 
 /** How often one attachment may try. A client without a chosen nick tries several. */
 const OPENS_PER_SECOND = 1;
@@ -29,40 +29,40 @@ export class Openings {
   private left = 0;
   private refilledMs = Number.NEGATIVE_INFINITY;
   /** Openings that are not checked yet, the latest of each attachment. */
-  private readonly waiting = new Map<Attachment, OpenRequest>();
+  private readonly waiting = new Map<Assignment, OpenRequest>();
 
   constructor(private readonly parts: ServerParts) {}
 
-  onGreet(client: AttachedClient): void {
+  onGreet(client: AssignedClient): void {
     const nonce = client.nonce ?? this.parts.options.randomBytes(NONCE_BYTES);
     client.nonce = nonce;
     this.tell(client, { type: 'challenge', nonce });
   }
 
-  onOpen(client: AttachedClient, request: OpenRequest): void {
+  onOpen(client: AssignedClient, request: OpenRequest): void {
     const now = this.parts.options.clock.monotonicMs();
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
     // The client tries again later.
     if (!client.opens.take(1, now)) return;
     if (this.left >= 1) this.open(client, request);
-    else this.waiting.set(client.attachment, request);
+    else this.waiting.set(client.assignment, request);
   }
 
   /** Whether this attachment asked for a session and has no answer yet. */
-  isOpening({ attachment, opening }: AttachedClient): boolean {
-    return opening !== undefined || this.waiting.has(attachment);
+  isOpening({ assignment, opening }: AssignedClient): boolean {
+    return opening !== undefined || this.waiting.has(assignment);
   }
 
   tick(): void {
     const { options } = this.parts;
     const now = options.clock.monotonicMs();
     const perMs = options.limits.server.opensPerSecond / 1000;
-    this.left = Math.min(this.left + (now - this.refilledMs) * perMs, MOST_AT_ONCE_MS * perMs);
+    this.left = Math.min(this.left + (now - this.refilledMs) * perMs, MAX_AT_ONCE_MS * perMs);
     this.refilledMs = now;
-    for (const [attachment, request] of this.waiting) {
+    for (const [assignment, request] of this.waiting) {
       if (this.left < 1) break;
-      this.waiting.delete(attachment);
-      const client = this.parts.clients.get(attachment);
+      this.waiting.delete(assignment);
+      const client = this.parts.clients.get(assignment);
       if (client) this.open(client, request);
     }
   }
@@ -88,7 +88,7 @@ export class Openings {
     this.parts.propose(again);
   }
 
-  private open(client: AttachedClient, request: OpenRequest): void {
+  private open(client: AssignedClient, request: OpenRequest): void {
     const { options, clients } = this.parts;
     const session = sessionOf(request.key, request.salt);
     const refusal = this.refuse(client, request, session);
@@ -97,8 +97,8 @@ export class Openings {
     if (client.opening) return;
     const previous = clients.bind(client, session);
     if (previous) {
-      clients.detach(previous.attachment);
-      this.parts.send({ type: 'toBalancer', frame: { type: 'detach', attachment: previous.attachment } });
+      clients.unassign(previous.assignment);
+      this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment: previous.assignment } });
     }
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
@@ -113,7 +113,7 @@ export class Openings {
       named,
       guest,
       server: options.id,
-      attachment: client.openId,
+      assignment: client.openId,
       resume,
       position,
       epoch,
@@ -126,8 +126,8 @@ export class Openings {
 
   /** Why this session cannot be opened; undefined if it can. */
   private refuse(
-    { nonce }: AttachedClient,
-    { key, signature, birth }: OpenRequest,
+    { nonce }: AssignedClient,
+    { key, signature, logId }: OpenRequest,
     session: string,
   ): { readonly code: string; readonly message: string } | undefined {
     const { chat, options } = this.parts;
@@ -136,12 +136,12 @@ export class Openings {
     if (!nonce || !isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session })) {
       return { code: 'bad-proof', message: 'the signature does not match the key and this connection' };
     }
-    if (birth === '' || birth === chat.birth) return undefined;
-    const message = `this cluster has another log than the one that you read before (birth ${chat.birth}, not ${birth})`;
-    return { code: 'other-birth', message };
+    if (logId === '' || logId === chat.logId) return undefined;
+    const message = `this cluster has another log than the one that you read before (log ID ${chat.logId}, not ${logId})`;
+    return { code: 'other-log', message };
   }
 
-  private tell(client: AttachedClient, message: ServerMessage): void {
+  private tell(client: AssignedClient, message: ServerMessage): void {
     this.parts.send({ type: 'toClients', to: [address(client)], message });
   }
 }

@@ -17,7 +17,7 @@ import type { RateLimiter } from './rate-limiter';
 import { type Payer, TREE_RATE_FACTOR } from './tree-rate';
 
 /** The pause before the next attempt doubles at most this often. */
-const MOST_DOUBLINGS = 4;
+const MAX_DOUBLINGS = 4;
 /** All sessions of a person and their bots together may have as many bytes here as so many sessions. */
 const SESSIONS_OF_ONE = 2;
 
@@ -120,11 +120,11 @@ export class Pending {
   }
 
   /** Takes about this many bytes of groups to propose, one group of each session in turn. */
-  take(mostBytes: number, nowMs: number): readonly Uint8Array[] {
+  take(maxBytes: number, nowMs: number): readonly Uint8Array[] {
     const taken: Uint8Array[] = [];
     let bytes = 0;
     for (const session of this.turns) {
-      if (bytes >= mostBytes) break;
+      if (bytes >= maxBytes) break;
       this.turns.delete(session);
       const waiting = this.sessions.get(session);
       const group = waiting?.groups[waiting.proposed];
@@ -214,7 +214,7 @@ export class Pending {
    */
   overdueAgain(afterMs: number, nowMs: number): void {
     for (const [session, waiting] of this.sessions) {
-      const patienceMs = afterMs * 2 ** Math.min(waiting.retries, MOST_DOUBLINGS);
+      const patienceMs = afterMs * 2 ** Math.min(waiting.retries, MAX_DOUBLINGS);
       if (waiting.proposed === 0 || nowMs - waiting.progressAtMs < patienceMs) continue;
       waiting.retries += 1;
       this.again(session, waiting);

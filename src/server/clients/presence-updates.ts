@@ -8,11 +8,11 @@ import { listenersOf } from '../../chat/rooms';
 import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';
 import type { ServerParts } from '../parts';
-import { type AttachedClient, address } from './assigned';
+import { type AssignedClient, address } from './assigned';
 
 const EVERY_MS = 300;
 /** People in one edition. The others wait for the next one. */
-const MOST_AT_ONCE = 1000;
+const MAX_AT_ONCE = 1000;
 
 interface Change {
   /** The nick that others know. */
@@ -41,7 +41,7 @@ export class PresenceNews {
     const { chat, clients } = this.parts;
     const byRoom = new Map<string, Set<Presence>>();
     const byNick = new Map<string, Set<Presence>>();
-    for (const [key, { before, position }] of [...this.changed].slice(0, MOST_AT_ONCE)) {
+    for (const [key, { before, position }] of [...this.changed].slice(0, MAX_AT_ONCE)) {
       this.changed.delete(key);
       const news = this.presenceOf(key, before);
       if (!news) continue;
@@ -74,7 +74,7 @@ export class PresenceNews {
     return chat.nicks.holderOf(before) ? undefined : { before, nick: before, person: 0, online: false, away: '' };
   }
 
-  private tell(clients: readonly AttachedClient[], people: readonly Presence[]): void {
+  private tell(clients: readonly AssignedClient[], people: readonly Presence[]): void {
     const { chat, send } = this.parts;
     const to = clients.filter(({ live }) => live).map(address);
     const message = { type: 'presence', position: chat.position, edition: this.edition, people } as const;

@@ -8,13 +8,13 @@ import type { PersonKey } from '../../chat/ids';
 import { listenersOf } from '../../chat/rooms';
 import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
-import { type AttachedClient, address } from './assigned';
+import { type AssignedClient, address } from './assigned';
 
 const EVERY_MS = 250;
 /** How many people of one room a server passes on at a time. Nobody reads more names. */
-const MOST_IN_ROOM = 2;
+const MAX_IN_ROOM = 2;
 /** In a larger room somebody is always typing. */
-const MOST_LISTENERS = 500;
+const MAX_LISTENERS = 500;
 
 export class TypingNews {
   /** The latest hint of each person or one of their bots, by payer. */
@@ -24,19 +24,19 @@ export class TypingNews {
   constructor(private readonly parts: ServerParts) {}
 
   /** Only people who may post in the room are passed on. */
-  onClient({ person: key }: AttachedClient, name: string, on: boolean): void {
+  onClient({ person: key }: AssignedClient, name: string, on: boolean): void {
     const { chat } = this.parts;
     const person = chat.people.get(key);
     const room = person && !refuseMuted(chat, key) && roomOrConversation(chat, person, name);
-    if (!room || room.members.length > MOST_LISTENERS || requireVoice(chat, room, key)) return;
+    if (!room || room.members.length > MAX_LISTENERS || requireVoice(chat, room, key)) return;
     const payer = payerOf(chat, key);
     const others = [...this.waiting].flatMap(([other, hint]) => (other === payer ? [] : hint));
-    if (others.length >= MAX_TYPING || others.filter((one) => one.room === room.key).length >= MOST_IN_ROOM) return;
+    if (others.length >= MAX_TYPING || others.filter((one) => one.room === room.key).length >= MAX_IN_ROOM) return;
     this.waiting.set(payer, { person: key, room: room.key, on });
   }
 
   /** The person has posted a line. A hint that came after it would show them as typing again. */
-  onSubmit({ person }: AttachedClient): void {
+  onSubmit({ person }: AssignedClient): void {
     for (const [payer, hint] of this.waiting) if (hint.person === person) this.waiting.delete(payer);
   }
 

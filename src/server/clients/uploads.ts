@@ -4,19 +4,19 @@
  * full speed, and then `SUSTAINED_BYTES_PER_SEC`. A piece that gets lost is simply not confirmed, and its client sends it again.
  */
 import { isExempt } from '../../chat/budgets';
-import { lengthOfPiece, NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
+import { lengthOfChunk, NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
 import { formatBytes } from '../../lib/format';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import type { ServerParts } from '../parts';
-import { type AttachedClient, address } from './assigned';
+import { type AssignedClient, address } from './assigned';
 import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './tree-rate';
 
-type PieceRequest = Extract<ClientRequest, { readonly type: 'piece' }>;
+type ChunkRequest = Extract<ClientRequest, { readonly type: 'chunk' }>;
 
 interface Waiting {
-  readonly client: AttachedClient;
-  readonly request: PieceRequest;
+  readonly client: AssignedClient;
+  readonly request: ChunkRequest;
   readonly entry: Uint8Array;
   readonly payer: Payer;
   readonly untilMs: number;
@@ -55,15 +55,15 @@ export class Uploads {
   }
 
   /** @param done as for a question */
-  onPiece(client: AttachedClient, request: PieceRequest, done: (bytes: number) => void): void {
+  onChunk(client: AssignedClient, request: ChunkRequest, done: (bytes: number) => void): void {
     const { index, bytes } = request;
     const [file, answer] = [this.fileOf(client, request), this.answerTo(client, request)];
-    const isNext = file && index === file.pieces + 1 && bytes.length > 0 && bytes.length === lengthOfPiece(file, index);
+    const isNext = file && index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index);
     if (!isNext || answer.type === 'error') {
       this.parts.send({ type: 'toClients', to: [address(client)], message: answer });
       return done(COST * bytes.length);
     }
-    const entry = encodeEntry({ type: 'piece', file: file.id, number: file.number, index, bytes });
+    const entry = encodeEntry({ type: 'chunk', file: file.id, number: file.number, index, bytes });
     const untilMs = this.nowMs() + this.parts.options.limits.server.retryMs;
     const { chat } = this.parts;
     const { key, root = key } = payerFor(chat, client.person);
@@ -107,35 +107,35 @@ export class Uploads {
 
   /** Also true if the upload has ended. */
   private isStored({ client, request }: Waiting): boolean {
-    return (this.fileOf(client, request)?.pieces ?? request.index) >= request.index;
+    return (this.fileOf(client, request)?.chunks ?? request.index) >= request.index;
   }
 
-  private finish(piece: Waiting): void {
-    const { client, request, done } = piece;
-    if (this.isStored(piece) && this.parts.clients.get(client.attachment) === client)
+  private finish(chunk: Waiting): void {
+    const { client, request, done } = chunk;
+    if (this.isStored(chunk) && this.parts.clients.get(client.assignment) === client)
       this.parts.send({ type: 'toClients', to: [address(client)], message: this.answerTo(client, request) });
     done(COST * request.bytes.length);
   }
 
-  private fileOf({ person }: AttachedClient, { file }: PieceRequest) {
+  private fileOf({ person }: AssignedClient, { file }: ChunkRequest) {
     const { chat } = this.parts;
     const sender = chat.people.get(person);
     return sender && uploadOf(chat, sender, file);
   }
 
-  private answerTo(client: AttachedClient, request: PieceRequest): ServerMessage {
+  private answerTo(client: AssignedClient, request: ChunkRequest): ServerMessage {
     const { id } = request;
     const file = this.fileOf(client, request);
     if (!file) return { type: 'error', id, seq: 0, ...NO_UPLOAD };
-    const { bytes, pieces, pieceBytes, previewBytes } = file;
-    const needed = Math.max(0, bytes - pieces * pieceBytes);
+    const { bytes, chunks, chunkBytes, previewBytes } = file;
+    const needed = Math.max(0, bytes - chunks * chunkBytes);
     for (const server of needed > 0 ? this.disks.keys() : []) {
       const free = this.freeOn(server) ?? Number.POSITIVE_INFINITY;
       if (free - needed >= this.parts.options.limits.server.freeBytes) continue;
       const message = `the disk of server ${server} is nearly full, with ${formatBytes(free)} left; tell whoever runs it`;
       return { type: 'error', id, seq: 0, code: 'disk-full', message };
     }
-    return { type: 'stored', id, pieces, pieceBytes, previewBytes };
+    return { type: 'stored', id, chunks, chunkBytes, previewBytes };
   }
 
   private nowMs(): number {

@@ -20,16 +20,16 @@ import type { SnapshotWalk } from '../../chat/snapshot';
 import { checkSnapshot, type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
 import { rewrite } from '../../store/history/erasing';
 import type { History } from '../../store/history/history';
-import { type Events, type VolumeInfo, writeVolume } from '../../store/history/segment';
+import { type Events, type SegmentInfo, writeSegment } from '../../store/history/segment';
 import { type KeptFile, numberOf } from '../../store/journal/storage';
 import { call, type Work } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 
 const KEPT = 2;
 /** So many snapshots may be left out in a row, when rounds come faster than snapshots can be written. */
-const MOST_SKIPPED = 4;
+const MAX_SKIPPED = 4;
 /** While one waits for a damaged file, only so many of those after it keep what a snapshot needs in memory. */
-const MOST_DUE = 8;
+const MAX_DUE = 8;
 /** How much of a round's work counts. Work is measured as deliveries need it, and the history is more compact. */
 const WORK_SHARE = 1 / 2;
 
@@ -55,14 +55,14 @@ interface Checkpoint {
   readonly lastErasure: LastErasure;
 }
 
-interface Kept extends Pick<Snapshot, 'round' | 'file' | 'volumes'> {
+interface Kept extends Pick<Snapshot, 'round' | 'file' | 'segments'> {
   readonly lastErasure: LastErasure;
   /** Whether its volumes have nothing that was deleted before that erasure. */
   readonly isErased: boolean;
 }
 
-function keptOf({ round, file, volumes, chat, owed }: Snapshot): Kept {
-  return { round, file, volumes, lastErasure: chat.lastErasure, isErased: owed.length === 0 };
+function keptOf({ round, file, segments, chat, owed }: Snapshot): Kept {
+  return { round, file, segments, lastErasure: chat.lastErasure, isErased: owed.length === 0 };
 }
 
 export class Checkpoints {
@@ -123,7 +123,7 @@ export class Checkpoints {
 
   /** A file by its name, if it is still of use. */
   find(name: string): KeptFile | undefined {
-    return [...this.kept.map(({ file }) => file), ...this.usedVolumes()].find((file) => file.name === name);
+    return [...this.kept.map(({ file }) => file), ...this.usedSegments()].find((file) => file.name === name);
   }
 
   /** A round was applied. @param bytes of its value @param work that it caused (chat/work.ts) @param erasure that it caused */
@@ -143,7 +143,7 @@ export class Checkpoints {
       position,
       size: this.size,
       walk,
-      events: history.takeVolume(),
+      events: history.takeSegment(),
       isFull,
       since: this.since,
       erasure,
@@ -152,7 +152,7 @@ export class Checkpoints {
     if (isFull) this.since = position;
     this.due = [...this.due, checkpoint];
     if (this.due.length === 1) this.write(checkpoint);
-    if (this.due.length > MOST_DUE) this.saveMemory();
+    if (this.due.length > MAX_DUE) this.saveMemory();
     if (!this.isOverloaded) return;
     const text = 'the disk is too slow for the history: takes no more rounds until more of it is written';
     this.parts.send({ type: 'log', level: 'warn', text });
@@ -173,7 +173,7 @@ export class Checkpoints {
     const [first] = this.due;
     this.due = this.due.filter(({ round }) => round > snapshot.round);
     const owed = [...snapshot.owed.map((one) => new Erasure(one)), ...this.due.flatMap(({ erasure }) => erasure ?? [])];
-    this.parts.history.adopt(snapshot.volumes, snapshot.position, owed);
+    this.parts.history.adopt(snapshot.segments, snapshot.position, owed);
     this.kept = [keptOf(snapshot)];
     const [next] = this.due;
     if (next && next !== first) this.write(next);
@@ -204,7 +204,7 @@ export class Checkpoints {
 
   /** The first checkpoint begins again: it writes the events of all others, though it may still wait for a damaged file. */
   private saveMemory(): void {
-    for (const checkpoint of this.due.slice(1, -MOST_DUE)) checkpoint.walk = undefined;
+    for (const checkpoint of this.due.slice(1, -MAX_DUE)) checkpoint.walk = undefined;
     this.parts.files.restartOwn();
   }
 
@@ -232,9 +232,9 @@ export class Checkpoints {
     // peer's snapshot.
     for (const one of this.due[0] === checkpoint ? this.due : []) {
       if (!one.events) continue;
-      const volume = yield* writeVolume(one.events);
+      const segment = yield* writeSegment(one.events);
       if (this.due[0] !== checkpoint) return;
-      history.onKept(volume);
+      history.onKept(segment);
       one.events = undefined;
     }
     if (this.due[0] !== checkpoint) return;
@@ -245,23 +245,23 @@ export class Checkpoints {
     history.onRewritten(rewritten);
     if (owed.length + rewritten.replacements.length > 0) this.rewrittenAt = round;
     const { walk } = checkpoint;
-    if (!walk || (this.due.length > KEPT && this.skipped < MOST_SKIPPED)) this.skipped += 1;
+    if (!walk || (this.due.length > KEPT && this.skipped < MAX_SKIPPED)) this.skipped += 1;
     else {
-      const volumes = history.volumes.filter(({ through }) => through <= position);
+      const segments = history.segments.filter(({ through }) => through <= position);
       const undone = owed.filter((erasure) => !rewritten.done.includes(erasure));
-      yield* this.snapshotOf(checkpoint, walk, volumes, undone);
+      yield* this.snapshotOf(checkpoint, walk, segments, undone);
     }
   }
 
   private *snapshotOf(
     checkpoint: Checkpoint,
     walk: SnapshotWalk,
-    volumes: readonly VolumeInfo[],
+    segments: readonly SegmentInfo[],
     undone: readonly Erasure[],
   ): Work<void> {
     const { round, position, size, isFull, lastErasure } = checkpoint;
     const since = isFull ? position : checkpoint.since;
-    const head = { round, position, size, volumes, since, owed: undone.map(({ stored }) => stored) };
+    const head = { round, position, size, segments, since, owed: undone.map(({ stored }) => stored) };
     // If the file comes back damaged, this work starts again, and the walk is used up.
     checkpoint.walk = undefined;
     const file = yield* call('keep', 'snapshots', round, snapshotChunks(head, walk));
@@ -274,7 +274,7 @@ export class Checkpoints {
       return yield* this.removeUnused();
     }
     this.skipped = 0;
-    const kept = { round, file, volumes, lastErasure, isErased: undone.length === 0 };
+    const kept = { round, file, segments, lastErasure, isErased: undone.length === 0 };
     const isAlike = (one: Kept) => one.round >= lastErasure.round && one.isErased === kept.isErased;
     this.kept = [...this.kept.filter(isAlike), kept].slice(-KEPT);
     yield* this.removeUnused();
@@ -288,7 +288,7 @@ export class Checkpoints {
     this.removing = true;
     yield* call('removeOthers', 'snapshots', new Set(this.kept.map((one) => one.file.name)));
     const unreplaced = yield* this.unreplacedSegments();
-    yield* call('removeOthers', 'history', new Set([...this.usedVolumes().map(({ name }) => name), ...unreplaced]));
+    yield* call('removeOthers', 'history', new Set([...this.usedSegments().map(({ name }) => name), ...unreplaced]));
     this.removing = false;
     if (!latest || writing > 1) return;
     this.tidied = latest.lastErasure;
@@ -299,10 +299,10 @@ export class Checkpoints {
   private *unreplacedSegments(): Work<readonly string[]> {
     const { history, files } = this.parts;
     const stored = yield* call('names', 'history');
-    const used = new Set(this.usedVolumes().map(({ name }) => name));
+    const used = new Set(this.usedSegments().map(({ name }) => name));
     const unused = stored.filter((name) => !used.has(name));
     const unreplaced: string[] = [];
-    for (const { name, after, through } of history.volumes) {
+    for (const { name, after, through } of history.segments) {
       const replaced = unused.filter((file) => numberOf(file) >= after && numberOf(file) < through);
       if (replaced.length === 0 || (yield* call('hasItsHash', name))) continue;
       unreplaced.push(...replaced);
@@ -312,7 +312,7 @@ export class Checkpoints {
   }
 
   /** Also those that were replaced since the older snapshot. Readings may still use them, and peers fetch them. */
-  private usedVolumes(): readonly VolumeInfo[] {
-    return [...this.kept.flatMap(({ volumes }) => volumes), ...this.parts.history.volumes];
+  private usedSegments(): readonly SegmentInfo[] {
+    return [...this.kept.flatMap(({ segments }) => segments), ...this.parts.history.segments];
   }
 }

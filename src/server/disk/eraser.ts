@@ -59,7 +59,7 @@ export class Eraser {
     const { chat, logClock, options, view, propose } = this.parts;
     const { erasePauseMs, retryMs } = options.limits.server;
     if (chat.unerased.isEmpty || nowMs < this.proposeAtMs || this.checkpoints.isErasing) return;
-    const isEarly = chat.lastErasure.round > 0 && logClock.now.steady < chat.lastErasure.steady + erasePauseMs;
+    const isEarly = chat.lastErasure.round > 0 && logClock.now.monotonicTime < chat.lastErasure.monotonicTime + erasePauseMs;
     if (isEarly || view().role !== 'leader') return;
     this.proposeAtMs = nowMs + retryMs;
     propose([encodeEntry({ type: 'erase' })]);
@@ -71,7 +71,7 @@ export class Eraser {
     if (this.isFinishing) return;
     const { committed, peers } = view();
     this.cutAtMs ??= nowMs + options.limits.server.retryMs;
-    const isNeeded = peers.some((peer) => peer.linked && peer.committed < erasure.round);
+    const isNeeded = peers.some((peer) => peer.connected && peer.committed < erasure.round);
     if (committed < erasure.round || (isNeeded && nowMs < this.cutAtMs)) return;
     cut(erasure.round);
     this.isFinishing = true;
@@ -90,6 +90,6 @@ export class Eraser {
 }
 
 /** The time tells it from an erasure at the same round of another log. */
-function markOf({ round, steady }: LastErasure): string {
-  return `${round} ${steady}\n`;
+function markOf({ round, monotonicTime }: LastErasure): string {
+  return `${round} ${monotonicTime}\n`;
 }

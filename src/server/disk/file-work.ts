@@ -124,7 +124,7 @@ export class FileWork {
   }
 
   /** The file was replaced, or is not needed any more. Work that waited for it starts again. */
-  onMended(file: string): void {
+  onRepaired(file: string): void {
     this.lost.delete(file);
     this.restart(file);
   }

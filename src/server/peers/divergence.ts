@@ -17,7 +17,7 @@
  */
 
 import { Digest } from '../../chat/digest';
-import { isBorn } from '../../chat/log-id';
+import { hasLogId } from '../../chat/log-id';
 import type { Round, ServerId } from '../../paxos/ballot';
 import type { StateDigest } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
@@ -65,7 +65,7 @@ export class Divergence {
   tick(applied: Round, restoring: boolean): void {
     for (const [from, told] of this.waiting) this.compareWith(from, told);
     const nowMs = this.parts.options.clock.monotonicMs();
-    if (nowMs < this.tellDueMs || restoring || !isBorn(this.parts.chat.birth)) return;
+    if (nowMs < this.tellDueMs || restoring || !hasLogId(this.parts.chat.logId)) return;
     this.tellDueMs = nowMs + TELL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
     const { chain, isLegacy } = this.parts.chat;

@@ -3,7 +3,7 @@
  * the hash is. Several files come at the same time from different peers.
  */
 
-import type { FileInfo, FilePiece } from '../../protocol/wire/peer';
+import type { FileInfo, FileChunk } from '../../protocol/wire/peer';
 import { call } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 
@@ -12,7 +12,7 @@ const SILENCE_TIMEOUTS = 6;
 /** Another peer has to begin with the file again. So that only happens if nothing came for this many question timeouts. */
 const PATIENCE_TIMEOUTS = 6;
 /** A file can get damaged on its way. A peer's own copy counts as damaged once it has arrived wrong this often. */
-const MOST_WRONG_COPIES = 4;
+const MAX_WRONG_COPIES = 4;
 
 /** A file that is on its way. */
 interface Transfer {
@@ -83,7 +83,7 @@ export class Fetching {
     this.fetchedBytes = 0;
   }
 
-  onPiece(from: number, { name, offset, bytes, waitMs }: FilePiece): void {
+  onChunk(from: number, { name, offset, bytes, waitMs }: FileChunk): void {
     // This may be a late answer to an earlier question.
     const transfer = this.transfers.find(({ peer, file }) => peer === from && file.name === name);
     if (transfer?.askedAtMs === undefined || transfer.offset !== offset) return;
@@ -169,7 +169,7 @@ export class Fetching {
       const text = `server ${transfer.peer} sent a damaged file (${this.refused} so far): ${transfer.file.name}`;
       this.parts.send({ type: 'log', level: 'warn', text });
       transfer.wrong.push(transfer.peer);
-      if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MOST_WRONG_COPIES) this.restart(transfer);
+      if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MAX_WRONG_COPIES) this.restart(transfer);
       else this.leave(transfer);
       this.ask();
     });
@@ -221,7 +221,7 @@ export class Fetching {
       }
       if (transfer.peer === 0 || !this.sources.isFree(transfer.peer, nowMs)) continue;
       transfer.askedAtMs = nowMs;
-      const message = { type: 'FetchPiece', name: file.name, offset } as const;
+      const message = { type: 'FetchChunk', name: file.name, offset } as const;
       this.parts.send({ type: 'ask', to: transfer.peer, message });
     }
   }

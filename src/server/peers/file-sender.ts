@@ -5,7 +5,7 @@
  * and there are pauses between them.
  */
 import type { QuestionId } from '../../paxos/effects';
-import type { FetchPiece } from '../../protocol/wire/peer';
+import type { FetchChunk } from '../../protocol/wire/peer';
 import { call } from '../../store/journal/work';
 import type { Checkpoints } from '../disk/checkpoints';
 import type { ServerParts } from '../parts';
@@ -26,7 +26,7 @@ export class FileSender {
   constructor(
     private readonly parts: ServerParts,
     private readonly checkpoints: Checkpoints,
-    private readonly restoring: Pick<Restoring, 'find' | 'mend'>,
+    private readonly restoring: Pick<Restoring, 'find' | 'repair'>,
   ) {}
 
   onFindSnapshot(from: number, question: QuestionId): void {
@@ -36,16 +36,16 @@ export class FileSender {
   }
 
   /** Answers at once, even if only to say that it is too early. The peer's other questions wait behind this one. */
-  onFetchPiece(from: number, { name, offset }: FetchPiece, question: QuestionId): void {
+  onFetchChunk(from: number, { name, offset }: FetchChunk, question: QuestionId): void {
     const tell = (bytes: Uint8Array, waitMs: number) => {
-      const message = { type: 'FilePiece', name, offset, bytes, waitMs } as const;
+      const message = { type: 'FileChunk', name, offset, bytes, waitMs } as const;
       this.parts.send({ type: 'reply', to: from, question, message });
     };
     const file = this.checkpoints.find(name) ?? this.restoring.find(name);
     if (!file) return tell(NOTHING, 0);
     const waitMs = this.reading ? BUSY_MS : Math.min(BUSY_MS, this.restMs());
     if (waitMs > 0) return tell(NOTHING, waitMs);
-    const { pieceBytes, restorePauseMs, restorePauseEvents, restoreCreditMs, restoreShare } =
+    const { transferChunkBytes, restorePauseMs, restorePauseEvents, restoreCreditMs, restoreShare } =
       this.parts.options.limits.server;
     const startedAtMs = this.nowMs();
     const said = this.parts.chat.position - this.position;
@@ -53,11 +53,11 @@ export class FileSender {
     const isBusy = said > 0 && said <= restorePauseEvents;
     this.position = this.parts.chat.position;
     this.reading = true;
-    const length = Math.max(0, Math.min(isBusy ? pieceBytes / 2 : pieceBytes, file.bytes - offset));
+    const length = Math.max(0, Math.min(isBusy ? transferChunkBytes / 2 : transferChunkBytes, file.bytes - offset));
     this.parts.files.runOnce(
-      () => call('readPiece', name, offset, length),
+      () => call('readRange', name, offset, length),
       (bytes) => {
-        if (bytes && bytes.length < length) this.restoring.mend(file);
+        if (bytes && bytes.length < length) this.restoring.repair(file);
         this.reading = false;
         const nowMs = this.nowMs();
         const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;

@@ -12,7 +12,7 @@
  */
 
 import { Digest } from '../../chat/digest';
-import { isBorn, isRestored } from '../../chat/log-id';
+import { hasLogId, isRestored } from '../../chat/log-id';
 import type { Values } from '../../paxos/messages';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../protocol/wire/batch';
 import type { ServerParts } from '../parts';
@@ -43,26 +43,26 @@ export class Founding {
 
   /** Whether Paxos has to wait for the birth. A server that is alone needs nobody, and proposes it as for an empty log. */
   get isWaiting(): boolean {
-    return isRestored(this.parts.chat.birth) && this.parts.view().servers.length > 1;
+    return isRestored(this.parts.chat.logId) && this.parts.view().servers.length > 1;
   }
 
-  onUnborn(from: number, birth: string, disk: string): void {
-    if (disk !== '' && birth === this.logs.birth) this.offers.set(from, { disk, atMs: this.nowMs() });
+  onNoLogId(from: number, logId: string, disk: string): void {
+    if (disk !== '' && logId === this.logs.logId) this.offers.set(from, { disk, atMs: this.nowMs() });
   }
 
   /** Joins the peer's log if its first round names this folder. */
-  onValues(birth: string, { values: [first] }: Values): void {
+  onValues(logId: string, { values: [first] }: Values): void {
     const batch = first && decodeBatch(first.value);
     const [entry] = batch && !('bad' in batch) ? batch.entries : [];
-    if (entry?.type === 'birth' && entry.id === birth && entry.disks?.includes(this.offer)) this.logs.choose(birth);
+    if (entry?.type === 'log-id' && entry.id === logId && entry.disks?.includes(this.offer)) this.logs.choose(logId);
   }
 
   tick(): void {
-    if (isBorn(this.parts.chat.birth)) return;
+    if (hasLogId(this.parts.chat.logId)) return;
     if (this.isWaiting) this.askForRounds();
-    if (isBorn(this.logs.birth) || this.nowMs() < this.tellDueMs) return;
+    if (hasLogId(this.logs.logId) || this.nowMs() < this.tellDueMs) return;
     this.tellDueMs = this.nowMs() + 2 * this.parts.options.limits.paxos.heartbeatMs;
-    this.parts.send({ type: 'broadcast', message: { type: 'Unborn', disk: this.offer } });
+    this.parts.send({ type: 'broadcast', message: { type: 'NoLogId', disk: this.offer } });
     this.maybeWarn();
     if (this.offer !== '') this.maybeFound();
   }
@@ -95,13 +95,13 @@ export class Founding {
     // Servers that start together get the time to hear of each other, so that only one of them founds a log.
     const isSettled = nowMs - this.ready.sinceMs >= 2 * questionTimeoutMs;
     if (founders[0] !== options.id || 2 * founders.length <= servers.length || !isSettled) return;
-    const id = chat.birth + new Digest().row(disks).hex();
+    const id = chat.logId + new Digest().row(disks).hex();
     send({
       type: 'log',
       level: 'info',
-      text: `begins the restored log with servers ${founders.join(', ')}: birth ${id}`,
+      text: `begins the restored log with servers ${founders.join(', ')}: log ID ${id}`,
     });
-    this.commit(encodeBatch(chat, [encodeEntry({ type: 'birth', id, disks, access: options.access })]));
+    this.commit(encodeBatch(chat, [encodeEntry({ type: 'log-id', id, disks, access: options.access })]));
   }
 
   private maybeWarn(): void {

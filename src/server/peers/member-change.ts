@@ -93,9 +93,9 @@ export class ChangeOfMembers {
     if (this.isAgreed(leader)) {
       return report.votes && report.generation === leader.generation ? undefined : 'does not vote yet';
     }
-    const strangers = this.futureOf(leader).filter((id) => id !== report.id && !report.linked.includes(id));
+    const strangers = this.futureOf(leader).filter((id) => id !== report.id && !report.connected.includes(id));
     if (strangers.length > 0) return `has no connection to server ${strangers.join(', ')}`;
-    if (areOtherLogs(report.birth, leader.birth))
+    if (areOtherLogs(report.logId, leader.logId))
       return 'has the log of another cluster; stop it, move its data folder away, and start it again';
     return report.ticket && report.committed >= Math.min(this.goal, leader.committed) ? undefined : 'is catching up';
   }

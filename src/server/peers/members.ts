@@ -2,7 +2,7 @@
  * A server's part in upgrades and in changes of members. The leader switches a version on once all members speak it. Each server
  * tells `synod members` how ready it is, and proposes the change that this command brings (member-change.ts).
  */
-import { isBorn } from '../../chat/log-id';
+import { hasLogId } from '../../chat/log-id';
 import type { Change, Ticket } from '../../paxos/members';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../protocol/wire/frames';
@@ -17,7 +17,7 @@ export class Members {
   ticket: Ticket | undefined;
   /** The newest version of each peer that has said something since its connection last closed. */
   private readonly spokenBy = new Map<number, number>();
-  private readonly linked = new Set<number>();
+  private readonly connected = new Set<number>();
   private hasAskedForTicket = false;
   /** The version for which the data folder is known to be marked. */
   private folderVersion = OLDEST_VERSION;
@@ -45,11 +45,11 @@ export class Members {
     this.spokenBy.set(peer, version);
   }
 
-  onLink(peer: number, state: 'up' | 'down'): void {
+  onConnectionChange(peer: number, state: 'up' | 'down'): void {
     // It may come back with an older version.
     this.spokenBy.delete(peer);
-    if (state === 'up') this.linked.add(peer);
-    else this.linked.delete(peer);
+    if (state === 'up') this.connected.add(peer);
+    else this.connected.delete(peer);
   }
 
   /** @param isRestoring a peer's history is being fetched, and nothing is committed until all of it is here */
@@ -81,11 +81,11 @@ export class Members {
       id: options.id,
       speaks: this.speaks,
       version: this.version,
-      birth: chat.birth,
+      logId: chat.logId,
       generation,
       members: servers,
       used: [...new Set([...options.servers, ...chat.cluster.used])],
-      linked: [...this.linked],
+      connected: [...this.connected],
       committed,
       restored,
       votes: standing === 'voter',
@@ -112,7 +112,7 @@ export class Members {
     const { options, chat, propose, send, view } = this.parts;
     const { role, peers } = view();
     const version = Math.min(this.speaks, ...peers.map(({ id }) => this.spokenBy.get(id) ?? 0));
-    if (role !== 'leader' || !isBorn(chat.birth) || version <= this.version) return;
+    if (role !== 'leader' || !hasLogId(chat.logId) || version <= this.version) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
     send({ type: 'log', level: 'info', text: `switches on protocol version ${version}, as all members speak it` });
     propose([encodeEntry({ type: 'version', version })]);

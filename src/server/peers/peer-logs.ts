@@ -16,7 +16,7 @@
  */
 
 import type { Tip } from '../../chat/epochs';
-import { areOtherLogs, continues, isBorn, isRestored } from '../../chat/log-id';
+import { areOtherLogs, continues, hasLogId, isRestored } from '../../chat/log-id';
 import { sameBallot } from '../../paxos/ballot';
 import type { Heartbeat } from '../../paxos/messages';
 import type { MessageOfServer } from '../../protocol/wire/peer';
@@ -24,7 +24,7 @@ import type { ServerParts } from '../parts';
 
 /** What a peer has said of its log since its connection opened. */
 interface Claim {
-  readonly birth: string;
+  readonly logId: string;
   isForked: boolean;
   /** Its first heartbeat in its latest ballot. */
   led: { readonly ballot: Heartbeat['ballot']; readonly sinceMs: number } | undefined;
@@ -47,9 +47,9 @@ export class PeerLogs {
   }
 
   /** The birth id of the log that this server has, or is about to get. */
-  get birth(): string {
-    const { birth } = this.parts.chat;
-    return isBorn(birth) ? birth : this.chosen || birth;
+  get logId(): string {
+    const { logId } = this.parts.chat;
+    return hasLogId(logId) ? logId : this.chosen || logId;
   }
 
   setPeers(peers: readonly number[]): void {
@@ -58,17 +58,17 @@ export class PeerLogs {
   }
 
   /** It may come back with another folder. */
-  onLinkDown(peer: number): void {
+  onConnectionDown(peer: number): void {
     this.claims.delete(peer);
   }
 
   /** Call this for every message, before `admits`. */
-  onHeard(from: number, birth: string, tip: Tip | undefined, message: MessageOfServer): void {
-    const claim = this.claimOf(from, birth);
+  onHeard(from: number, logId: string, tip: Tip | undefined, message: MessageOfServer): void {
+    const claim = this.claimOf(from, logId);
     if (message.type === 'Heartbeat') this.noteLeading(claim, message);
-    if (!isBorn(this.birth)) this.maybeChoose(birth, from);
-    if (!isBorn(birth)) return;
-    if (areOtherLogs(birth, this.birth)) return this.maybeLeave(birth);
+    if (!hasLogId(this.logId)) this.maybeChoose(logId, from);
+    if (!hasLogId(logId)) return;
+    if (areOtherLogs(logId, this.logId)) return this.maybeLeave(logId);
     const { epochs, position } = this.parts.chat;
     // Of two servers, at least one can tell. It tells the other.
     const isForked =
@@ -81,7 +81,7 @@ export class PeerLogs {
   /** Whether the peer is of the same log, as far as it has one. */
   admits(peer: number): boolean {
     const claim = this.claims.get(peer);
-    return claim !== undefined && !claim.isForked && (claim.birth === '' || claim.birth === this.birth);
+    return claim !== undefined && !claim.isForked && (claim.logId === '' || claim.logId === this.logId);
   }
 
   isForked(peer: number): boolean {
@@ -94,28 +94,28 @@ export class PeerLogs {
 
   /** Whether the peer was restored from the same backup, and has not joined a log yet. */
   isBehind(peer: number): boolean {
-    const birth = this.claims.get(peer)?.birth ?? '';
-    return isRestored(birth) && continues(this.birth, birth);
+    const logId = this.claims.get(peer)?.logId ?? '';
+    return isRestored(logId) && continues(this.logId, logId);
   }
 
   /** The peers whose log is born, and continues what this server has. */
   get ahead(): readonly number[] {
-    return this.peersWith(({ birth }) => isBorn(birth) && continues(birth, this.birth));
+    return this.peersWith(({ logId }) => hasLogId(logId) && continues(logId, this.logId));
   }
 
   /** This server belongs to that log. */
-  choose(birth: string): void {
-    this.chosen ||= birth;
+  choose(logId: string): void {
+    this.chosen ||= logId;
   }
 
-  private claimOf(from: number, birth: string): Claim {
+  private claimOf(from: number, logId: string): Claim {
     const known = this.claims.get(from);
-    if (known?.birth === birth) return known;
-    if (areOtherLogs(birth, this.birth)) {
-      const text = `server ${from} has another log (birth ${birth}, here ${this.birth}): ignoring its messages`;
+    if (known?.logId === logId) return known;
+    if (areOtherLogs(logId, this.logId)) {
+      const text = `server ${from} has another log (log ID ${logId}, here ${this.logId}): ignoring its messages`;
       this.parts.send({ type: 'log', level: 'warn', text });
     }
-    const claim = { birth, isForked: false, led: undefined, leads: false };
+    const claim = { logId, isForked: false, led: undefined, leads: false };
     this.claims.set(from, claim);
     return claim;
   }
@@ -129,34 +129,34 @@ export class PeerLogs {
   }
 
   /** The first peer that answers may be left over from an earlier cluster. So this waits until it is clear which log counts. */
-  private maybeChoose(birth: string, from: number): void {
+  private maybeChoose(logId: string, from: number): void {
     const { chat, view } = this.parts;
     const { standing, incarnation, leader } = view();
-    const having = this.peersWith((claim) => claim.birth === birth).length;
-    const isOffered = isBorn(birth) && continues(birth, chat.birth);
-    if (isOffered && 2 * having > this.peers.length + 1) return this.choose(birth);
+    const having = this.peersWith((claim) => claim.logId === logId).length;
+    const isOffered = hasLogId(logId) && continues(logId, chat.logId);
+    if (isOffered && 2 * having > this.peers.length + 1) return this.choose(logId);
     // A restored folder has a past of its own. It gives way to nothing less than a majority.
-    if (isRestored(chat.birth) && standing === 'starting') return;
-    const others = this.peersWith((claim) => claim.birth !== '' && claim.birth !== birth).length;
+    if (isRestored(chat.logId) && standing === 'starting') return;
+    const others = this.peersWith((claim) => claim.logId !== '' && claim.logId !== logId).length;
     const leads = from === leader || (this.claims.get(from)?.leads === true && having >= others);
     // A voter without a birth has founded the cluster, when no peer had a log. It has only missed the first round.
-    const isFounder = chat.birth === '' && incarnation > 0 && (standing === 'voter' || standing === 'starting');
-    if (isOffered && (leads || (isFounder && others === 0))) return this.choose(birth);
-    const [only = '', ...more] = new Set([...this.claims.values()].map((claim) => claim.birth).filter(Boolean));
+    const isFounder = chat.logId === '' && incarnation > 0 && (standing === 'voter' || standing === 'starting');
+    if (isOffered && (leads || (isFounder && others === 0))) return this.choose(logId);
+    const [only = '', ...more] = new Set([...this.claims.values()].map((claim) => claim.logId).filter(Boolean));
     const isAlone = more.length === 0 && this.peers.every((id) => this.claims.has(id));
-    if (isAlone && isBorn(only) && continues(only, chat.birth)) this.choose(only);
+    if (isAlone && hasLogId(only) && continues(only, chat.logId)) this.choose(only);
   }
 
-  private maybeLeave(birth: string): void {
-    if (!this.areMajority(this.peersWith((claim) => claim.birth === birth))) return;
-    const reason = `the log here is not that of the cluster (birth ${this.birth}, there ${birth})`;
+  private maybeLeave(logId: string): void {
+    if (!this.areMajority(this.peersWith((claim) => claim.logId === logId))) return;
+    const reason = `the log here is not that of the cluster (log ID ${this.logId}, there ${logId})`;
     this.parts.send({ type: 'damaged', reason });
   }
 
   private maybeLeaveFork(): void {
     const { forked } = this;
     if (!this.areMajority(forked)) return;
-    const reason = `the history here differs from that of servers ${forked.join(', ')}, since one side was put back`;
+    const reason = `the history here differs from that of servers ${forked.join(', ')}, since one side was rolled back`;
     this.parts.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
     this.parts.send({ type: 'damaged', reason });
   }

@@ -12,7 +12,7 @@
  * Files that are here already are not fetched again: their names prove that they are right.
  */
 import { areOfOneLog } from '../../chat/log-id';
-import type { FileInfo, FilePiece, LatestSnapshot } from '../../protocol/wire/peer';
+import type { FileInfo, FileChunk, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, type Snapshot } from '../../store/data-folder/snapshot-file';
 import type { Checkpoints } from '../disk/checkpoints';
 import type { ServerParts } from '../parts';
@@ -93,7 +93,7 @@ export class Restoring {
   }
 
   /** One of this server's files is damaged or missing. */
-  mend(file: FileInfo): void {
+  repair(file: FileInfo): void {
     if (this.damaged.has(file.name)) return;
     if (this.sources.count === 0) return this.giveUp(file.name);
     this.damaged.set(file.name, { file, againAtMs: undefined, refusedBy: 'nobody' });
@@ -130,8 +130,8 @@ export class Restoring {
     }
   }
 
-  onPiece(from: number, piece: FilePiece): void {
-    this.fetching.onPiece(from, piece);
+  onChunk(from: number, chunk: FileChunk): void {
+    this.fetching.onChunk(from, chunk);
   }
 
   private begin(committed: number | undefined): Job {
@@ -172,11 +172,11 @@ export class Restoring {
     this.stop();
     this.parts.restored(snapshot);
     // Work that waits for a damaged file starts again. If it still needs the file, that is fetched again.
-    for (const name of this.damaged.keys()) this.onMended(name);
+    for (const name of this.damaged.keys()) this.onRepaired(name);
   }
 
   private onFetched(file: FileInfo): void {
-    if (this.damaged.has(file.name)) this.onMended(file.name);
+    if (this.damaged.has(file.name)) this.onRepaired(file.name);
     const { job } = this;
     if (!job) return;
     this.fetched.set(file.name, file);
@@ -197,7 +197,7 @@ export class Restoring {
           // The peer may run another version.
           return this.setAside(job, job.namedBy);
         }
-        const refusals = this.active ? [] : snapshot.volumes.map(({ name }) => this.damaged.get(name)?.refusedBy);
+        const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
         if (refusals.includes('all') || refusals.includes('some')) {
           job.file = undefined;
           // A peer that was silent may have the volume. Then this snapshot helps later, and nothing is given up.
@@ -205,8 +205,8 @@ export class Restoring {
         }
         job.snapshot = snapshot;
         job.missing.clear();
-        for (const { name } of snapshot.volumes) job.missing.add(name);
-        this.fetching.add(snapshot.volumes);
+        for (const { name } of snapshot.segments) job.missing.add(name);
+        this.fetching.add(snapshot.segments);
         if (job.missing.size === 0) this.findSnapshot(job);
       },
     );
@@ -227,7 +227,7 @@ export class Restoring {
   private onRefused(damage: Damage, isCertain: boolean): void {
     const { name } = damage.file;
     // Without a snapshot nothing is missing: there is another one, and soon the next.
-    if (!this.parts.history.volumes.some((volume) => volume.name === name)) return this.onMended(name);
+    if (!this.parts.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
     damage.againAtMs = this.nowMs() + this.restMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
@@ -255,9 +255,9 @@ export class Restoring {
     if (this.parts.files.onLost(name)) this.parts.send({ type: 'log', level: 'warn', text });
   }
 
-  private onMended(name: string): void {
+  private onRepaired(name: string): void {
     this.damaged.delete(name);
-    this.parts.files.onMended(name);
+    this.parts.files.onRepaired(name);
   }
 
   private findSnapshot(job: Job, peer = this.sources.next(this.nowMs(), [])): void {

@@ -1,6 +1,6 @@
 /** What a subscription has to get next. That follows from the state alone, so every server and every sender come to the same. */
 
-import { ACTIVE_MS, type Call, MOST_RETRY_MS, type Subscriber, type Subscription } from '../../chat/features/push';
+import { ACTIVE_MS, type Call, MAX_RETRY_MS, type Subscriber, type Subscription } from '../../chat/features/push';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
@@ -34,7 +34,7 @@ export function dueOf(
   const call = calls.find(({ isShown }) => !isShown);
   const due: Due | undefined = ended.length > 0 ? { type: 'ended', calls: ended } : call && { type: 'line', call };
   const heldMs = due?.type === 'line' ? activeMs(chat, subscriber, time) : 0;
-  const afterMs = Math.max(heldMs, leftOf(retryAt - time, MOST_RETRY_MS));
+  const afterMs = Math.max(heldMs, leftOf(retryAt - time, MAX_RETRY_MS));
   return due && afterMs > 0 ? { type: 'later', afterMs } : due;
 }
 
@@ -58,8 +58,8 @@ function activeMs(chat: ChatState, { active }: Subscriber, time: number): number
 }
 
 /** More than twice the longest wait means that the clocks were put back. */
-function leftOf(ms: number, mostMs: number): number {
-  return ms > 2 * mostMs ? 0 : Math.max(0, Math.ceil(ms));
+function leftOf(ms: number, maxMs: number): number {
+  return ms > 2 * maxMs ? 0 : Math.max(0, Math.ceil(ms));
 }
 
 function whyOver(

@@ -28,14 +28,14 @@ import {
 } from '../../protocol/wire/pushes';
 import { editedLine, type Missed, readMissed } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
-import { type AttachedClient, address } from '../clients/assigned';
+import { type AssignedClient, address } from '../clients/assigned';
 import { presentViewOf } from '../clients/delivery';
 import type { ServerParts } from '../parts';
 import { type Due, dueOf, endedCall, isLost } from './due';
 import { calledRanges, findCalls } from './recipients';
 
 /** The most pushes in one answer. */
-const MOST_PUSHES = 32;
+const MAX_PUSHES = 32;
 /** How much of a line goes to the sender, in UTF-16 units. */
 const LINE_UNITS = 1000;
 /** How often one client's activity may go into the log. */
@@ -66,13 +66,13 @@ export interface PushWork {
 }
 
 export class PushRequests {
-  private readonly gateways = new Map<AttachedClient, Gateway>();
-  private readonly activities = new WeakMap<AttachedClient, TokenBucket>();
+  private readonly gateways = new Map<AssignedClient, Gateway>();
+  private readonly activities = new WeakMap<AssignedClient, TokenBucket>();
 
   constructor(private readonly parts: ServerParts) {}
 
   /** The log gets it only if it has subscriptions of this person, and only if it can change what they get. */
-  onActive(client: AttachedClient, on: boolean): void {
+  onActive(client: AssignedClient, on: boolean): void {
     const { chat, logClock, options, propose } = this.parts;
     const { active, subscriptions } = chat.table(Pushes).of(client.person) ?? {};
     if (!active || !subscriptions) return;
@@ -90,7 +90,7 @@ export class PushRequests {
     const { chat, clients, send } = this.parts;
     const { touched, size } = chat.table(Pushes);
     for (const [client, gateway] of this.gateways) {
-      if (clients.get(client.attachment) !== client) {
+      if (clients.get(client.assignment) !== client) {
         this.gateways.delete(client);
         continue;
       }
@@ -102,7 +102,7 @@ export class PushRequests {
     }
   }
 
-  onAsked(client: AttachedClient): void {
+  onAsked(client: AssignedClient): void {
     const { chat } = this.parts;
     const isSender = presentSender(chat) === client.session;
     const pushes = chat.table(Pushes);
@@ -110,7 +110,7 @@ export class PushRequests {
     this.gateways.set(client, { known: this.situation(), isWaiting: true, people });
   }
 
-  *read(client: AttachedClient, { after, busy }: PushesRequest): Work<PushWork> {
+  *read(client: AssignedClient, { after, busy }: PushesRequest): Work<PushWork> {
     const { chat, history, options } = this.parts;
     const { people } = this.gateways.get(client) ?? {};
     const pushes = chat.table(Pushes);
@@ -133,7 +133,7 @@ export class PushRequests {
 
   /** @param shown leaves out what was deleted @returns the answer, and how many items were looked at for it */
   answer(
-    client: AttachedClient,
+    client: AssignedClient,
     id: number,
     work: PushWork,
     shown: (runs: readonly EventRun[]) => readonly EventRun[],
@@ -179,14 +179,14 @@ export class PushRequests {
   private choose(people: Set<PersonKey>, busy: Busy): { chosen: readonly Chosen[]; againMs: number } {
     const { chat, logClock } = this.parts;
     const { time } = logClock.now;
-    const most = Math.min(MOST_PUSHES, MAX_UNDER_WAY - busy.size);
+    const max = Math.min(MAX_PUSHES, MAX_UNDER_WAY - busy.size);
     const chosen: Chosen[] = [];
     const underWay = new Map<number | undefined, number>();
     for (const person of busy.values()) underWay.set(person, (underWay.get(person) ?? 0) + 1);
     let againMs = Number.POSITIVE_INFINITY;
     for (const person of [...people]) {
       // A sender that has no room asks again when a push is done.
-      if (chosen.length >= most) return { chosen: chosen.slice(0, most), againMs: most > 0 ? 0 : againMs };
+      if (chosen.length >= max) return { chosen: chosen.slice(0, max), againMs: max > 0 ? 0 : againMs };
       const subscriber = chat.table(Pushes).of(person);
       let free = MAX_SUBSCRIPTIONS_OF_ONE - (underWay.get(chat.people.get(person)?.number) ?? 0);
       let [isIdle, isChosen] = [true, false];
@@ -203,7 +203,7 @@ export class PushRequests {
       if (isIdle || isChosen) people.delete(person);
       if (isChosen) people.add(person);
     }
-    return { chosen: chosen.slice(0, most), againMs: chosen.length > most ? 0 : againMs };
+    return { chosen: chosen.slice(0, max), againMs: chosen.length > max ? 0 : againMs };
   }
 
   private pushOf({ subscriber, subscription, due }: Chosen, run: EventRun | undefined): DuePush {

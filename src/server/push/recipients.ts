@@ -16,8 +16,8 @@ import type { Interval, Missed } from '../../store/history/reading';
 /** Older lines call nobody. They are only found if no gateway has run since. */
 const OLDEST_MS = 24 * 60 * 60_000;
 /** One answer ends with the line by which so many subscriptions, and characters of texts, were looked at. */
-const MOST_LOOKED_AT = 4096;
-const MOST_UNITS = 128 * 1024;
+const MAX_LOOKED_AT = 4096;
+const MAX_UNITS = 128 * 1024;
 
 type NewCall = PushesAnswer['calls'][number];
 
@@ -77,7 +77,7 @@ export function findCalls(chat: ChatState, { events, through }: Missed) {
     calls.push(...(isDeletion ? endedCalls(event, listeners) : newCalls(chat, event, listeners)));
     lookedAt += listeners.length;
     units += event.text.length;
-    if (lookedAt >= MOST_LOOKED_AT || units >= MOST_UNITS) return { calls, through: event.position, lookedAt };
+    if (lookedAt >= MAX_LOOKED_AT || units >= MAX_UNITS) return { calls, through: event.position, lookedAt };
   }
   return { calls, through, lookedAt };
 }

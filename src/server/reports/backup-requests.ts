@@ -8,7 +8,7 @@ import type { FileSender } from '../peers/file-sender';
 
 /** The id under which a backup asks. */
 export const BACKUP = 0;
-const TYPES = ['FindSnapshot', 'FetchPiece', 'RequestValue', 'Forward'] as const;
+const TYPES = ['FindSnapshot', 'FetchChunk', 'RequestValue', 'Forward'] as const;
 
 export type BackupQuestion = Extract<PeerEnvelope['message'], { readonly type: (typeof TYPES)[number] }>;
 
@@ -27,8 +27,8 @@ export function answerBackup(
   switch (asked.type) {
     case 'FindSnapshot':
       return files.onFindSnapshot(BACKUP, question);
-    case 'FetchPiece':
-      return files.onFetchPiece(BACKUP, asked, question);
+    case 'FetchChunk':
+      return files.onFetchChunk(BACKUP, asked, question);
     case 'Forward':
       parts.propose(asked.commands);
       return reply({ type: 'Taken', serial: asked.serial });

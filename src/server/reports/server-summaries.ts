@@ -17,12 +17,12 @@ export function serverSummaries(parts: ServerParts): readonly ServerGlance[] {
   const { options, clients, startedAtMs } = parts;
   const view = parts.view();
   const nowMs = options.clock.monotonicMs();
-  const most = Math.max(view.committed, ...view.peers.map(({ committed }) => committed));
+  const max = Math.max(view.committed, ...view.peers.map(({ committed }) => committed));
   const own = {
     id: options.id,
     state: parts.state(),
     committed: view.committed,
-    lag: most - view.committed,
+    lag: max - view.committed,
     clients: clients.size,
     silentMs: 0,
     erased: parts.erasedOn(options.id),
@@ -33,14 +33,14 @@ export function serverSummaries(parts: ServerParts): readonly ServerGlance[] {
     const state = stateOf(peer, silentMs, view, parts);
     // The clients of a silent server have moved to others.
     const served = state === 'silent' ? 0 : peer.clients;
-    return { id, state, committed, lag: most - committed, clients: served, silentMs, erased: parts.erasedOn(id) };
+    return { id, state, committed, lag: max - committed, clients: served, silentMs, erased: parts.erasedOn(id) };
   });
   return [own, ...others].sort((one, other) => one.id - other.id);
 }
 
 function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, parts: ServerParts): GlanceState {
   const { paxos, server } = parts.options.limits;
-  const patienceMs = peer.linked ? SILENT_TIMEOUTS * paxos.electionTimeoutMs : CLOSED_HEARTBEATS * paxos.heartbeatMs;
+  const patienceMs = peer.connected ? SILENT_TIMEOUTS * paxos.electionTimeoutMs : CLOSED_HEARTBEATS * paxos.heartbeatMs;
   if (silentMs >= patienceMs) return 'silent';
   if (!peer.voting) return 'recovering';
   if (parts.differing().includes(peer.id)) return 'differs';

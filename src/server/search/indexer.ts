@@ -11,10 +11,10 @@ import { isOfFile } from '../../chat/attachments';
 import type { StoredErasure } from '../../chat/erasure';
 import type { Applied } from '../../chat/events';
 import { SEARCHED } from '../../chat/kinds';
-import { isBorn } from '../../chat/log-id';
+import { hasLogId } from '../../chat/log-id';
 import { type Block, blocksOfRuns, encodeBlocks, runsOf } from '../../store/history/block';
 import { readBlocks } from '../../store/history/damage';
-import { Events, type VolumeInfo } from '../../store/history/segment';
+import { Events, type SegmentInfo } from '../../store/history/segment';
 import { isIndex } from '../../store/history/targets';
 import type { Work } from '../../store/journal/work';
 import type { Find, IndexResult, IndexTask, Progress } from '../../store/search/tasks';
@@ -54,7 +54,7 @@ export class Indexer {
   /** Those that the index may not have done. `after`: the round of the one before. */
   private erasures: { readonly after: number; readonly round: number; readonly erasure: StoredErasure }[] = [];
   /** The volume that is being added: only what a search can find. */
-  private volume: { readonly name: string; readonly blocks: readonly Block[] } | undefined;
+  private segment: { readonly name: string; readonly blocks: readonly Block[] } | undefined;
   private waiting: readonly Waiting[] = [];
   private readonly running = new Map<number, (result: IndexResult) => void>();
   private lastTask = 0;
@@ -68,7 +68,7 @@ export class Indexer {
 
   /** Whether the index has nothing that was deleted before the erasure at this round. */
   hasErased(round: number): boolean {
-    return round === 0 || (this.progress?.birth === this.parts.chat.birth && this.progress.erased >= round);
+    return round === 0 || (this.progress?.logId === this.parts.chat.logId && this.progress.erased >= round);
   }
 
   /** A round was applied. @param after the round of the last erasure before it */
@@ -86,10 +86,10 @@ export class Indexer {
   }
 
   /** Whether an index with this progress is of this log, as far as the log has come here. */
-  isOfThisLog({ birth, position, epoch, erased }: Progress): boolean {
+  isOfThisLog({ logId, position, epoch, erased }: Progress): boolean {
     const { chat } = this.parts;
     const isAhead = position > chat.position || erased > chat.lastErasure.round;
-    return birth === chat.birth && !isAhead && (position === 0 || chat.epochs.at(position) === epoch);
+    return logId === chat.logId && !isAhead && (position === 0 || chat.epochs.at(position) === epoch);
   }
 
   /** The result of a task that an `index` effect asked for. */
@@ -133,14 +133,14 @@ export class Indexer {
 
   private next(nowMs: number): IndexTask | undefined {
     const { progress, parts } = this;
-    const { birth, lastErasure, position } = parts.chat;
-    if (!isBorn(birth)) return undefined;
+    const { logId, lastErasure, position } = parts.chat;
+    if (!hasLogId(logId)) return undefined;
     const isDue = this.waiting.length > 0 || (nowMs >= this.addAtMs && !this.second.isFlood);
     const hasWork = this.waiting.length > 0 || position - (progress?.position ?? 0) >= FEW_EVENTS;
     if (!progress) return (isDue && hasWork) || lastErasure.round > 0 ? { type: 'look' } : undefined;
     const clear = () =>
-      ({ type: 'clear', progress: { birth, position: 0, epoch: '', erased: lastErasure.round } }) as const;
-    if (progress.birth !== birth) return clear();
+      ({ type: 'clear', progress: { logId, position: 0, epoch: '', erased: lastErasure.round } }) as const;
+    if (progress.logId !== logId) return clear();
     if (progress.erased < lastErasure.round) {
       this.erasures = this.erasures.filter(({ round }) => round > progress.erased);
       const [first] = this.erasures;
@@ -157,28 +157,28 @@ export class Indexer {
   /** @returns undefined: they have to be read first */
   private nextLines(after: number, nowMs: number): IndexTask | undefined {
     const { history, chat } = this.parts;
-    const source = history.sources.find(({ through }) => through > after) as VolumeInfo | Events;
+    const source = history.sources.find(({ through }) => through > after) as SegmentInfo | Events;
     const all = source instanceof Events ? source.searchedAfter(after).filter(isOfRoom) : this.blocksOf(source);
     if (!all) return undefined;
     const left = all.filter(({ last }) => last > after);
     const position = Math.min(source.through, endOfStep(left, Math.max(after, source.after)));
     const blocks = encodeBlocks(left.filter((block) => block.position <= position).flatMap(searchedPartOf));
-    if (position === source.through) this.volume = undefined;
+    if (position === source.through) this.segment = undefined;
     if (position === history.position && this.isChecked) this.addAtMs = nowMs + PAUSE_MS;
     const erasures = history.owed.map(({ stored }) => stored);
     return { type: 'add', blocks, position, epoch: chat.epochs.at(position), erasures };
   }
 
   /** A volume that is written again gets another name. So these blocks have nothing that is erased and no longer owed. */
-  private blocksOf(info: VolumeInfo): readonly Block[] | undefined {
-    if (this.volume?.name === info.name) return this.volume.blocks;
+  private blocksOf(info: SegmentInfo): readonly Block[] | undefined {
+    if (this.segment?.name === info.name) return this.segment.blocks;
     if (this.isReading) return undefined;
     const onRead = (blocks: readonly Block[] = []) => {
       this.isReading = false;
-      this.volume = { name: info.name, blocks };
+      this.segment = { name: info.name, blocks };
     };
     // The volume may be gone by the time that a damaged one is read again.
-    const reading = () => readRooms(this.parts.history.volumes.filter(({ name }) => name === info.name));
+    const reading = () => readRooms(this.parts.history.segments.filter(({ name }) => name === info.name));
     this.isReading = true;
     if (!this.parts.files.read(reading, onRead, onRead)) this.isReading = false;
     return undefined;
@@ -229,9 +229,9 @@ function isOfRoom({ room }: Block): boolean {
   return !isIndex(room) && !isOfFile(room);
 }
 
-function* readRooms(volumes: readonly VolumeInfo[]): Work<readonly Block[]> {
+function* readRooms(segments: readonly SegmentInfo[]): Work<readonly Block[]> {
   const blocks: Block[] = [];
-  for (const info of volumes)
+  for (const info of segments)
     yield* readBlocks(info, (block) => isOfRoom(block) && blocks.push(...searchedPartOf(block)));
   return blocks;
 }

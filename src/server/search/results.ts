@@ -27,7 +27,7 @@ export interface Found {
 }
 
 /** The lines at these places that have the words now. Stops after about so many bytes of texts. */
-export function* readFound(history: History, places: readonly Place[], text: string, mostBytes: number): Work<Found> {
+export function* readFound(history: History, places: readonly Place[], text: string, maxBytes: number): Work<Found> {
   const terms = termsOf(text);
   const runs: EventRun[] = [];
   let bytes = 0;
@@ -37,7 +37,7 @@ export function* readFound(history: History, places: readonly Place[], text: str
     const { file }: { readonly file?: { readonly name: string } } = decodeDetails(run.kind, run.details) ?? {};
     if (placesOf(terms, searchedText(run.texts.at(0), file?.name)).every(({ length }) => length > 0)) runs.push(run);
     bytes += run.texts.bytes.length + (run.details?.length ?? 0);
-    if (bytes >= mostBytes) return { runs, before: position, bytes };
+    if (bytes >= maxBytes) return { runs, before: position, bytes };
   }
   return { runs, before: 0, bytes };
 }

@@ -38,8 +38,8 @@ function lastInCommon(one: ExaminedServer, other: ExaminedServer): number {
 function between(one: ExaminedServer, other: ExaminedServer): readonly string[] {
   const problems: string[] = [];
   const pair = `servers ${one.id} and ${other.id}`;
-  if (areOtherLogs(one.birth, other.birth)) {
-    problems.push(`${pair} have different logs: their birth ids differ`);
+  if (areOtherLogs(one.logId, other.logId)) {
+    problems.push(`${pair} have different logs: their log IDs differ`);
   }
   for (const [round, value] of one.values) {
     const held = other.values.get(round);

@@ -45,7 +45,7 @@ export interface Examined {
   /** The names of the snapshots that must be equal on all servers, by round. */
   readonly snapshots: ReadonlyMap<number, string>;
   /** '' if the store has no snapshot. */
-  readonly birth: string;
+  readonly logId: string;
 }
 
 export const NOTHING_EXAMINED: Examined = {
@@ -54,7 +54,7 @@ export const NOTHING_EXAMINED: Examined = {
   lost: [],
   values: new Map(),
   snapshots: new Map(),
-  birth: '',
+  logId: '',
 };
 
 /** @throws StorageError if the store cannot be read at all */
@@ -88,7 +88,7 @@ export async function examine(storage: Storage): Promise<Examined> {
     lost: history?.lost ?? [],
     values: heldIn(log),
     snapshots,
-    birth: latest?.chat.birth ?? '',
+    logId: latest?.chat.logId ?? '',
   };
 }
 
@@ -139,10 +139,10 @@ async function historyOf(
   storage: Storage,
 ): Promise<Pick<Examined, 'summary' | 'problems' | 'lost'>> {
   try {
-    const check = await checkVolumes(snapshot, storage);
+    const check = await checkSegments(snapshot, storage);
     const megabytes = (check.bytes / 1e6).toFixed(1);
     const lost = check.lost > 0 ? `; ${check.lost} lines were lost before` : '';
-    const summary = `history of ${check.events} events in ${snapshot.volumes.length} volumes, ${megabytes} MB${lost}`;
+    const summary = `history of ${check.events} events in ${snapshot.segments.length} segments, ${megabytes} MB${lost}`;
     const damaged = check.damaged.map(({ name }) => `${name} is missing or damaged`);
     return { summary, problems: [...damaged, ...check.problems], lost: lostLinesOf(snapshot, check) };
   } catch (error) {
@@ -152,14 +152,14 @@ async function historyOf(
 }
 
 /** Checks the volumes that a snapshot names. @throws HistoryError */
-export function checkVolumes({ chat, volumes }: Snapshot, storage: Storage): Promise<HistoryCheck> {
+export function checkSegments({ chat, segments }: Snapshot, storage: Storage): Promise<HistoryCheck> {
   const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
   const stored = chat.table(Files).rows();
-  const files = stored.map(({ number, pieces: lines, after }) => {
+  const files = stored.map(({ number, chunks: lines, after }) => {
     const floor = { position: after, index: 0, time: 0 };
     return { room: keyOfFile(number), lines, lastPosition: chat.position, lastTime: chat.time, floor };
   });
-  return finish(checkHistory(volumes, [...rooms, ...files]), storage);
+  return finish(checkHistory(segments, [...rooms, ...files]), storage);
 }
 
 export function lostLinesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostLines[] {

@@ -10,10 +10,10 @@ import type { StoredState } from '../../paxos/effects';
 import { decodeBatch } from '../../protocol/wire/batch';
 import type { HistoryCheck } from '../history/check';
 import { withoutDamage } from '../history/damage';
-import type { VolumeInfo } from '../history/segment';
+import type { SegmentInfo } from '../history/segment';
 import { type Storage, StorageError } from '../journal/storage';
 import { finish } from '../journal/work';
-import { checkVolumes, type LostLines, loadLog, lostLinesOf } from './examine';
+import { checkSegments, type LostLines, loadLog, lostLinesOf } from './examine';
 import { type Snapshot, snapshotChunks } from './snapshot-file';
 import { openStored } from './stored';
 
@@ -53,7 +53,7 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
   if (log.first === 0 && log.accepted.length > 0) snapshots.push(undefined);
   const starts: Start[] = [];
   for (const snapshot of snapshots) {
-    const check = snapshot && (await checkVolumes(snapshot, storage));
+    const check = snapshot && (await checkSegments(snapshot, storage));
     for (const { name } of check?.damaged ?? []) damaged.add(name);
     starts.push({ snapshot, check, end: endOf(log, snapshot?.round ?? 0) });
     // No other one has more.
@@ -109,21 +109,21 @@ async function replace(
   { damaged, ...check }: HistoryCheck,
   storage: Storage,
 ): Promise<readonly string[]> {
-  const volumes: VolumeInfo[] = [];
+  const segments: SegmentInfo[] = [];
   let { holes } = check;
-  for (const info of snapshot.volumes) {
+  for (const info of snapshot.segments) {
     if (!damaged.includes(info)) {
-      volumes.push(info);
+      segments.push(info);
       continue;
     }
     const rest = await finish(withoutDamage(info, holes), storage);
     holes = rest.holes;
-    if (rest.volume) volumes.push(rest.volume.info);
+    if (rest.segment) segments.push(rest.segment.info);
   }
   const { round, chat } = snapshot;
-  const chunks = snapshotChunks({ ...snapshot, volumes }, chat.beginSnapshot());
+  const chunks = snapshotChunks({ ...snapshot, segments }, chat.beginSnapshot());
   const file = await storage.keep('snapshots', round, chunks);
-  return [file, ...volumes].map(({ name }) => name);
+  return [file, ...segments].map(({ name }) => name);
 }
 
 /** Begins a new journal with all rounds that are still of use. */

@@ -10,7 +10,7 @@ import { type ChatImage, SnapshotReader, type SnapshotWalk } from '../../chat/sn
 import { count, fromRow, listOf, type Of, record, SchemaError, toRow } from '../../lib/schema';
 import { type Bad, pack, unpack } from '../../protocol/wire/msgpack';
 import { History } from '../history/history';
-import { VolumeInfo } from '../history/segment';
+import { SegmentInfo } from '../history/segment';
 import { CHUNK_EXTRA_BYTES, type KeptFile } from '../journal/storage';
 import { call, type Work } from '../journal/work';
 
@@ -29,7 +29,7 @@ const Head = record({
   /** The total size of all rounds below (checkpoints.ts). */
   size: count,
   /** All volumes, in the order of their events. Together they have every event that is kept. */
-  volumes: listOf(VolumeInfo, ANY_SIZE),
+  segments: listOf(SegmentInfo, ANY_SIZE),
   /** The volume after this position is not full: the next checkpoint adds to it. */
   since: count,
   /** Erasures that need a damaged volume. Mostly none. */
@@ -48,8 +48,8 @@ export interface Snapshot extends Omit<Head, 'chunks'> {
 type NewHead = Omit<Head, 'chunks' | 'since' | 'owed'> & Partial<Pick<Head, 'since' | 'owed'>>;
 
 /** The history that a snapshot names; without one, an empty one. */
-export function historyOf(snapshot: Pick<Head, 'volumes' | 'position' | 'owed'> | undefined): History {
-  return new History(snapshot?.volumes ?? [], snapshot?.position ?? 0, snapshot?.owed);
+export function historyOf(snapshot: Pick<Head, 'segments' | 'position' | 'owed'> | undefined): History {
+  return new History(snapshot?.segments ?? [], snapshot?.position ?? 0, snapshot?.owed);
 }
 
 /** The content of the file, made while it is written. */

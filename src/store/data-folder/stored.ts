@@ -34,7 +34,7 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
       continue;
     }
     if (snapshot.round < log.first) break;
-    const missing = snapshot.volumes.filter(({ name }) => !files.has(name));
+    const missing = snapshot.segments.filter(({ name }) => !files.has(name));
     if (missing.length === 0) return { log, snapshot, missing, erased };
     lacking.push({ log, snapshot, missing, erased });
   }

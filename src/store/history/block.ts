@@ -38,7 +38,7 @@ export interface Block {
   /** Of the last event. */
   readonly last: number;
   /** Its runs, in one or more pieces. */
-  readonly pieces: readonly Uint8Array[];
+  readonly buffers: readonly Uint8Array[];
   /** The total size of the pieces. */
   readonly bytes: number;
 }
@@ -59,7 +59,7 @@ export class BlockWriter {
   private readonly writer = new ByteWriter(FIRST_BYTES);
   private readonly authors = new Map<string, Author>();
   /** The finished pieces of this block, and their size. The writer has the rest. */
-  private pieces: Uint8Array[] = [];
+  private buffers: Uint8Array[] = [];
   private bytes = 0;
   private room = '';
   private start = 0;
@@ -107,7 +107,7 @@ export class BlockWriter {
     if (isCopied) writer.raw(texts.bytes);
     else {
       this.bytes += writer.length + texts.bytes.length;
-      this.pieces.push(writer.take(), texts.bytes);
+      this.buffers.push(writer.take(), texts.bytes);
     }
     author.seq = run.seq + texts.count;
     this.position = position + texts.count;
@@ -118,15 +118,15 @@ export class BlockWriter {
     if (this.events < BLOCK_EVENTS && this.bytes + writer.length < BLOCK_BYTES) return undefined;
     const block = this.blockOf(writer.take());
     this.authors.clear();
-    this.pieces = [];
+    this.buffers = [];
     this.bytes = this.known = this.events = this.round = this.time = 0;
     return block;
   }
 
   private blockOf(rest: Uint8Array): Block {
     const { room, linesBefore, lines, start, position } = this;
-    const [pieces, bytes] = [[...this.pieces, rest], this.bytes + rest.length];
-    return { room, linesBefore, lines, position: start, last: position - 1, pieces, bytes };
+    const [buffers, bytes] = [[...this.buffers, rest], this.bytes + rest.length];
+    return { room, linesBefore, lines, position: start, last: position - 1, buffers, bytes };
   }
 
   /** Writes who the author is. */
@@ -176,7 +176,7 @@ export function writeBlock(block: Block, writer: ByteWriter): void {
   writer.number(block.position);
   writer.number(block.last - block.position);
   writer.number(bytes);
-  for (const piece of block.pieces) writer.raw(piece);
+  for (const buffer of block.buffers) writer.raw(buffer);
 }
 
 // ---- Reading -------------------------------------------------------------------------------------------------------
@@ -196,13 +196,13 @@ export function readBlock(reader: ByteReader): Block {
   const position = reader.number();
   const last = position + reader.number();
   const bytes = reader.number();
-  return { room, linesBefore, lines, position, last, pieces: [reader.raw(bytes)], bytes };
+  return { room, linesBefore, lines, position, last, buffers: [reader.raw(bytes)], bytes };
 }
 
 /** What happened in a block. Its texts are views of it. @throws HistoryError */
 export function runsOf(block: Block): readonly EventRun[] {
-  const { room, pieces } = block;
-  const content = pieces.length === 1 ? (pieces[0] as Uint8Array) : Buffer.concat(pieces);
+  const { room, buffers } = block;
+  const content = buffers.length === 1 ? (buffers[0] as Uint8Array) : Buffer.concat(buffers);
   const authors: Author[] = [];
   const runs: EventRun[] = [];
   let { position, linesBefore: lines } = block;

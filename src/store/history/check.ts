@@ -6,7 +6,7 @@ import type { Floor } from '../../chat/erasure';
 import { call, type Work } from '../journal/work';
 import { type Block, runsOf } from './block';
 import { type Hole, type Moment, readBlocks } from './damage';
-import type { VolumeInfo } from './segment';
+import type { SegmentInfo } from './segment';
 
 const NO_FLOOR = { position: 0, index: 0, time: 0 };
 
@@ -17,7 +17,7 @@ export interface HistoryCheck {
   readonly events: number;
   /** Lines among them that were lost before, and have another one in their place. */
   readonly lost: number;
-  readonly damaged: readonly VolumeInfo[];
+  readonly damaged: readonly SegmentInfo[];
   /** Lines that are missing. */
   readonly holes: readonly Hole[];
   /** What is wrong besides, a line each. */
@@ -42,8 +42,8 @@ interface Reached extends Moment {
 }
 
 /** @param volumes those that a snapshot names, and `rooms` are as they were there */
-export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly RoomLines[]): Work<HistoryCheck> {
-  const [holes, problems, damaged]: [Hole[], string[], VolumeInfo[]] = [[], [], []];
+export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly RoomLines[]): Work<HistoryCheck> {
+  const [holes, problems, damaged]: [Hole[], string[], SegmentInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
   const reached = new Map<string, Reached>();
   let [blocks, bytes, events, lost] = [0, 0, 0, 0];
@@ -72,7 +72,7 @@ export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly Ro
     }
     reached.set(room, { lines: block.lines, position: last, time: runs.at(-1)?.time ?? 0 });
   };
-  for (const info of volumes) {
+  for (const info of segments) {
     if (!(yield* readBlocks(info, onBlock))) damaged.push(info);
     // With the right checksums and the wrong hash, nothing tells which of its lines can be trusted.
     else if (!(yield* call('hasItsHash', info.name))) {

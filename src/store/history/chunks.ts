@@ -5,7 +5,7 @@ import type { History } from './history';
 import { lineAt } from './reading';
 
 /** @param file its number @param index from 1 @returns undefined: the piece is erased, or was lost with a damaged disk */
-export function* readPiece(history: History, file: number, index: number): Work<Uint8Array | undefined> {
+export function* readFileChunk(history: History, file: number, index: number): Work<Uint8Array | undefined> {
   const run = yield* lineAt(history, keyOfFile(file), index);
-  return run?.kind === 'piece' ? run.texts.bytes : undefined;
+  return run?.kind === 'chunk' ? run.texts.bytes : undefined;
 }

@@ -8,10 +8,10 @@ import { CHUNK_EXTRA_BYTES } from '../journal/storage';
 import { call, unlessDamaged, type Work } from '../journal/work';
 import { type Block, blocksIn, readBlock } from './block';
 import { ByteReader, HistoryError } from './bytes';
-import { CHUNK_BYTES, Events, inOrder, keepVolume, openVolume, type Volume, type VolumeInfo } from './segment';
+import { CHUNK_BYTES, Events, inOrder, keepSegment, openSegment, type Segment, type SegmentInfo } from './segment';
 
 /** No chunk has more. */
-const MOST_CHUNK_BYTES = 1024 * 1024;
+const MAX_CHUNK_BYTES = 1024 * 1024;
 /** Each read waits for the event loop. With fewer chunks in it, a busy server would erase more slowly than its log grows. */
 const CHUNKS_AT_ONCE = 64;
 const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
@@ -36,16 +36,16 @@ export interface Moment {
 }
 
 /** Passes on all blocks of a volume that can be read. @returns whether these are all */
-export function* readBlocks(info: VolumeInfo, onBlock: (block: Block) => void): Work<boolean> {
-  const volume = yield* unlessDamaged(openVolume(info));
-  if (volume) return yield* readInSteps(volume, 0, volume.chunks, CHUNKS_AT_ONCE, onBlock);
+export function* readBlocks(info: SegmentInfo, onBlock: (block: Block) => void): Work<boolean> {
+  const segment = yield* unlessDamaged(openSegment(info));
+  if (segment) return yield* readInSteps(segment, 0, segment.chunks, CHUNKS_AT_ONCE, onBlock);
   yield* readWithoutDirectory(info, onBlock);
   return false;
 }
 
 /** Reads `step` chunks at a time, and one by one where any of them is damaged. @returns whether all could be read */
 function* readInSteps(
-  volume: Volume,
+  segment: Segment,
   from: number,
   to: number,
   step: number,
@@ -54,17 +54,17 @@ function* readInSteps(
   let isWhole = true;
   for (let first = from; first < to; first += step) {
     const count = Math.min(step, to - first);
-    const blocks = yield* unlessDamaged(volume.readChunks(first, count));
+    const blocks = yield* unlessDamaged(segment.readChunks(first, count));
     if (blocks) blocks.forEach(onBlock);
-    else if (count === 1 || !(yield* readInSteps(volume, first, first + count, 1, onBlock))) isWhole = false;
+    else if (count === 1 || !(yield* readInSteps(segment, first, first + count, 1, onBlock))) isWhole = false;
   }
   return isWhole;
 }
 
 /** Up to the next chunk that is damaged: each ends with one of its blocks, and then has the right checksum. */
-function* readWithoutDirectory({ name }: VolumeInfo, onBlock: (block: Block) => void): Work<void> {
+function* readWithoutDirectory({ name }: SegmentInfo, onBlock: (block: Block) => void): Work<void> {
   for (let offset = 0, chunk: Uint8Array | undefined; ; offset += CHUNK_EXTRA_BYTES + chunk.length) {
-    const bytes = yield* unlessDamaged(call('readPiece', name, offset + CHUNK_EXTRA_BYTES, MOST_CHUNK_BYTES));
+    const bytes = yield* unlessDamaged(call('readRange', name, offset + CHUNK_EXTRA_BYTES, MAX_CHUNK_BYTES));
     chunk = undefined;
     for (const length of lengthsIn(bytes ?? new Uint8Array(0))) {
       chunk = (yield* unlessDamaged(call('read', name, offset, [length])))?.[0];
@@ -96,9 +96,9 @@ function lengthsIn(bytes: Uint8Array): readonly number[] {
  * @returns the volume, if anything is in it, and what is left of the holes for the damaged volumes after it
  */
 export function* withoutDamage(
-  info: VolumeInfo,
+  info: SegmentInfo,
   holes: readonly Hole[],
-): Work<{ readonly volume: Volume | undefined; readonly holes: readonly Hole[] }> {
+): Work<{ readonly segment: Segment | undefined; readonly holes: readonly Hole[] }> {
   const blocks: Block[] = [];
   yield* readBlocks(info, (block) => blocks.push(block));
   const others = holes.flatMap((hole) => {
@@ -112,7 +112,7 @@ export function* withoutDamage(
     blocks.push(...lost.blocks());
     return hole.from + lines > hole.to ? [] : [{ ...hole, from: hole.from + lines }];
   });
-  return { volume: blocks.length === 0 ? undefined : yield* keepVolume(info, inOrder(blocks)), holes: others };
+  return { segment: blocks.length === 0 ? undefined : yield* keepSegment(info, inOrder(blocks)), holes: others };
 }
 
 function lostLines({ room, from, after }: Hole, position: number, lines: number): EventRun {

@@ -8,13 +8,13 @@ import { unlessDamaged, type Work } from '../journal/work';
 import { type Block, blocksOfRuns, runsOf } from './block';
 import { readBlocks } from './damage';
 import type { History } from './history';
-import { hashOf, inOrder, keepVolume, lowest, Volume, type VolumeInfo } from './segment';
+import { hashOf, inOrder, keepSegment, lowest, Segment, type SegmentInfo } from './segment';
 import { INDEXED_LINES, indexKey, roomOfIndex } from './targets';
 
 /** Volumes in a row, and the one that takes their place; undefined: nothing is left of them. */
 export interface Replacement {
-  readonly old: readonly VolumeInfo[];
-  readonly by: Volume | undefined;
+  readonly old: readonly SegmentInfo[];
+  readonly by: Segment | undefined;
 }
 
 export interface Rewritten {
@@ -34,11 +34,11 @@ export function* rewrite(
   since: number,
   through: number,
 ): Work<Rewritten> {
-  const volumes = history.volumes.filter((info) => info.through <= through);
-  const touched = new Map<Erasure, ReadonlySet<VolumeInfo>>();
-  for (const erasure of erasures) touched.set(erasure, yield* touchedBy(erasure, history, volumes));
-  const last = volumes.filter(({ after }) => after >= since);
-  const groups = [...volumes.filter(({ after }) => after < since).map((info) => [info]), last];
+  const segments = history.segments.filter((info) => info.through <= through);
+  const touched = new Map<Erasure, ReadonlySet<SegmentInfo>>();
+  for (const erasure of erasures) touched.set(erasure, yield* touchedBy(erasure, history, segments));
+  const last = segments.filter(({ after }) => after >= since);
+  const groups = [...segments.filter(({ after }) => after < since).map((info) => [info]), last];
   const replacements: Replacement[] = [];
   const undone = new Set<Erasure>();
   for (const old of groups) {
@@ -52,9 +52,9 @@ export function* rewrite(
 }
 
 function* writeAgain(
-  old: readonly VolumeInfo[],
+  old: readonly SegmentInfo[],
   erasures: readonly Erasure[],
-): Work<Volume | undefined | 'as it is' | 'damaged'> {
+): Work<Segment | undefined | 'as it is' | 'damaged'> {
   const blocks: Block[] = [];
   let isChanged = old.length > 1;
   const onBlock = (block: Block) => {
@@ -65,7 +65,7 @@ function* writeAgain(
   for (const info of old) if (!(yield* readBlocks(info, onBlock))) return 'damaged';
   if (!isChanged) return 'as it is';
   const span = { after: old[0]?.after ?? 0, through: old.at(-1)?.through ?? 0 };
-  return blocks.length === 0 ? undefined : yield* keepVolume(span, old.length > 1 ? inOrder(blocks) : blocks);
+  return blocks.length === 0 ? undefined : yield* keepSegment(span, old.length > 1 ? inOrder(blocks) : blocks);
 }
 
 /** What is left of a block: the block itself, if nothing changes. */
@@ -81,23 +81,23 @@ function scrubbed(block: Block, erasure: Erasure): Block[] {
 }
 
 /** The volumes that may have something to erase: lines, later events about them, or pieces of files. */
-function* touchedBy(erasure: Erasure, history: History, volumes: readonly VolumeInfo[]): Work<ReadonlySet<VolumeInfo>> {
-  if (erasure.hasAuthors) return new Set(volumes);
-  const touched = new Set<VolumeInfo>();
-  const firstWith = (position: number) => lowest(volumes.length, (at) => (volumes[at]?.through ?? 0) >= position);
+function* touchedBy(erasure: Erasure, history: History, segments: readonly SegmentInfo[]): Work<ReadonlySet<SegmentInfo>> {
+  if (erasure.hasAuthors) return new Set(segments);
+  const touched = new Set<SegmentInfo>();
+  const firstWith = (position: number) => lowest(segments.length, (at) => (segments[at]?.through ?? 0) >= position);
   /** The hashes of indexes and files. */
   const keys = new Set<number>();
-  let oldest = volumes.length;
+  let oldest = segments.length;
   for (const { room, index, position } of erasure.lines) {
     const at = firstWith(position);
-    for (const info of volumes.slice(at, at + 1)) touched.add(info);
+    for (const info of segments.slice(at, at + 1)) touched.add(info);
     keys.add(hashOf(indexKey(room, index)));
     oldest = Math.min(oldest, at);
   }
   for (const floor of erasure.floors) {
     const { room, from, to } = floor;
     const at = firstWith(from.position + 1);
-    for (const info of yield* belowFloor(floor, history, volumes.slice(at))) touched.add(info);
+    for (const info of yield* belowFloor(floor, history, segments.slice(at))) touched.add(info);
     for (let line = from.index; line < to.index + INDEXED_LINES; line += INDEXED_LINES)
       keys.add(hashOf(indexKey(room, line)));
     oldest = Math.min(oldest, at);
@@ -106,17 +106,17 @@ function* touchedBy(erasure: Erasure, history: History, volumes: readonly Volume
     keys.add(hashOf(keyOfFile(number)));
     oldest = Math.min(oldest, firstWith(after + 1));
   }
-  for (const info of volumes.slice(oldest)) {
-    const volume = yield* unlessDamaged(history.open(info));
-    if (!(volume instanceof Volume) || volume.hasAnyOf(keys)) touched.add(info);
+  for (const info of segments.slice(oldest)) {
+    const segment = yield* unlessDamaged(history.open(info));
+    if (!(segment instanceof Segment) || segment.hasAnyOf(keys)) touched.add(info);
   }
   return touched;
 }
 
 /** The volumes that have events of a room at or below its floor, or are damaged. */
-function* belowFloor({ room, to }: MovedFloor, history: History, volumes: readonly VolumeInfo[]): Work<VolumeInfo[]> {
-  const found: VolumeInfo[] = [];
-  for (const info of volumes) {
+function* belowFloor({ room, to }: MovedFloor, history: History, segments: readonly SegmentInfo[]): Work<SegmentInfo[]> {
+  const found: SegmentInfo[] = [];
+  for (const info of segments) {
     const blocks = yield* unlessDamaged(firstBlocks(room, history, info));
     const [first] = blocks ?? [];
     if (first && first.position > to.position && first.linesBefore >= to.index) break;
@@ -125,7 +125,7 @@ function* belowFloor({ room, to }: MovedFloor, history: History, volumes: readon
   return found;
 }
 
-function* firstBlocks(room: string, history: History, info: VolumeInfo): Work<readonly Block[]> {
+function* firstBlocks(room: string, history: History, info: SegmentInfo): Work<readonly Block[]> {
   const blocks: Block[] = [];
   for (const part of (yield* history.open(info)).partsOf(room, hashOf(room))) blocks.push(...(yield* part.read(0)));
   return blocks;

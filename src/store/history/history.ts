@@ -7,11 +7,11 @@ import type { Applied, EventRun } from '../../chat/events';
 import { invariant } from '../../lib/assert';
 import type { Work } from '../journal/work';
 import type { Rewritten } from './erasing';
-import { Events, openVolume, type Volume, type VolumeInfo } from './segment';
+import { Events, openSegment, type Segment, type SegmentInfo } from './segment';
 
 export class History {
   /** Volumes whose directories are in memory, by name. After a start, the first reading that needs one reads it. */
-  private readonly opened = new Map<string, Volume>();
+  private readonly opened = new Map<string, Segment>();
   /** Taken and not kept yet, and at the end what comes in now. */
   private unwritten: readonly Events[];
   /** Erasures of which volumes may still have something, the oldest first. Replaced, never changed in place. */
@@ -26,7 +26,7 @@ export class History {
    * @param owed as that snapshot has them
    */
   constructor(
-    private list: readonly VolumeInfo[],
+    private list: readonly SegmentInfo[],
     position: number,
     owed: readonly StoredErasure[] = [],
   ) {
@@ -34,7 +34,7 @@ export class History {
     this.unwritten = [new Events(position)];
   }
 
-  get volumes(): readonly VolumeInfo[] {
+  get segments(): readonly SegmentInfo[] {
     return this.list;
   }
 
@@ -44,7 +44,7 @@ export class History {
   }
 
   /** Everything that there is, by position. */
-  get sources(): readonly (VolumeInfo | Events)[] {
+  get sources(): readonly (SegmentInfo | Events)[] {
     return [...this.list, ...this.unwritten];
   }
 
@@ -63,10 +63,10 @@ export class History {
   }
 
   /**
-   * All events since the boundary before, for `writeVolume`. Several may wait to be written, while more come.
+   * All events since the boundary before, for `writeSegment`. Several may wait to be written, while more come.
    * @returns undefined if there were none
    */
-  takeVolume(): Events | undefined {
+  takeSegment(): Events | undefined {
     const { current } = this;
     if (current.through === current.after) return undefined;
     this.unwritten = [...this.unwritten, new Events(current.through)];
@@ -74,11 +74,11 @@ export class History {
   }
 
   /** The volume of what was taken is durable. They come in their order. */
-  onKept(volume: Volume): void {
+  onKept(segment: Segment): void {
     const [first, ...others] = this.unwritten;
-    invariant(first?.through === volume.info.through && others.length > 0, `${volume.info.name} comes out of turn`);
-    this.list = [...this.list, volume.info];
-    this.opened.set(volume.info.name, volume);
+    invariant(first?.through === segment.info.through && others.length > 0, `${segment.info.name} comes out of turn`);
+    this.list = [...this.list, segment.info];
+    this.opened.set(segment.info.name, segment);
     this.unwritten = others;
   }
 
@@ -87,7 +87,7 @@ export class History {
     const gone = new Set(replacements.flatMap(({ old }) => old.map(({ after }) => after)));
     const added = replacements.flatMap(({ by }) => by ?? []);
     for (const { name, after } of this.list) if (gone.has(after)) this.opened.delete(name);
-    for (const volume of added) this.opened.set(volume.info.name, volume);
+    for (const segment of added) this.opened.set(segment.info.name, segment);
     const left = this.list.filter(({ after }) => !gone.has(after));
     this.list = [...left, ...added.map(({ info }) => info)].sort((a, b) => a.after - b.after);
     this.owed = this.owed.filter((erasure) => !done.includes(erasure));
@@ -98,19 +98,19 @@ export class History {
    * These volumes have all events up to a boundary: another server wrote them.
    * @param owed all erasures that they, or later volumes, still need
    */
-  adopt(volumes: readonly VolumeInfo[], position: number, owed: readonly Erasure[]): void {
-    this.list = [...volumes, ...this.list.filter(({ after }) => after >= position)];
+  adopt(segments: readonly SegmentInfo[], position: number, owed: readonly Erasure[]): void {
+    this.list = [...segments, ...this.list.filter(({ after }) => after >= position)];
     this.unwritten = this.unwritten.filter(({ after }) => after >= position);
     this.owed = owed;
     this.edition += 1;
   }
 
-  *open(source: VolumeInfo | Events): Work<Volume | Events> {
+  *open(source: SegmentInfo | Events): Work<Segment | Events> {
     if (source instanceof Events) return source;
-    const volume = this.opened.get(source.name) ?? (yield* openVolume(source));
+    const segment = this.opened.get(source.name) ?? (yield* openSegment(source));
     // It may have been replaced meanwhile.
-    if (this.list.includes(source)) this.opened.set(source.name, volume);
-    return volume;
+    if (this.list.includes(source)) this.opened.set(source.name, segment);
+    return segment;
   }
 
   private get current(): Events {

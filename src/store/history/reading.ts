@@ -38,8 +38,8 @@ export function* readDown(
   for (const source of history.sources.toReversed()) {
     if (source.after >= top) continue;
     for (const part of (yield* history.open(source)).partsOf(room, hash)) {
-      for (let piece = part.pieceAt(top); piece >= 0; piece -= 1) {
-        for (const block of (yield* part.read(piece)).toReversed()) {
+      for (let chunk = part.chunkAt(top); chunk >= 0; chunk -= 1) {
+        for (const block of (yield* part.read(chunk)).toReversed()) {
           if (block.position <= top && enough(block)) return false;
         }
       }
@@ -79,7 +79,7 @@ export function* blocksTo(history: History, room: string, line: number): Work<re
       damage = error;
     }
     for (const part of parts) {
-      const blocks = yield* part.read(part.pieceWith(line));
+      const blocks = yield* part.read(part.chunkWith(line));
       const found = blocks.findIndex((block) => block.linesBefore < line && block.lines >= line);
       if (found >= 0) return blocks.slice(0, found + 1);
       if (damage) throw damage;
@@ -139,11 +139,11 @@ export function lastLines(runs: readonly EventRun[], { before, limit, floor, flo
     more ||= kept < Math.min(from, texts.count);
   }
   // Reactions are many, and must not push out a new topic.
-  const most = OTHERS_A_LINE * limit;
+  const max = OTHERS_A_LINE * limit;
   return {
     runs: thinned(
-      thinned(found, most, ({ target }) => !target),
-      most,
+      thinned(found, max, ({ target }) => !target),
+      max,
       ({ target }) => !!target,
     ),
     more,
@@ -151,10 +151,10 @@ export function lastLines(runs: readonly EventRun[], { before, limit, floor, flo
 }
 
 /** All lines, and of the other events the last ones. @param counts which of them this is about; the others stay */
-export function thinned(runs: readonly EventRun[], most: number, counts = (_: EventRun) => true): readonly EventRun[] {
+export function thinned(runs: readonly EventRun[], max: number, counts = (_: EventRun) => true): readonly EventRun[] {
   const others = runs.filter((run) => !isLine(run) && counts(run));
-  if (others.length <= most) return runs;
-  const dropped = new Set(others.slice(0, others.length - most));
+  if (others.length <= max) return runs;
+  const dropped = new Set(others.slice(0, others.length - max));
   return runs.filter((run) => !dropped.has(run));
 }
 
@@ -230,8 +230,8 @@ function* readIndex(history: History, key: string, after: number, through: numbe
   const oldest = lowest(sources.length, (at) => (sources[at]?.through ?? 0) > after);
   for (const source of sources.slice(oldest).reverse()) {
     for (const part of (yield* unlessDamaged(history.open(source)))?.partsOf(key, hash) ?? []) {
-      for (let piece = part.pieces - 1; piece >= 0 && runs.length < MAX_INDEXED; piece -= 1) {
-        runs.push(...((yield* unlessDamaged(part.read(piece))) ?? []).flatMap(runsOf));
+      for (let chunk = part.chunks - 1; chunk >= 0 && runs.length < MAX_INDEXED; chunk -= 1) {
+        runs.push(...((yield* unlessDamaged(part.read(chunk))) ?? []).flatMap(runsOf));
       }
     }
   }
@@ -320,7 +320,7 @@ export function* readMissed(
 }
 
 /** What happened in an interval, from its beginning on, until there is enough for a page or so many blocks were read. */
-function* readUp(history: History, { room, from, to }: Interval, most: number, page: PageSize): Work<Missed> {
+function* readUp(history: History, { room, from, to }: Interval, max: number, page: PageSize): Work<Missed> {
   const hash = hashOf(room);
   const { sources } = history;
   const events: ChatEvent[] = [];
@@ -332,16 +332,16 @@ function* readUp(history: History, { room, from, to }: Interval, most: number, p
     for (const part of (yield* unlessDamaged(history.open(source)))?.partsOf(room, hash) ?? []) {
       if (isFull) return endBefore(source.after + 1);
       let isHere = false;
-      for (let piece = part.pieceAt(from); piece < part.pieces; piece += 1) {
-        if (isHere && isFull) return endBefore(part.startOf(piece));
-        for (const block of (yield* unlessDamaged(part.read(piece))) ?? []) {
+      for (let chunk = part.chunkAt(from); chunk < part.chunks; chunk += 1) {
+        if (isHere && isFull) return endBefore(part.startOf(chunk));
+        for (const block of (yield* unlessDamaged(part.read(chunk))) ?? []) {
           if (isFull || block.position > to) return endBefore(block.position);
           isHere = true;
           if (block.last < from) continue;
           events.push(...eventsIn(block, from, to).filter(({ kind }) => kind !== 'lost'));
           blocks += 1;
           bytes += block.bytes;
-          isFull = blocks >= most || events.length >= page.events || bytes >= page.bytes;
+          isFull = blocks >= max || events.length >= page.events || bytes >= page.bytes;
         }
       }
       // The others are rooms with the same hash.

@@ -34,7 +34,7 @@ const HASH_BITS = 24;
 const HEAPS = 256;
 
 /** A volume as a snapshot names it. */
-export const VolumeInfo = record({
+export const SegmentInfo = record({
   name: text,
   /** Of the whole file. */
   bytes: count,
@@ -43,19 +43,19 @@ export const VolumeInfo = record({
   /** … up to this one. */
   through: count,
 });
-export type VolumeInfo = Of<typeof VolumeInfo>;
+export type SegmentInfo = Of<typeof SegmentInfo>;
 
 /** What a volume, or what is in none yet, has of a room: pieces that are read at once, in order. */
 export interface RoomPart {
-  readonly pieces: number;
+  readonly chunks: number;
   /** The last piece that begins at or below a position; 0: none does. */
-  pieceAt(position: number): number;
+  chunkAt(position: number): number;
   /** The piece that has a line, if one does. */
-  pieceWith(line: number): number;
+  chunkWith(line: number): number;
   /** The position at which a piece begins; for the first one, maybe a lower one. */
-  startOf(piece: number): number;
+  startOf(chunk: number): number;
   /** All blocks of the room in a piece, in order. @throws HistoryError */
-  read(piece: number): Work<readonly Block[]>;
+  read(chunk: number): Work<readonly Block[]>;
 }
 
 export function hashOf(room: string): number {
@@ -76,13 +76,13 @@ export function lowest(end: number, isTrue: (number: number) => boolean): number
 // ---- Reading -------------------------------------------------------------------------------------------------------
 
 /** A volume that can be read: its directory is in memory, 8 bytes for each room and 16 for each chunk. */
-export class Volume {
+export class Segment {
   private readonly rooms: Uint32Array;
   private readonly table: Uint32Array;
 
   /** @param directory the last chunk @throws HistoryError */
   constructor(
-    readonly info: VolumeInfo,
+    readonly info: SegmentInfo,
     directory: Uint8Array,
   ) {
     const reader = new ByteReader(directory);
@@ -126,19 +126,19 @@ export class Volume {
 
   private partOf(room: string, number: number): RoomPart {
     const first = Math.max(0, lowest(this.chunks, (chunk) => this.startOf(chunk) > 2 * number) - 1);
-    const pieces = lowest(this.chunks, (chunk) => this.startOf(chunk) > 2 * number + 1) - first;
-    const positionOf = (piece: number) => this.info.after + this.field(first + piece, 2);
-    const linesBefore = (piece: number) => linesAt(this.table, CHUNK_WORDS * (first + piece));
-    const start = (piece: number) => this.startOf(first + piece) >>> 1;
-    const readChunk = (piece: number) => this.readChunks(first + piece, 1);
+    const chunks = lowest(this.chunks, (chunk) => this.startOf(chunk) > 2 * number + 1) - first;
+    const positionOf = (chunk: number) => this.info.after + this.field(first + chunk, 2);
+    const linesBefore = (chunk: number) => linesAt(this.table, CHUNK_WORDS * (first + chunk));
+    const start = (chunk: number) => this.startOf(first + chunk) >>> 1;
+    const readChunk = (chunk: number) => this.readChunks(first + chunk, 1);
     return {
-      pieces,
-      pieceAt: (position) => lowest(pieces - 1, (piece) => positionOf(piece + 1) > position),
-      pieceWith: (line) => lowest(pieces - 1, (piece) => linesBefore(piece + 1) >= line),
+      chunks,
+      chunkAt: (position) => lowest(chunks - 1, (chunk) => positionOf(chunk + 1) > position),
+      chunkWith: (line) => lowest(chunks - 1, (chunk) => linesBefore(chunk + 1) >= line),
       startOf: positionOf,
-      *read(piece) {
-        const blocks = yield* readChunk(piece);
-        let at = start(piece);
+      *read(chunk) {
+        const blocks = yield* readChunk(chunk);
+        let at = start(chunk);
         return blocks.filter((block, index) => {
           if (index > 0 && block.room !== blocks[index - 1]?.room) at += 1;
           // Another room may have the same hash.
@@ -166,14 +166,14 @@ function linesAt(words: Uint32Array, at: number): number {
   return ((words[at] as number) & 0xff) * 2 ** 32 + (words[at + 1] as number);
 }
 
-export function* openVolume(info: VolumeInfo): Work<Volume> {
-  return new Volume(info, yield* call('readLast', info.name));
+export function* openSegment(info: SegmentInfo): Work<Segment> {
+  return new Segment(info, yield* call('readLast', info.name));
 }
 
 /** All of a volume, which is about as large as `limits.snapshotBytes`. */
-export function* readVolume(info: VolumeInfo): Work<readonly Block[]> {
-  const volume = yield* openVolume(info);
-  return yield* volume.readChunks(0, volume.chunks);
+export function* readSegment(info: SegmentInfo): Work<readonly Block[]> {
+  const segment = yield* openSegment(info);
+  return yield* segment.readChunks(0, segment.chunks);
 }
 
 // ---- Writing -------------------------------------------------------------------------------------------------------
@@ -235,7 +235,7 @@ export class Events {
     const read = function* (): Work<readonly Block[]> {
       return blocks;
     };
-    return [{ pieces: 1, pieceAt: () => 0, pieceWith: () => 0, startOf: () => this.after, read }];
+    return [{ chunks: 1, chunkAt: () => 0, chunkWith: () => 0, startOf: () => this.after, read }];
   }
 
   /** The blocks above a position, of those rooms that have something there that a search can find. In any order. */
@@ -267,9 +267,9 @@ function cut(run: EventRun): readonly EventRun[] {
   return [...cut(sliceRun(run, 0, middle)), ...cut(sliceRun(run, middle, events))];
 }
 
-/** Makes a volume of what `History.takeVolume` gave. */
-export function* writeVolume(events: Events): Work<Volume> {
-  return yield* keepVolume(events, events.blocks());
+/** Makes a volume of what `History.takeSegment` gave. */
+export function* writeSegment(events: Events): Work<Segment> {
+  return yield* keepSegment(events, events.blocks());
 }
 
 /** Blocks in the order that a volume has. */
@@ -282,12 +282,12 @@ export function inOrder(blocks: readonly Block[]): readonly Block[] {
 }
 
 /** Makes a volume of blocks in their order. */
-export function* keepVolume(
-  { after, through }: Pick<VolumeInfo, 'after' | 'through'>,
+export function* keepSegment(
+  { after, through }: Pick<SegmentInfo, 'after' | 'through'>,
   blocks: Iterable<Block>,
-): Work<Volume> {
+): Work<Segment> {
   const { name, bytes } = yield* call('keep', 'history', after, chunksOf(after, blocks));
-  return yield* openVolume({ name, bytes, after, through });
+  return yield* openSegment({ name, bytes, after, through });
 }
 
 /** A chunk is only valid until the next one is asked for. */

@@ -26,9 +26,9 @@ export interface DiskFile {
   /** Fewer bytes than `length` only at the end of the file. */
   read(offset: number, length: number): Promise<Buffer>;
   /** Writes all pieces, one after the other, from `offset` on. Nothing of it is durable, in any order, before `sync`. */
-  write(offset: number, pieces: readonly Uint8Array[]): Promise<void>;
+  write(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
   /** Writes pieces that are durable from here on. Says nothing of what was written before. */
-  writeDurably(offset: number, pieces: readonly Uint8Array[]): Promise<void>;
+  writeDurably(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
   /** All that was written before this call is durable from here on. */
   sync(): Promise<void>;
   close(): Promise<void>;

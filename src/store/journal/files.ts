@@ -91,7 +91,7 @@ export class KeptFiles {
     });
   }
 
-  readPiece(name: string, offset: number, length: number): Promise<Uint8Array> {
+  readRange(name: string, offset: number, length: number): Promise<Uint8Array> {
     return this.reading(name, (file) => file.read(offset, length));
   }
 
@@ -100,17 +100,17 @@ export class KeptFiles {
     return this.reading(name, compare).catch((error) => (isDamagedFile(error) ? false : Promise.reject(error)));
   }
 
-  receive(name: string, offset: number, piece: Uint8Array): Promise<void> {
+  receive(name: string, offset: number, range: Uint8Array): Promise<void> {
     return this.writing(async () => {
       const path = this.checked(name) + PART;
-      this.hashPiece(name, offset, piece);
+      this.hashRange(name, offset, range);
       const open = () => this.disk.open(path, false);
       // Another piece may come at the same time.
       const file = await open().catch(() => this.disk.open(path, true).catch(open));
       await using(file, async () => {
-        await file.write(offset, [piece]);
+        await file.write(offset, [range]);
         const syncs = (bytes: number) => Math.floor(bytes / SYNC_BYTES);
-        if (syncs(offset) < syncs(offset + piece.length)) await file.sync();
+        if (syncs(offset) < syncs(offset + range.length)) await file.sync();
       });
     });
   }
@@ -168,12 +168,12 @@ export class KeptFiles {
     await Promise.allSettled(this.running);
   }
 
-  private hashPiece(name: string, offset: number, piece: Uint8Array): void {
+  private hashRange(name: string, offset: number, range: Uint8Array): void {
     if (offset === 0) this.received.set(name, { hash: createHash('sha256'), bytes: 0 });
     const received = this.received.get(name);
     if (received?.bytes !== offset) return void this.received.delete(name);
-    received.hash.update(piece);
-    received.bytes += piece.length;
+    received.hash.update(range);
+    received.bytes += range.length;
   }
 
   /** The bytes of a file with these chunks, one write at a time. All writes share one buffer, so use each before the next. */

@@ -79,13 +79,13 @@ class FolderFile implements DiskFile {
     return bytes.subarray(0, done);
   }
 
-  write(offset: number, pieces: readonly Uint8Array[]): Promise<void> {
-    return writeAll(this.file, offset, pieces);
+  write(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
+    return writeAll(this.file, offset, buffers);
   }
 
-  async writeDurably(offset: number, pieces: readonly Uint8Array[]): Promise<void> {
+  async writeDurably(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
     this.durable ??= await open(this.path, fs.constants.O_WRONLY | fs.constants.O_DSYNC);
-    await writeAll(this.durable, offset, pieces);
+    await writeAll(this.durable, offset, buffers);
   }
 
   sync(): Promise<void> {
@@ -98,12 +98,12 @@ class FolderFile implements DiskFile {
   }
 }
 
-async function writeAll(file: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
-  const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-  let { bytesWritten: done } = await writev(file, pieces, offset);
+async function writeAll(file: number, offset: number, buffers: readonly Uint8Array[]): Promise<void> {
+  const length = buffers.reduce((sum, buffer) => sum + buffer.length, 0);
+  let { bytesWritten: done } = await writev(file, buffers, offset);
   // The disk is nearly full, or this is more than the system takes at once.
   while (done < length) {
-    const rest = Buffer.concat(pieces).subarray(done);
+    const rest = Buffer.concat(buffers).subarray(done);
     done += (await writev(file, [rest], offset + done)).bytesWritten;
   }
 }

@@ -23,7 +23,7 @@ import type { DurableWrite, StoredState } from '../../paxos/effects';
 import { type AcceptedValue, CrashVector, Spoken, Standing } from '../../paxos/messages';
 import type { Disk, DiskFile } from './disk';
 import { failure } from './failures';
-import { Witness } from './last-write-marker';
+import { LastWriteMarker } from './last-write-marker';
 import type { StorageError, StorageIdentity } from './storage';
 
 export const JOURNAL = 'journal';
@@ -36,7 +36,7 @@ const CHECKED_FROM = 8;
 /** A new file grows in steps, so that most frames lie where it was written before. */
 const STEP = Buffer.alloc(256 * 1024);
 /** So many files wait for their next use; others are removed. */
-const MOST_FREE = 4;
+const MAX_FREE = 4;
 
 const Facts = record({
   state: record({
@@ -90,7 +90,7 @@ export class Journal {
   /** Files that are not needed. */
   private free: Part[] = [];
   private highestName = 0;
-  private witness: Witness | undefined;
+  private lastWriteMarker: LastWriteMarker | undefined;
   /** Rounds that were not committed at the last `rewrite`. Their values may be old ones, with a text that was erased. */
   private doubtful = new Set<number>();
 
@@ -102,7 +102,7 @@ export class Journal {
   /** Makes a journal that is empty. @throws the system's errors */
   static async create(disk: Disk): Promise<void> {
     for (const name of await disk.list(JOURNAL)) await disk.remove(`${JOURNAL}/${name}`);
-    await (await Witness.create(disk)).close();
+    await (await LastWriteMarker.create(disk)).close();
     // Otherwise the folder could be called ready, and have lost the witness.
     await disk.syncFolder('');
   }
@@ -114,14 +114,14 @@ export class Journal {
 
   /** @throws StorageError `corrupt`, and the system's errors */
   async load(): Promise<StoredState | undefined> {
-    const witness = await Witness.open(this.disk);
-    if (!witness) throw this.damage('the number of the last write is missing or damaged');
-    this.witness = witness;
+    const lastWriteMarker = await LastWriteMarker.open(this.disk);
+    if (!lastWriteMarker) throw this.damage('the number of the last write is missing or damaged');
+    this.lastWriteMarker = lastWriteMarker;
     const found = await this.readAll();
     const newest = found.findLast(({ last }) => last);
     const last = newest?.last;
-    const lost = witness.number - (last?.number ?? 0);
-    if (lost > 0) throw this.damage(`the last ${lost} writes of ${witness.number} are missing`);
+    const lost = lastWriteMarker.number - (last?.number ?? 0);
+    if (lost > 0) throw this.damage(`the last ${lost} writes of ${lastWriteMarker.number} are missing`);
     const facts = newest && factsOf(newest);
     const needed = found.filter(({ part }) => facts && part.first >= facts.oldest);
     this.free = found.filter((one) => !needed.includes(one)).map(({ part }) => part);
@@ -135,7 +135,7 @@ export class Journal {
     this.file = await this.disk.open(`${JOURNAL}/${newest.part.name}`, false);
     // Its process may have ended before this was on the disk, or because the disk failed. From now on it counts.
     await this.file.writeDurably(last.at, [newest.bytes.subarray(last.at, last.end)]);
-    witness.note(this.number);
+    lastWriteMarker.note(this.number);
     return storedIn(needed, facts);
   }
 
@@ -146,7 +146,7 @@ export class Journal {
   async loadRest(): Promise<StoredState | undefined> {
     const found = await this.readAll();
     const newest = found.findLast(({ last }) => last);
-    this.number = Math.max(this.witness?.number ?? 0, newest?.last?.number ?? 0);
+    this.number = Math.max(this.lastWriteMarker?.number ?? 0, newest?.last?.number ?? 0);
     return newest && storedIn(found, factsOf(newest));
   }
 
@@ -166,21 +166,21 @@ export class Journal {
     const part = isFull ? await this.nextPart(number) : current;
     const needed = this.parts.findIndex((one) => one === part || one.highest >= first);
     const facts = { state, members, first, oldest: (this.parts[needed] as Part).first };
-    const pieces = frameOf(part, number, facts, values);
-    const end = part.end + lengthOf(pieces);
+    const buffers = frameOf(part, number, facts, values);
+    const end = part.end + lengthOf(buffers);
     if (end > part.size) {
       part.size = Math.max(end, Math.min(end + STEP.length, this.options.journalFileBytes));
-      pieces.push(STEP.subarray(0, part.size - end));
+      buffers.push(STEP.subarray(0, part.size - end));
     }
-    await (this.file as DiskFile).writeDurably(part.end, pieces);
+    await (this.file as DiskFile).writeDurably(part.end, buffers);
     part.end = end;
     part.highest = Math.max(part.highest, highestOf(accepted));
     [this.facts, this.number] = [facts, number];
     this.free.push(...this.parts.splice(0, needed));
-    this.witness ??= await Witness.create(this.disk);
-    this.witness.note(number);
+    this.lastWriteMarker ??= await LastWriteMarker.create(this.disk);
+    this.lastWriteMarker.note(number);
     // From here on it is known that there is such a file, also after a loss of power.
-    if (isFull) await this.witness.sync();
+    if (isFull) await this.lastWriteMarker.sync();
     if (this.doubtful.size > 0 && accepted.some(({ round }) => this.doubtful.has(round))) await this.rewrite();
   }
 
@@ -209,7 +209,7 @@ export class Journal {
 
   async close(): Promise<void> {
     await this.file?.close();
-    await this.witness?.close();
+    await this.lastWriteMarker?.close();
   }
 
   /** Goes on in the next file: one that is not needed any more, or a new one. */
@@ -220,7 +220,7 @@ export class Journal {
     const isLarge = ({ size }: Part) => size > 2 * this.options.journalFileBytes;
     const old = this.free.find((part) => !isLarge(part));
     const others = this.free.filter((part) => part !== old);
-    this.free = others.filter((part) => !isLarge(part)).slice(-MOST_FREE);
+    this.free = others.filter((part) => !isLarge(part)).slice(-MAX_FREE);
     for (const part of others) if (!this.free.includes(part)) await this.disk.remove(`${JOURNAL}/${part.name}`);
     if (old) await this.disk.rename(`${JOURNAL}/${old.name}`, path);
     const file = await this.disk.open(path, !old);
@@ -294,8 +294,8 @@ interface FoundPart {
   readonly isTorn: boolean;
 }
 
-function lengthOf(pieces: readonly Uint8Array[]): number {
-  return pieces.reduce((sum, piece) => sum + piece.length, 0);
+function lengthOf(buffers: readonly Uint8Array[]): number {
+  return buffers.reduce((sum, buffer) => sum + buffer.length, 0);
 }
 
 function highestOf(values: readonly AcceptedValue[]): number {
@@ -322,7 +322,7 @@ function frameOf({ seed, sum }: Part, number: number, facts: Facts, values: read
   // The CRC-32 of node forgets what came before an empty array whose memory has no address.
   const checked = [head.subarray(CHECKED_FROM), row, ...values.filter(({ length }) => length > 0)];
   head.writeUInt32BE(
-    checked.reduce((crc, piece) => crc32(piece, crc), sum),
+    checked.reduce((crc, buffer) => crc32(buffer, crc), sum),
     4,
   );
   return [head, row, ...values];

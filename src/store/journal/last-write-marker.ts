@@ -10,11 +10,11 @@
 import { crc32 } from 'node:zlib';
 import type { Disk, DiskFile } from './disk';
 
-export const WITNESS = 'last-write';
+export const LAST_WRITE_MARKER = 'last-write';
 const BYTES = 10;
 const PLACES = [0, 512];
 
-export class Witness {
+export class LastWriteMarker {
   private written = Promise.resolve();
 
   private constructor(
@@ -24,20 +24,20 @@ export class Witness {
   ) {}
 
   /** @throws the system's errors */
-  static async create(disk: Disk): Promise<Witness> {
-    await disk.remove(WITNESS);
-    const witness = new Witness(await disk.open(WITNESS, true), 0);
-    witness.note(0);
-    return witness;
+  static async create(disk: Disk): Promise<LastWriteMarker> {
+    await disk.remove(LAST_WRITE_MARKER);
+    const lastWriteMarker = new LastWriteMarker(await disk.open(LAST_WRITE_MARKER, true), 0);
+    lastWriteMarker.note(0);
+    return lastWriteMarker;
   }
 
   /** @returns undefined if it is missing or damaged @throws the system's errors */
-  static async open(disk: Disk): Promise<Witness | undefined> {
-    if (!(await disk.list('')).includes(WITNESS)) return undefined;
-    const file = await disk.open(WITNESS, false);
+  static async open(disk: Disk): Promise<LastWriteMarker | undefined> {
+    if (!(await disk.list('')).includes(LAST_WRITE_MARKER)) return undefined;
+    const file = await disk.open(LAST_WRITE_MARKER, false);
     const numbers = await Promise.all(PLACES.map(async (at) => numberIn(await file.read(at, BYTES))));
     const number = Math.max(...numbers);
-    if (number >= 0) return new Witness(file, number);
+    if (number >= 0) return new LastWriteMarker(file, number);
     await file.close();
     return undefined;
   }

@@ -47,8 +47,8 @@ class MemoryFile implements DiskFile {
     return Buffer.from(this.buffer.subarray(offset, Math.min(offset + length, this.end)));
   }
 
-  async write(offset: number, pieces: readonly Uint8Array[]): Promise<void> {
-    const content = Buffer.concat(pieces);
+  async write(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
+    const content = Buffer.concat(buffers);
     this.end = Math.max(this.end, offset + content.length);
     if (this.end > this.buffer.length) {
       const larger = Buffer.alloc(2 * this.end);
@@ -60,8 +60,8 @@ class MemoryFile implements DiskFile {
     await new Promise(setImmediate);
   }
 
-  writeDurably(offset: number, pieces: readonly Uint8Array[]): Promise<void> {
-    return this.write(offset, pieces);
+  writeDurably(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
+    return this.write(offset, buffers);
   }
 
   async sync(): Promise<void> {}

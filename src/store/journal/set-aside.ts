@@ -5,11 +5,11 @@ import type { Disk } from './disk';
 import { systemFailure } from './failures';
 import { ASIDE, ERASED, erasedIn, isAside, ownerOf, writeOwner } from './folder';
 import { JOURNAL } from './journal';
-import { WITNESS } from './last-write-marker';
+import { LAST_WRITE_MARKER } from './last-write-marker';
 import { StorageError } from './storage';
 
 /** So often data are put aside. A server that is damaged again and again would fill the disk. */
-const MOST_ASIDE = 5;
+const MAX_ASIDE = 5;
 
 /**
  * Moves what a server remembers, so that it goes on without memory. The history stays where it is, as the names of its files
@@ -24,7 +24,7 @@ export async function setAside(disk: Disk, place: string, history: boolean): Pro
     const folders = [JOURNAL, 'snapshots', ...(history ? ['history'] : [])];
     // The witness first: without it, whatever is left after a crash on the way is still a damaged journal.
     const entries = await disk.list('');
-    const paths: string[] = [WITNESS, ERASED].filter((name) => entries.includes(name));
+    const paths: string[] = [LAST_WRITE_MARKER, ERASED].filter((name) => entries.includes(name));
     for (const folder of folders) paths.push(...(await disk.list(folder)).map((name) => `${folder}/${name}`));
     const aside = await moveAside(disk, place, paths, folders);
     if (owner) await writeOwner(disk, place, owner, 'ready', `${aside}/`);
@@ -63,10 +63,10 @@ export async function eraseAside(disk: Disk, mark: string): Promise<void> {
 }
 
 async function freeName(disk: Disk, place: string): Promise<string> {
-  for (let number = 1; number <= MOST_ASIDE; number += 1) {
+  for (let number = 1; number <= MAX_ASIDE; number += 1) {
     const name = number === 1 ? ASIDE : `${ASIDE}-${number}`;
     if ((await disk.list(name)).length === 0) return name;
   }
-  const what = `${place}: the data of this server were put aside ${MOST_ASIDE} times before; find out why, then delete ${place}/${ASIDE}*`;
+  const what = `${place}: the data of this server were put aside ${MAX_ASIDE} times before; find out why, then delete ${place}/${ASIDE}*`;
   throw new StorageError('corrupt', what);
 }

@@ -83,11 +83,11 @@ export interface Storage {
   /** The last chunk of a file. @throws StorageError `damaged-file` */
   readLast(name: string): Promise<Uint8Array>;
   /** A piece of a file as it lies on the disk, for a peer; shorter at the end. @throws StorageError `damaged-file` */
-  readPiece(name: string, offset: number, length: number): Promise<Uint8Array>;
+  readRange(name: string, offset: number, length: number): Promise<Uint8Array>;
   /** Reads all of a file, and compares it with the hash in its name. False if the file is missing or unreadable. */
   hasItsHash(name: string): Promise<boolean>;
   /** A piece of a file that a peer sends, in any order. */
-  receive(name: string, offset: number, piece: Uint8Array): Promise<void>;
+  receive(name: string, offset: number, range: Uint8Array): Promise<void>;
   /**
    * All pieces were received, or the file may be there from before: checks its hash, and from here on it counts.
    * @returns false if it is not what its name says. Then the pieces are gone. A damaged file from before stays until a

@@ -10,7 +10,7 @@ type FileCall =
   | 'names'
   | 'read'
   | 'readLast'
-  | 'readPiece'
+  | 'readRange'
   | 'hasItsHash'
   | 'keep'
   | 'receive'

@@ -17,6 +17,7 @@ import { decodeDetails, LINES, SEARCHED } from '../../chat/kinds';
 import { fold } from '../../chat/names';
 import { withoutErased } from '../../chat/scrub';
 import { searchedText, termsOf, wordsOf } from '../../chat/search-words';
+import { LOG_ID_COLUMN } from '../../lib/legacy-names';
 import { blocksIn, runsOf } from '../history/block';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Place, type Progress } from './tasks';
 
@@ -33,7 +34,7 @@ const SETTINGS = `
   PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000;
   CREATE TEMP TABLE gone (position INTEGER PRIMARY KEY)`;
 const TABLES = `
-  CREATE TABLE progress (birth TEXT, position INTEGER, epoch TEXT, erased INTEGER);
+  CREATE TABLE progress (${LOG_ID_COLUMN} TEXT, position INTEGER, epoch TEXT, erased INTEGER);
   CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT UNIQUE);
   CREATE TABLE lines (position INTEGER PRIMARY KEY, room, line, author, nick, time, file);
   CREATE INDEX lines_of_room ON lines (room, line);
@@ -126,7 +127,7 @@ class Opened {
       const version = this.db.get('PRAGMA user_version')?.user_version;
       if (version === 0) this.db.exec(`BEGIN; ${TABLES}; COMMIT`);
       else if (version !== VERSION) throw new Error('it is of another version');
-      this.progress = this.rows<Progress>('SELECT * FROM progress')[0] ?? NO_PROGRESS;
+      this.progress = this.rows<Progress>(`SELECT ${LOG_ID_COLUMN} AS logId, position, epoch, erased FROM progress`)[0] ?? NO_PROGRESS;
       this.rooms = new Map(
         this.rows<{ id: number; key: string }>('SELECT * FROM rooms').map(({ id, key }) => [key, id]),
       );
@@ -169,12 +170,12 @@ class Opened {
 
   /** One transaction. */
   private change(more: Partial<Progress>, act: () => void): void {
-    const { birth, position, epoch, erased } = { ...this.progress, ...more };
+    const { logId, position, epoch, erased } = { ...this.progress, ...more };
     this.db.exec('BEGIN');
     act();
-    this.execute('UPDATE progress SET birth = ?, position = ?, epoch = ?, erased = ?', birth, position, epoch, erased);
+    this.execute(`UPDATE progress SET ${LOG_ID_COLUMN} = ?, position = ?, epoch = ?, erased = ?`, logId, position, epoch, erased);
     this.db.exec('COMMIT');
-    this.progress = { birth, position, epoch, erased };
+    this.progress = { logId, position, epoch, erased };
   }
 
   // ---- Adding -------------------------------------------------------------------------------------------------------

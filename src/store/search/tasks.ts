@@ -5,7 +5,7 @@ import type { Query } from '../../chat/search-query';
 /** How far an index is. */
 export interface Progress {
   /** The birth id of the log that it is of; '' for none. */
-  readonly birth: string;
+  readonly logId: string;
   /** It has all events up to this position, which is in this epoch. */
   readonly position: number;
   readonly epoch: string;
@@ -13,7 +13,7 @@ export interface Progress {
   readonly erased: number;
 }
 
-export const NO_PROGRESS: Progress = { birth: '', position: 0, epoch: '', erased: 0 };
+export const NO_PROGRESS: Progress = { logId: '', position: 0, epoch: '', erased: 0 };
 
 /** The last lines below a position. */
 export interface Find extends Omit<Query, 'room' | 'onlyJoined'> {

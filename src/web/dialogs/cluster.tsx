@@ -16,7 +16,7 @@ export function Servers() {
   const scene = useScene();
   const cluster = useAnswer(scene, { type: 'cluster' }, true);
   // Without a server, the last answer says nothing about now.
-  if (cluster?.type !== 'cluster' || scene.chat.model.link.server === 0)
+  if (cluster?.type !== 'cluster' || scene.chat.model.connection.server === 0)
     return <Missing refusal={cluster?.type === 'error' ? refusalWords(cluster.message) : undefined} />;
   const { servers, server: own, leader } = cluster;
   const up = servers.filter(votes).length;

@@ -61,7 +61,7 @@ function useDeed(verb: string, details?: ComponentChildren) {
           {refusal}
         </p>
       )}
-      {isBusy && chat.model.link.state !== 'online' && (
+      {isBusy && chat.model.connection.state !== 'online' && (
         <p class="remark" role="status">
           This is done as soon as the chat can be reached.
         </p>

@@ -1,11 +1,11 @@
 /** What sheets say in their own way. Pure. */
 
-import { inertLine } from '../../client/text/sanitize';
+import { sanitizeLine } from '../../client/text/sanitize';
 import { sentence } from '../sentence';
 
 /** A refusal of the servers, for a sheet. */
 export function refusalWords(message: string): string {
-  return inertLine(sentence(message));
+  return sanitizeLine(sentence(message));
 }
 
 const UNITS = [
@@ -30,7 +30,7 @@ export function lastUseWords({ online, lastUse }: { online: boolean; lastUse: nu
 
 /** Short facts on one line. Those that are not true are left out. */
 export function facts(...all: readonly (string | false | undefined)[]): string {
-  return inertLine(all.filter(Boolean).join(' · '));
+  return sanitizeLine(all.filter(Boolean).join(' · '));
 }
 
 export function presenceWords({ online, away, bot }: { online: boolean; away: string; bot: boolean }): string {

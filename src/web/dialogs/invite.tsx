@@ -2,7 +2,7 @@
 
 import { isConversation } from '../../chat/names';
 import { findRoom, NO_ROOM, roomsOf } from '../../client/model/rooms';
-import { inertLine } from '../../client/text/sanitize';
+import { sanitizeLine } from '../../client/text/sanitize';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, refusalWords, relative } from './format';
@@ -40,7 +40,7 @@ export function Invite() {
                   ...rooms.filter((room) => room !== model.current),
                 ].map(({ name }) => (
                   <option key={name} value={name}>
-                    #{inertLine(name)}
+                    #{sanitizeLine(name)}
                   </option>
                 ))}
               </select>

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { fold } from '../../chat/names';
-import { inertLine } from '../../client/text/sanitize';
+import { sanitizeLine } from '../../client/text/sanitize';
 import { isTouch } from '../screen';
 import { Icon, type IconName } from '../view/icon';
 import type { Sheet } from './dialog';
@@ -27,7 +27,7 @@ export function Group({
 }) {
   return (
     <section>
-      {title && <h3>{inertLine(title)}</h3>}
+      {title && <h3>{sanitizeLine(title)}</h3>}
       <div class="group">{children}</div>
       {hint && <p class="hint">{hint}</p>}
     </section>
@@ -48,7 +48,7 @@ export function What({ picture, title, tags = [], detail }: WhatProps) {
       {picture}
       <span>
         <span class="what-title">
-          <bdi>{inertLine(title)}</bdi>
+          <bdi>{sanitizeLine(title)}</bdi>
           {tags.map(
             (tag) =>
               tag && [
@@ -59,7 +59,7 @@ export function What({ picture, title, tags = [], detail }: WhatProps) {
               ],
           )}
         </span>{' '}
-        {detail && <bdi class="what-detail">{inertLine(detail)}</bdi>}
+        {detail && <bdi class="what-detail">{sanitizeLine(detail)}</bdi>}
       </span>
     </span>
   );
@@ -106,7 +106,7 @@ export function Portrait({ children, ...what }: WhatProps & { children?: Compone
 
 /** Stands for an answer that is not here. */
 export function Missing({ refusal }: { refusal?: string | undefined }) {
-  const isOnline = useScene().chat.model.link.state === 'online';
+  const isOnline = useScene().chat.model.connection.state === 'online';
   if (refusal) return <p class="nothing">{refusal}</p>;
   return (
     <p class="nothing" aria-busy="true">
@@ -169,13 +169,13 @@ interface ListProps<Row> extends Rows<Row> {
 export function List<Row extends { readonly name: string }>(props: ListProps<Row>) {
   const { rows, refusal, title, empty, filter, cut, answered = rows?.length ?? 0, hint, first, children: draw } = props;
   const [typed, setTyped] = useState('');
-  const [most, setMost] = useState(PAGE_ROWS);
+  const [max, setMax] = useState(PAGE_ROWS);
   const part = fold(bare(typed));
   const found = (part === '' ? rows : rows?.filter(({ name }) => fold(name).includes(part))) ?? [];
-  const more = found.length - most;
+  const more = found.length - max;
   return (
     <section>
-      {title && <h3>{inertLine(title)}</h3>}
+      {title && <h3>{sanitizeLine(title)}</h3>}
       {filter && (typed !== '' || (rows?.length ?? 0) > FEW_ROWS) && (
         <Filter label={filter} value={typed} onInput={setTyped} />
       )}
@@ -187,13 +187,13 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
         )}
         {found.length > 0 && (
           <ul aria-label={title}>
-            {found.slice(0, most).map((row) => (
+            {found.slice(0, max).map((row) => (
               <li key={row.name}>{draw(row)}</li>
             ))}
           </ul>
         )}
         {more > 0 && (
-          <button type="button" class="entry onward" onClick={() => setMost(most + PAGE_ROWS)}>
+          <button type="button" class="entry onward" onClick={() => setMax(max + PAGE_ROWS)}>
             Show more ({more.toLocaleString('en')} left)
           </button>
         )}

@@ -3,7 +3,7 @@
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { encode } from 'uqr';
 import type { InvitedEvent } from '../../client/session/events';
-import { inertLine } from '../../client/text/sanitize';
+import { sanitizeLine } from '../../client/text/sanitize';
 import { Button } from './controls';
 import { Tile } from './layout';
 import { useRows, useScene } from './queries';
@@ -58,10 +58,10 @@ export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): voi
   return (
     <section class="secret">
       {arrival && <Tile icon="check" health="well" />}
-      <h3 aria-live="polite">{inertLine(arrival || heading)}</h3>
+      <h3 aria-live="polite">{sanitizeLine(arrival || heading)}</h3>
       {!arrival && (
         <>
-          <p class="hint">{inertLine(advice)}</p>
+          <p class="hint">{sanitizeLine(advice)}</p>
           {url && <QrCode text={url} />}
           <Copyable name={name} text={token ?? link ?? code} isMain isWhole={what === 'add-password'} />
           {example && <Copyable name="Example" text={example} isWhole />}

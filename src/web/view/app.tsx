@@ -8,7 +8,7 @@ import type { ChatModel } from '../../client/model/model';
 import { nicksOf } from '../../client/model/room';
 import { roomsOf } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
-import { inert } from '../../client/text/sanitize';
+import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { screenSize, watchScreen } from '../screen';
 import { Nicks } from './avatar';
@@ -97,7 +97,7 @@ export class App extends Component<{ chat: Chat }> {
               <Header chat={chat} />
               <Conversation key={name} chat={chat} />
               <p class="typing" aria-hidden="true">
-                {inert(typingWords(model))}
+                {sanitize(typingWords(model))}
               </p>
               <MissingRoom chat={chat} />
               <Kicked chat={chat} />
@@ -158,11 +158,11 @@ function Banner({ chat }: { chat: Chat }) {
   );
 }
 
-function statusOf({ link, troubleSince = 0, time, connecting, current }: ChatModel): string {
+function statusOf({ connection, troubleSince = 0, time, connecting, current }: ChatModel): string {
   if (connecting && current.lines.at(0)?.type === 'past')
     return 'No connection yet. These are the last messages that you had. What you write is sent later.';
-  if (link.state === 'online' || time - troubleSince < MOMENT_MS) return '';
-  return link.state === 'connecting' ? 'No connection. What you write is sent when it is back.' : link.reason;
+  if (connection.state === 'online' || time - troubleSince < MOMENT_MS) return '';
+  return connection.state === 'connecting' ? 'No connection. What you write is sent when it is back.' : connection.reason;
 }
 
 /** The lines of a room stay in view after a kick, until the person closes it. */
@@ -173,7 +173,7 @@ function Kicked({ chat }: { chat: Chat }) {
   return (
     <div class="banner question">
       <p>
-        You are no longer in <bdi>{inert(roomLabel(name))}</bdi>.
+        You are no longer in <bdi>{sanitize(roomLabel(name))}</bdi>.
       </p>
       <button type="button" onClick={() => chat.act((model) => run(model, join))}>
         Join again
@@ -189,7 +189,7 @@ function Kicked({ chat }: { chat: Chat }) {
 function MissingRoom({ chat }: { chat: Chat }) {
   if (!chat.missingRoom) return null;
   const { name, rows } = chat.missingRoom;
-  const label = (room: string) => <bdi>{inert(roomLabel(room))}</bdi>;
+  const label = (room: string) => <bdi>{sanitize(roomLabel(room))}</bdi>;
   return (
     <div class="banner question" role="alert">
       <p>

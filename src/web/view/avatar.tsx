@@ -2,7 +2,7 @@
 
 import { createContext } from 'preact';
 import { colourNumber } from '../../client/text/events';
-import { inert } from '../../client/text/sanitize';
+import { sanitize } from '../../client/text/sanitize';
 import { Icon } from './icon';
 
 /** As many as the style sheet has. */
@@ -45,7 +45,7 @@ function initialsOf(nick: string): string {
 export function Nick({ nick, bot }: { nick: string; bot?: boolean | undefined }) {
   return (
     <>
-      <bdi class="nick">{inert(nick)}</bdi>
+      <bdi class="nick">{sanitize(nick)}</bdi>
       {bot && ' '}
       {bot && <small class="tag">bot</small>}
     </>

@@ -6,7 +6,7 @@ import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
 import { folded } from '../../client/text/folding';
 import { badgesFor, isOwn } from '../../client/text/relevance';
-import { inertLine } from '../../client/text/sanitize';
+import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { Icon } from './icon';
 import { placeOf } from './menu';
@@ -53,11 +53,11 @@ export function Badges({ chat, line, isInThread }: Props & { isInThread: boolean
           key={at}
           type="button"
           tabIndex={-1}
-          title={inertLine(title)}
+          title={sanitizeLine(title)}
           aria-pressed={isOwn}
           onClick={() => send(command as object)}
         >
-          <bdi>{inertLine(label)}</bdi>
+          <bdi>{sanitizeLine(label)}</bdi>
         </button>
       ))}
       {reactions.length > 0 && (

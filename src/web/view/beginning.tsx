@@ -1,6 +1,6 @@
 import { isConversation, nicksIn } from '../../chat/names';
 import { NO_ROOM } from '../../client/model/rooms';
-import { inert } from '../../client/text/sanitize';
+import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import type { Sheet } from '../dialogs/dialog';
 import { Icon, type IconName } from './icon';
@@ -29,7 +29,7 @@ export function Beginning({ chat }: { chat: Chat }) {
       <div class="beginning empty">
         <Icon name="thread" />
         <h2>
-          You and <bdi>{inert(nicksIn(name).join(', '))}</bdi>
+          You and <bdi>{sanitize(nicksIn(name).join(', '))}</bdi>
         </h2>
         <p>This is the beginning of your conversation.</p>
       </div>
@@ -38,7 +38,7 @@ export function Beginning({ chat }: { chat: Chat }) {
     <div class="beginning empty">
       <Icon name={isPrivate ? 'lock' : 'hash'} />
       <h2>
-        Welcome to #<bdi>{inert(name)}</bdi>
+        Welcome to #<bdi>{sanitize(name)}</bdi>
       </h2>
       <p>{isPrivate ? 'This room is for those who are invited.' : 'Everybody in this chat can join this room.'}</p>
       <div class="choices">{button('invite', 'Bring somebody in', { type: isPrivate ? 'add-people' : 'invite' })}</div>

@@ -6,7 +6,7 @@ import { accept, type Menu, menuFor } from '../../client/model/completion';
 import { lastMessageOf } from '../../client/model/messages';
 import { isInCodeBlock } from '../../client/text/code';
 import { quotation } from '../../client/text/events';
-import { inertLine } from '../../client/text/sanitize';
+import { sanitizeLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
 import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
 import { isTouch } from '../screen';
@@ -183,7 +183,7 @@ export class Composer extends Component<{ chat: Chat; place: Place }> {
             <Icon name={isEdit ? 'edit' : 'reply'} />
             <small>
               <b>{isEdit ? 'Editing your message' : 'Replying to'}</b>{' '}
-              {!isEdit && <bdi>{inertLine(quotation(about, lineAt(chat, about)))}</bdi>}
+              {!isEdit && <bdi>{sanitizeLine(quotation(about, lineAt(chat, about)))}</bdi>}
             </small>
             <IconButton icon="close" label="Cancel" onClick={() => chat.writing.cancel(place)} />
           </div>

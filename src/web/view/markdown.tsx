@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { splitAtLinks } from '../../client/text/links';
 import type { Block, Span } from '../../client/text/markdown';
-import { inertWithTabs } from '../../client/text/sanitize';
+import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { Code } from './code';
 
 /** A text that could pass for an address. With such a label, or one in several parts, a link shows its real address. */
@@ -24,7 +24,7 @@ export function Blocks({ blocks }: { blocks: readonly Block[] }) {
         </p>,
       );
     } else if (block.type === 'code') {
-      drawn.push(<Code text={inertWithTabs(block.text)} language={block.language} />);
+      drawn.push(<Code text={sanitizeWithTabs(block.text)} language={block.language} />);
     } else if (block.type === 'quote') {
       drawn.push(
         <blockquote class={style}>
@@ -58,7 +58,7 @@ function spanOf({ text, bold, italic, code, href }: Span, at: number, all: reado
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
   let drawn: ComponentChildren =
-    href !== undefined && !isMasked ? linkTo(href, inertWithTabs(text)) : code ? inertWithTabs(text) : withLinks(text);
+    href !== undefined && !isMasked ? linkTo(href, sanitizeWithTabs(text)) : code ? sanitizeWithTabs(text) : withLinks(text);
   if (code) drawn = <code>{drawn}</code>;
   if (italic) drawn = <em>{drawn}</em>;
   if (bold) drawn = <strong>{drawn}</strong>;

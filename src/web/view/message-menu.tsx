@@ -9,7 +9,7 @@ import type { MessageEvent } from '../../client/session/events';
 import { quotation } from '../../client/text/events';
 import { copiedOf } from '../../client/text/markdown';
 import { badgesFor } from '../../client/text/relevance';
-import { inertLine } from '../../client/text/sanitize';
+import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { isTouch } from '../screen';
 import { focusInput, focusSoon } from './focus';
@@ -101,14 +101,14 @@ export function LineMenu({ chat, line: opened, near }: Props & { near: DOMRect }
   return (
     <Menu chat={chat} title="Message" near={near} choices={choicesFor(chat, line)}>
       <p class="about">
-        <bdi>{inertLine(quotation(line.index, line))}</bdi>
+        <bdi>{sanitizeLine(quotation(line.index, line))}</bdi>
       </p>
       {!line.deleted && (
         <div class="reactions">
           <Reactions chat={chat} line={line} count={QUICK.length} near={near} />
         </div>
       )}
-      {reactions.length > 0 && <p class="who">{inertLine(reactions.map(({ title }) => title).join(' · '))}</p>}
+      {reactions.length > 0 && <p class="who">{sanitizeLine(reactions.map(({ title }) => title).join(' · '))}</p>}
     </Menu>
   );
 }
@@ -147,7 +147,7 @@ export function DeleteLine({ chat, line }: Props) {
   return (
     <Dialog chat={chat} class="question" title="Delete this message?">
       <blockquote>
-        <bdi>{inertLine(quotation(line.index, line))}</bdi>
+        <bdi>{sanitizeLine(quotation(line.index, line))}</bdi>
       </blockquote>
       <p>It is erased from all servers, and nobody can bring it back.</p>
       <div class="choices">

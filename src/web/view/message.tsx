@@ -12,7 +12,7 @@ import { eventText, outageText, quotation } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { blocksOf, plainOf } from '../../client/text/markdown';
 import { isIgnored } from '../../client/text/relevance';
-import { inert, inertLine } from '../../client/text/sanitize';
+import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import { toDate } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Avatar, Nick } from './avatar';
@@ -63,7 +63,7 @@ export class LineView extends Pure<Props, { isPointedAt: boolean }> {
       <article
         class={`line ${line.type}${isContinued ? '' : ' first'}`}
         tabIndex={-1}
-        aria-label={`${inert(shownNick(line))}, ${clockOf(line.time)}`}
+        aria-label={`${sanitize(shownNick(line))}, ${clockOf(line.time)}`}
         data-index={message?.index}
         onPointerEnter={this.onPointer}
         onPointerLeave={this.onPointer}
@@ -157,7 +157,7 @@ function Failed({ chat, line }: { chat: Chat; line: FailedLine }) {
       </div>
       <Text said={line} />
       <p class="reason">
-        <Icon name="alert" label="failed" /> {inert(chat.inWords(line.reason))}{' '}
+        <Icon name="alert" label="failed" /> {sanitize(chat.inWords(line.reason))}{' '}
         <button type="button" class="link" onClick={retry}>
           Try again
         </button>{' '}
@@ -201,7 +201,7 @@ function Quote(props: Pick<Props, 'answered' | 'ignored'> & { target: number; on
       <span>
         <Nick nick={nick} />{' '}
         <bdi>
-          {isKnown ? inertLine(plainOf(quotation(target, answered).slice(nick.length + 2))) : 'An earlier message'}
+          {isKnown ? sanitizeLine(plainOf(quotation(target, answered).slice(nick.length + 2))) : 'An earlier message'}
         </bdi>
       </span>
     </button>
@@ -217,7 +217,7 @@ function Text({ said, isUnfolded }: { said: Said; isUnfolded?: boolean }) {
   const style = action ? ' action' : notice ? ' muted' : ONLY_EMOJI.test(text) ? ' emoji' : '';
   return (
     <div class={`text${style}`}>
-      {action && <bdi>{inert(shownNick(said))} </bdi>}
+      {action && <bdi>{sanitize(shownNick(said))} </bdi>}
       <Blocks blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text)} />
       {edited && <small> (edited)</small>}
     </div>

@@ -1,5 +1,5 @@
 import { isConversation, nicksIn } from '../../chat/names';
-import { inert } from '../../client/text/sanitize';
+import { sanitize } from '../../client/text/sanitize';
 import { Avatar } from './avatar';
 import { Icon } from './icon';
 
@@ -21,7 +21,7 @@ export function RoomName({ name, isPrivate, presence }: Props) {
         <Icon name={nicks ? 'people' : isPrivate ? 'lock' : 'hash'} {...(isPrivate && { label: 'private' })} />
       )}
       <span class="spoken">{nicks ? '@' : '#'}</span>
-      <bdi>{inert(nicks?.join(', ') ?? name)}</bdi>
+      <bdi>{sanitize(nicks?.join(', ') ?? name)}</bdi>
     </span>
   );
 }

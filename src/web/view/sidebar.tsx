@@ -130,7 +130,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
         >
           <Avatar
             nick={model.nick}
-            presence={model.link.state === 'online' ? presenceOf(findPerson(model, model.nick)) : undefined}
+            presence={model.connection.state === 'online' ? presenceOf(findPerson(model, model.nick)) : undefined}
           />
           <span>
             <Nick nick={model.nick} />

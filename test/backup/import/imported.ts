@@ -16,7 +16,7 @@ export const OPTIONS = {
   access: OPEN_TO_ALL,
   me,
   machine: thisMachine,
-  volumeBytes: 500,
+  segmentBytes: 500,
   tell: () => {},
 };
 

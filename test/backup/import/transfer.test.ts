@@ -66,7 +66,7 @@ describe('JSON Lines', () => {
       ['robert', 'member', 'active', 'alice: loud'],
       ['mallory', 'member', 'removed', ''],
     ]);
-    const later = Object.assign(new World(), { state: chat, timeMs: chat.steady });
+    const later = Object.assign(new World(), { state: chat, timeMs: chat.monotonicTime });
     expect([later.knock(id(3), 'mallory'), later.knock(id(4), 'mallory')]).toEqual(['removed', 'nick-in-use']);
     expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'snapshots']);
   });
@@ -90,7 +90,7 @@ describe('JSON Lines', () => {
       ['old', 'bot', 'removed', 'bob'],
       ['alerts', 'hook', 'active', 'bob'],
     ]);
-    expect(chat.invitedBy(code('alerts'), chat.steady)?.nick).toBe('alerts');
+    expect(chat.invitedBy(code('alerts'), chat.monotonicTime)?.nick).toBe('alerts');
   });
 
   test('fencing numbers do not go back in an import, even if they were ahead of the clock', async () => {
@@ -199,7 +199,7 @@ describe('JSON Lines', () => {
   test('only whoever imported can hand over a person, with rooms and conversations, also months later', async () => {
     const room = { type: 'room', name: 'staff', rules: ['invite-only'], members: ['bob'] };
     const { chat } = await imported({ all: jsonl(room, line({ room: ['ann', 'bob'] })) }, 'ann');
-    const world = Object.assign(new World(), { state: chat, timeMs: chat.steady });
+    const world = Object.assign(new World(), { state: chat, timeMs: chat.monotonicTime });
     const invite = { type: 'invite-person', nick: 'bob', code: code('x') } as const;
     world.sweep(300 * DAY_MS);
     expect(world.open(BOB, 'bob').opened[0]?.refusal?.code).toBe('nick-in-use');

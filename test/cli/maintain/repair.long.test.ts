@@ -21,7 +21,7 @@ import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { loadStored } from '../../../src/store/data-folder/stored';
 import { History } from '../../../src/store/history/history';
 import { readPage } from '../../../src/store/history/reading';
-import { writeVolume } from '../../../src/store/history/segment';
+import { writeSegment } from '../../../src/store/history/segment';
 import { openStorage } from '../../../src/store/journal/server-storage';
 import { StorageError } from '../../../src/store/journal/storage';
 import { finish } from '../../../src/store/journal/work';
@@ -30,7 +30,7 @@ import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 const LINES = 600;
 const IDENTITY = { cluster: 'test', server: 1, members: [1] };
 const rounds = roundsOf(LINES, (seq) => `line ${seq - 1} ${'x'.repeat(150)}`);
-/** The rounds at which there is a volume, and a snapshot at the last two of them. */
+/** The rounds at which there is a segment, and a snapshot at the last two of them. */
 const BOUNDARIES = [200, 400, 500];
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-repair-'));
@@ -50,9 +50,9 @@ beforeAll(async () => {
     const { chat, runs } = played(rounds.slice(0, round));
     history.append(runs.slice(written));
     written = runs.length;
-    const events = history.takeVolume();
-    if (events) history.onKept(await finish(writeVolume(events), storage));
-    const head = { round, position: chat.position, size: 0, volumes: history.volumes };
+    const events = history.takeSegment();
+    if (events) history.onKept(await finish(writeSegment(events), storage));
+    const head = { round, position: chat.position, size: 0, segments: history.segments };
     if (round > 200) await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
   }
   for (let round = 0; round < rounds.length; round += 1) {
@@ -84,7 +84,7 @@ async function linesOf(): Promise<readonly ChatEvent[]> {
     const { log, snapshot, missing } = await loadStored(storage);
     expect(missing).toEqual([]);
     const chat = snapshot?.chat ?? new ChatMachine();
-    const history = new History(snapshot?.volumes ?? [], chat.position);
+    const history = new History(snapshot?.segments ?? [], chat.position);
     for (const { round, value } of log?.accepted ?? []) {
       const batch = decodeBatch(value);
       if (round >= (snapshot?.round ?? 0) && !('bad' in batch)) history.append(chat.apply(round, batch).runs);
@@ -146,7 +146,7 @@ test('a folder that is whole stays as it is', async () => {
   expect(texts(await linesOf())).toEqual(ALL);
 });
 
-describe.each([0, 1, 2])('volume %d', (at) => {
+describe.each([0, 1, 2])('segment %d', (at) => {
   test.each(DAMAGE)('%s', async (_, damage) => {
     const name = fileIn('history', at);
     damaged(name, damage);
@@ -163,7 +163,7 @@ describe.each([0, 1, 2])('volume %d', (at) => {
   });
 });
 
-test('two volumes at once', async () => {
+test('two segments at once', async () => {
   damaged(fileIn('history', 0), (file) => {
     rmSync(file);
     flip(0.3)(path.join(folder, fileIn('history', 1)));

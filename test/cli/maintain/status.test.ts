@@ -60,7 +60,7 @@ function server(id: number, fields: Partial<ServerStatus> = {}): ServerStatus {
     applied: 500,
     clients: 0,
     uptimeMs: 1,
-    birth: 'b',
+    logId: 'b',
     position: 9,
     digest: 'd',
     differs: [],
@@ -101,7 +101,7 @@ const PROBLEMS: readonly (readonly [ClusterReport, string])[] = [
   [report({}, { state: 'catching-up' }), 'server 3 is catching up and has no clients meanwhile'],
   [report({}, { state: 'candidate', leader: 0 }), 'server 3 has no leader'],
   [report({}, { committed: 399, applied: 399 }), 'server 3 is 101 rounds behind'],
-  [report({}, { birth: 'c' }), 'server 3 has another log than server 1'],
+  [report({}, { logId: 'c' }), 'server 3 has another log than server 1'],
   [report({}, { differs: [1, 2] }), 'server 3 has a different history than server 1 and server 2'],
   [
     report({}, { clockAheadMs: 60 * 86_400_000 }),

@@ -11,7 +11,7 @@ import { encodeBatch, encodeEntry } from '../../../src/protocol/wire/batch';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { History } from '../../../src/store/history/history';
-import { type VolumeInfo, writeVolume } from '../../../src/store/history/segment';
+import { type SegmentInfo, writeSegment } from '../../../src/store/history/segment';
 import { openStorage } from '../../../src/store/journal/server-storage';
 import type { Storage } from '../../../src/store/journal/storage';
 import { finish } from '../../../src/store/journal/work';
@@ -24,10 +24,10 @@ const SESSION = sessionId(1);
 /** After all that is said. */
 const TIME = 1_800_000_000_000;
 const FIRST = [
-  encodeEntry({ type: 'birth', id: '0123456789abcdef' }),
+  encodeEntry({ type: 'log-id', id: '0123456789abcdef' }),
   encodeEntry({ type: 'version', version: PROTOCOL_VERSION }),
 ];
-const rounds = roundsOf(LINES).with(0, encodeBatch({ time: 0, steady: 0 }, FIRST));
+const rounds = roundsOf(LINES).with(0, encodeBatch({ time: 0, monotonicTime: 0 }, FIRST));
 const [OLDER, LATEST] = [200, 300];
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-verify-'));
@@ -99,20 +99,20 @@ function accepted(from: number, to: number, ballot = BALLOT, log = rounds) {
 
 const committed = { ...STATE, committed: rounds.length };
 
-/** Two volumes and two snapshots. @returns the volumes */
-async function keepFiles(storage: Storage, log: readonly Uint8Array[], size = 0): Promise<readonly VolumeInfo[]> {
+/** Two segments and two snapshots. @returns the segments */
+async function keepFiles(storage: Storage, log: readonly Uint8Array[], size = 0): Promise<readonly SegmentInfo[]> {
   const history = new History([], 0);
   let written = 0;
   for (const round of [OLDER, LATEST]) {
     const { chat, runs } = played(log.slice(0, round));
     history.append(runs.slice(written));
     written = runs.length;
-    const events = history.takeVolume();
-    if (events) history.onKept(await finish(writeVolume(events), storage));
-    const head = { round, position: chat.position, size, volumes: history.volumes };
+    const events = history.takeSegment();
+    if (events) history.onKept(await finish(writeSegment(events), storage));
+    const head = { round, position: chat.position, size, segments: history.segments };
     await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
   }
-  return history.volumes;
+  return history.segments;
 }
 
 /** A data folder with history, two snapshots, and the rounds after the older one. */
@@ -251,7 +251,7 @@ test('damaged data of a cluster with several servers are not repaired here, as t
   expect(readdirSync(path.join(folder, '2'), { recursive: true }).sort()).toEqual(before);
 });
 
-test('finds a missing volume', async () => {
+test('finds a missing segment', async () => {
   const folder = await filled();
   const file = fileOf(folder, 2, 'history', 0);
   rmSync(file);
@@ -271,8 +271,8 @@ test('accepts a history from which a room has deleted more than the snapshot say
   const log = [
     ...rounds,
     new Uint8Array(0),
-    encodeBatch({ time: TIME, steady: TIME }, [encodeEntry({ type: 'access', rules }), encodeEntry(group)]),
-    encodeBatch({ time: TIME, steady: TIME }, [encodeEntry({ type: 'sweep' })]),
+    encodeBatch({ time: TIME, monotonicTime: TIME }, [encodeEntry({ type: 'access', rules }), encodeEntry(group)]),
+    encodeBatch({ time: TIME, monotonicTime: TIME }, [encodeEntry({ type: 'sweep' })]),
   ];
   expect(played(log).chat.floorOf('lobby')).toBeGreaterThan(played(rounds.slice(0, LATEST)).chat.position);
   for (const id of SERVERS) {

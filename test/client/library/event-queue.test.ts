@@ -5,7 +5,7 @@ import { EventQueue, MAX_UNREAD_BYTES } from '../../../src/client/library/event-
 test('long texts fill a queue before many events do', async () => {
   const queue = new EventQueue();
   const event = { text: 'x'.repeat(MAX_UNREAD_BYTES / 64) } as ChatEvent;
-  queue.putBack([event]);
+  queue.requeue([event]);
   for (let count = 0; count < 64; count += 1) queue.add(event);
   const room = queue.untilRoom();
   expect([queue.fill > 1, room]).toEqual([true, expect.any(Promise)]);

@@ -53,11 +53,11 @@ describe('an arriving line finds its room once, and puts it back once', () => {
       folded: jest.mocked(fold).mock.calls.length,
       found: get?.mock.results.filter(({ value }) => value?.key === key).length,
       // Copying the map sets the old room as well.
-      putBack: set?.mock.calls.filter(([, room]) => room?.key === key && room.lines.length === 2).length,
+      stored: set?.mock.calls.filter(([, room]) => room?.key === key && room.lines.length === 2).length,
       listed: values?.mock.calls.length,
     };
     jest.restoreAllMocks();
-    expect(counts).toEqual({ folded: 1, found: 1, putBack: 1, listed: 0 });
+    expect(counts).toEqual({ folded: 1, found: 1, stored: 1, listed: 0 });
     expect(model.rooms.get(key)?.lines.at(-1)).toBe(line);
     expect(effects.map(({ type }) => type)).toEqual(wanted);
   });

@@ -6,26 +6,26 @@ test('a list never changes, and behaves like an array', () => {
     from: fc.nat(),
     add: fc.option(fc.integer()),
     before: fc.boolean(),
-    most: fc.integer({ min: 1, max: 9 }),
+    max: fc.integer({ min: 1, max: 9 }),
   });
   fc.assert(
     fc.property(fc.array(fc.integer(), { maxLength: 9 }), fc.array(step, { maxLength: 60 }), (first, steps) => {
       const all: { readonly list: List<number>; readonly array: readonly number[] }[] = [
         { list: List.of(first), array: first },
       ];
-      for (const { from, add, before, most } of steps) {
+      for (const { from, add, before, max } of steps) {
         // The latest one more often than the others, as in the window.
         const { list, array } = all[from % 3 === 0 ? from % all.length : all.length - 1] ?? {
           list: List.of<number>(),
           array: [],
         };
-        if (add === null) all.push({ list: list.last(most), array: array.slice(-most) });
+        if (add === null) all.push({ list: list.last(max), array: array.slice(-max) });
         else if (before) {
           const [start, end] = [
             from % (array.length + 1),
-            Math.min(array.length, (from % (array.length + 1)) + (most % 3)),
+            Math.min(array.length, (from % (array.length + 1)) + (max % 3)),
           ];
-          const items = [add, most];
+          const items = [add, max];
           all.push({
             list: list.replaced(start, end, items),
             array: [...array.slice(0, start), ...items, ...array.slice(end)],

@@ -2,7 +2,7 @@
 import { connectBalancers } from '../../../src/client/session/balancers';
 import { thisMachine } from '../../../src/lib/machine';
 import type { OnFrames } from '../../../src/protocol/transport/sockets';
-import type { Frames, OnLink } from '../../../src/protocol/transport/transport';
+import type { Frames, OnConnectionChange } from '../../../src/protocol/transport/transport';
 import {
   type BalancerInfo,
   decodeClient,
@@ -22,7 +22,7 @@ class Socket {
 
   constructor(
     private readonly onFrames: OnFrames,
-    readonly link: OnLink,
+    readonly setConnection: OnConnectionChange,
   ) {}
 
   send([route]: Frames): void {
@@ -46,8 +46,8 @@ class Socket {
 function starting(onFrames: () => Promise<void> | undefined = () => undefined) {
   const sockets: Socket[] = [];
   const told: string[] = [];
-  const connectDealer = (_: string, onMessage: OnFrames, onLink: OnLink) => {
-    const socket = new Socket(onMessage, onLink);
+  const connectDealer = (_: string, onMessage: OnFrames, onConnectionChange: OnConnectionChange) => {
+    const socket = new Socket(onMessage, onConnectionChange);
     sockets.push(socket);
     return socket;
   };
@@ -59,19 +59,19 @@ function starting(onFrames: () => Promise<void> | undefined = () => undefined) {
   };
   const dealer = connectBalancers(balancers, onFrames, (state, refused) => told.push(refused ?? state));
   dealer.send([encodeClient({ type: 'hello', version: 1, cluster: 'test', previous: 0 })]);
-  const post = () => dealer.send([encodeClient({ type: 'data', attachment: 1 })]);
+  const post = () => dealer.send([encodeClient({ type: 'data', assignment: 1 })]);
   const reachOther = () => {
     const other = sockets[1] as Socket;
-    other.link('up');
+    other.setConnection('up');
     return other;
   };
   return { dealer, sockets, first: sockets[0] as Socket, told, post, reachOther };
 }
 
-function attached(...args: Parameters<typeof starting>) {
+function assigned(...args: Parameters<typeof starting>) {
   const client = starting(...args);
-  client.first.link('up');
-  client.first.says({ type: 'attached', attachment: 1, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' });
+  client.first.setConnection('up');
+  client.first.says({ type: 'assigned', assignment: 1, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' });
   client.told.length = 0;
   return client;
 }
@@ -85,8 +85,8 @@ test('if the first choice is not there, the hello goes to the other, and no loss
 });
 
 test('a closed connection is replaced without waiting, and nothing is queued for it', () => {
-  const { first, told, post, reachOther } = attached();
-  first.link('down');
+  const { first, told, post, reachOther } = assigned();
+  first.setConnection('down');
   post();
   const other = reachOther();
   other.is('serving');
@@ -100,7 +100,7 @@ test('a closed connection is replaced without waiting, and nothing is queued for
 });
 
 test('a silent balancer is left after a second, and the next one after two', () => {
-  const { sockets, first, told, post, reachOther } = attached();
+  const { sockets, first, told, post, reachOther } = assigned();
   post();
   pass(1000);
   reachOther().is('serving');
@@ -113,7 +113,7 @@ test('a silent balancer is left after a second, and the next one after two', () 
 });
 
 test('a slow server is no reason to look for another balancer', () => {
-  const { sockets, first, post } = attached();
+  const { sockets, first, post } = assigned();
   post();
   pass(500);
   expect(first.sent.at(-1)).toBe('info-request');
@@ -123,14 +123,14 @@ test('a slow server is no reason to look for another balancer', () => {
 });
 
 test('nor is silence while the client does not read', () => {
-  const { sockets, post } = attached(() => new Promise(() => {}));
+  const { sockets, post } = assigned(() => new Promise(() => {}));
   post();
   pass(5000);
   expect(sockets).toHaveLength(1);
 });
 
 test('a balancer that answers before the other keeps the client', () => {
-  const { first, told, post, reachOther } = attached();
+  const { first, told, post, reachOther } = assigned();
   post();
   pass(1000);
   const other = reachOther();
@@ -140,7 +140,7 @@ test('a balancer that answers before the other keeps the client', () => {
 });
 
 test('a balancer without servers is left only for one of this cluster that has some', () => {
-  const { first, told, reachOther } = attached();
+  const { first, told, reachOther } = assigned();
   first.says({ type: 'wait', reason: 'no-majority', connected: 0, needed: 2 });
   pass(250);
   const other = reachOther();
@@ -156,7 +156,7 @@ test('a balancer without servers is left only for one of this cluster that has s
 test('a refused key is reported although the first choice is not there', () => {
   const { dealer, sockets, told } = starting();
   pass(250);
-  sockets[1]?.link('down', 'key');
+  sockets[1]?.setConnection('down', 'key');
   dealer.close();
   expect([told, sockets.map(({ isClosed }) => isClosed), jest.getTimerCount()]).toEqual([['key'], [true, true], 0]);
 });

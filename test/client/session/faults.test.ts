@@ -27,7 +27,7 @@ const QUIET_MS = 600_000;
 interface World {
   readonly cluster: ModelCluster;
   readonly clients: readonly TestClient[];
-  /** Events of the log that are in the copy which it was put back to. */
+  /** Events of the log that are in the copy which it was rolled back to. */
   readonly copied: number;
 }
 
@@ -38,7 +38,7 @@ class TestClient {
   readonly nick: string;
   readonly rooms: readonly string[];
   readonly onlyJoined: boolean;
-  /** Rooms that it had been in when the log was put back. */
+  /** Rooms that it had been in when the log was rolled back. */
   readonly enteredBefore = new Set<string>();
 
   constructor(
@@ -116,7 +116,7 @@ class TestClient {
 }
 
 /** Lets random things happen, then lets everything come to rest. */
-function run(seed: number, losses: number, { expires = false, isPutBack = false } = {}): World {
+function run(seed: number, losses: number, { expires = false, isRolledBack = false } = {}): World {
   const random = seededRandom(seed);
   const cluster = new ModelCluster(CLIENTS.length, random);
   cluster.invite(personKey(0), 'alice', CODE);
@@ -124,12 +124,12 @@ function run(seed: number, losses: number, { expires = false, isPutBack = false 
   let now = 0;
   cluster.losses = losses;
   // The log may grow past what a client has seen before that one is back.
-  const [copied, putBack] = isPutBack ? [randomInt(random, 0, STEPS / 2), randomInt(random, STEPS / 2, STEPS)] : [];
+  const [copied, rollbackStep] = isRolledBack ? [randomInt(random, 0, STEPS / 2), randomInt(random, STEPS / 2, STEPS)] : [];
   let copy = cluster.copy();
   for (let step = 0; step < STEPS; step += 1) {
     if (step === copied) copy = cluster.copy();
-    if (step === putBack) {
-      cluster.putBack(copy);
+    if (step === rollbackStep) {
+      cluster.rollBack(copy);
       for (const each of clients) each.noteRooms();
     }
     const number = randomInt(random, 0, CLIENTS.length);
@@ -141,7 +141,7 @@ function run(seed: number, losses: number, { expires = false, isPutBack = false 
     else if (dice < 800) cluster.commit();
     else if (dice < 900) client.post(random, now);
     else if (dice < 970) for (const each of clients) each.tick(now);
-    else if (dice < 980) cluster.attach(number);
+    else if (dice < 980) cluster.assign(number);
     else if (dice < 984) cluster.wait(number);
     else if (dice < 988) client.socket('down', now);
     else if (dice < 994) client.socket('up', now);
@@ -227,7 +227,7 @@ test('each post is in the log once, in order and acknowledged, and no client mis
 test('if all servers are restored from an older copy, everybody sees the lines after it and continues', () => {
   fc.assert(
     fc.property(fc.integer(), fc.constantFrom(0, 5), (seed, losses) => {
-      const { cluster, clients, copied } = run(seed, losses, { isPutBack: true });
+      const { cluster, clients, copied } = run(seed, losses, { isRolledBack: true });
       const since = cluster.events.slice(copied).filter(({ kind }) => kind === 'message');
       for (const client of clients) {
         const seen = new Set(client.eventsOf<MessageEvent>('message').map(placeOf));
@@ -243,7 +243,7 @@ test('if all servers are restored from an older copy, everybody sees the lines a
       }
     }),
     // The examples: it knew what became of its later posts, and not of those before them; it told the new log how far it had
-    // read the old one; it was put back before the client had read anything; a welcome named a room whose join came later.
+    // read the old one; it was rolled back before the client had read anything; a welcome named a room whose join came later.
     {
       numRuns: 15,
       examples: [

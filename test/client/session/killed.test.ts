@@ -91,8 +91,8 @@ class Reopened {
     this.perform([...this.session.post({ type: 'join', room: 'lobby' }, '', now), ...this.session.flush(now)]);
   }
 
-  private perform(effects: readonly SessionEffect[], most = effects.length): void {
-    for (const effect of effects.slice(0, most)) {
+  private perform(effects: readonly SessionEffect[], max = effects.length): void {
+    for (const effect of effects.slice(0, max)) {
       if (effect.type === 'event') this.events.push(effect.event);
       else if (effect.type === 'send') this.cluster.send(this.process, effect);
       else if (effect.type === 'save') this.save(effect.saved);
@@ -122,7 +122,7 @@ function run(seed: number, losses: number, expires: boolean): { said: readonly s
     else if (dice < 800) cluster.commit();
     else if (dice < 900) windows.type(now);
     else if (dice < 970) windows.tick(now);
-    else if (dice < 980) cluster.attach(windows.process);
+    else if (dice < 980) cluster.assign(windows.process);
     else if (dice < 985) cluster.restartBalancer();
     else if (dice < 995) {
       if (windows.process < PROCESSES - 1) windows.kill(now);

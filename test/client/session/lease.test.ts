@@ -68,7 +68,7 @@ test('it goes on while renewals are confirmed, and is lost when one is refused',
   expect(world.told).toEqual([7, 'no-claim']);
 });
 
-test.each(['other-birth', 'log-put-back'])('a holder and a waiter stop at once at the error %s', async (code) => {
+test.each(['other-log', 'log-rolled-back'])('a holder and a waiter stop at once at the error %s', async (code) => {
   const [holder, waiter] = [leaseOf(), leaseOf(true)];
   await pass(1);
   for (const { lease } of [holder, waiter]) lease.onEvent({ type: 'error', code, message: '' });

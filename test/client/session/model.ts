@@ -36,12 +36,12 @@ export interface Downward {
 interface Line {
   readonly up: Upward[];
   readonly down: Downward[];
-  attachment: number;
+  assignment: number;
   known: boolean;
   session: string;
   /** Whose session it is; '' until it is open. */
   person: string;
-  /** The attachment's name in the log. */
+  /** The assignment's name in the log. */
   openId: string;
   live: boolean;
   /** Of the last payload. */
@@ -70,7 +70,7 @@ export class ModelCluster {
   private round = 0;
   /** It goes on whatever becomes of the log. */
   private time = 0;
-  private attachments = 0;
+  private assignments = 0;
   /** How often the servers were started. */
   private starts = 1;
   /** Frames and commands lost, of each hundred. */
@@ -84,7 +84,7 @@ export class ModelCluster {
       return {
         up: [],
         down: [],
-        attachment: 0,
+        assignment: 0,
         known: false,
         session: '',
         person: '',
@@ -93,7 +93,7 @@ export class ModelCluster {
         number: 0,
       };
     });
-    this.chat.apply(0, { time: 0, steady: 0, entries: [{ type: 'birth', id: 'f'.repeat(16) }] });
+    this.chat.apply(0, { time: 0, monotonicTime: 0, entries: [{ type: 'log-id', id: 'f'.repeat(16) }] });
   }
 
   /** A client sends a frame. */
@@ -107,11 +107,11 @@ export class ModelCluster {
     const upward = line.up.shift();
     if (!upward || this.loses()) return;
     const { frame, request } = upward;
-    if (frame.type === 'hello') this.attach(client);
+    if (frame.type === 'hello') this.assign(client);
     else if (frame.type === 'ping') {
-      this.emit(line, { frame: line.known && line.attachment === frame.attachment ? PONG : UNKNOWN });
+      this.emit(line, { frame: line.known && line.assignment === frame.assignment ? PONG : UNKNOWN });
     }
-    if (frame.type === 'data' && frame.attachment === line.attachment && request) this.onRequest(line, request);
+    if (frame.type === 'data' && frame.assignment === line.assignment && request) this.onRequest(line, request);
   }
 
   /** The next frame for a client, unless there is none or it is lost. */
@@ -126,19 +126,19 @@ export class ModelCluster {
   }
 
   /** The client goes to some server. */
-  attach(client: number): void {
+  assign(client: number): void {
     const line = this.lineOf(client);
-    this.attachments += 1;
-    Object.assign(line, { attachment: this.attachments, known: true, ...CLOSED, openId: '', number: 0 });
+    this.assignments += 1;
+    Object.assign(line, { assignment: this.assignments, known: true, ...CLOSED, openId: '', number: 0 });
     const server = 1 + randomInt(this.random, 0, SERVERS);
     const why = { reason: 'moved', unservedMs: 0, cluster: 'm' } as const;
-    const attached = { type: 'attached', attachment: this.attachments, server, ...why } as const;
-    this.emit(line, { frame: attached });
+    const assigned = { type: 'assigned', assignment: this.assignments, server, ...why } as const;
+    this.emit(line, { frame: assigned });
   }
 
   /** The balancer is gone, and knows nobody when it is back. */
   restartBalancer(): void {
-    for (const line of this.lines) Object.assign(line, { attachment: 0, known: false, ...CLOSED });
+    for (const line of this.lines) Object.assign(line, { assignment: 0, known: false, ...CLOSED });
   }
 
   /** What a copy of all servers' folders would hold. */
@@ -149,8 +149,8 @@ export class ModelCluster {
     return { chunks, runs: this.events.length, round: this.round };
   }
 
-  /** All servers are stopped, put back to that copy, and started. */
-  putBack({ chunks, runs, round }: Copy): void {
+  /** All servers are stopped, rolled back to that copy, and started. */
+  rollBack({ chunks, runs, round }: Copy): void {
     this.restartBalancer();
     this.starts += 1;
     this.log = [];
@@ -162,14 +162,14 @@ export class ModelCluster {
   /** The balancer takes the client's server away, and has no other. */
   wait(client: number): void {
     const line = this.lineOf(client);
-    Object.assign(line, { attachment: 0, ...CLOSED });
+    Object.assign(line, { assignment: 0, ...CLOSED });
     this.emit(line, { frame: { type: 'wait', reason: 'no-server', connected: 1, needed: 2 } });
   }
 
   /** Whoever waits is given a server. */
   serveAll(): void {
     this.lines.forEach((line, client) => {
-      if (line.known && line.attachment === 0) this.attach(client);
+      if (line.known && line.assignment === 0) this.assign(client);
     });
   }
 
@@ -184,7 +184,7 @@ export class ModelCluster {
     if (!entry) return;
     if (!this.loses()) this.apply(entry);
     // A server proposes this again until it is committed, as long as the client is there.
-    else if (entry.type === 'open' && this.lines.some(({ openId }) => openId === entry.attachment))
+    else if (entry.type === 'open' && this.lines.some(({ openId }) => openId === entry.assignment))
       this.log.push(entry);
   }
 
@@ -193,7 +193,7 @@ export class ModelCluster {
     const session = '1234567890abcdef';
     const who = { session, key, device: '', code: '', nick, named: false, guest: false };
     const nothing = { position: 0, epoch: '', settled: 0 };
-    this.apply({ type: 'open', ...who, server: 1, attachment: 'setup', resume: false, ...nothing });
+    this.apply({ type: 'open', ...who, server: 1, assignment: 'setup', resume: false, ...nothing });
     const commands = [{ type: 'invite', code: hashOfCode(code) }, { type: 'close' }] as const;
     this.apply({ type: 'group', session, firstSeq: 1, settled: 0, commands });
   }
@@ -211,13 +211,13 @@ export class ModelCluster {
     else if (request.type === 'open') {
       const { key, salt, device, code, nick, named, guest, resume, position, epoch, settled } = request;
       const session = sessionOf(key, salt);
-      // Whoever was attached to the session before is not any more.
+      // Whoever was assigned to the session before is not any more.
       for (const other of this.lines) if (other !== line && other.session === session) Object.assign(other, CLOSED);
       Object.assign(line, { ...CLOSED, session });
-      line.openId = `start ${this.starts}.`.padEnd(8, '.') + line.attachment;
+      line.openId = `start ${this.starts}.`.padEnd(8, '.') + line.assignment;
       const seen = { position, epoch, settled };
       const who = { session, key: keyText(key), device, code: hashOfCode(code), nick, named, guest };
-      this.log.push({ type: 'open', ...who, server: 1, attachment: line.openId, resume, ...seen });
+      this.log.push({ type: 'open', ...who, server: 1, assignment: line.openId, resume, ...seen });
     } else if (line.session === '') {
       // Somebody else opened the session after it: as servers have it, that is for the client to know.
       this.answer(line, { type: 'error', id: 0, seq: 0, code: 'not-open', message: 'no session is open here' });
@@ -254,10 +254,10 @@ export class ModelCluster {
     this.round += 1;
     const { chat, round } = this;
     this.time += 1;
-    const applied = chat.apply(round, { time: this.time, steady: this.time, entries: [entry] });
+    const applied = chat.apply(round, { time: this.time, monotonicTime: this.time, entries: [entry] });
     this.events.push(...eventsOf(applied.runs));
-    for (const { session: id, attachment, position, nick, refusal } of applied.opened) {
-      const line = this.lines.find(({ openId, session }) => session === id && openId === attachment);
+    for (const { session: id, assignment, position, nick, refusal } of applied.opened) {
+      const line = this.lines.find(({ openId, session }) => session === id && openId === assignment);
       if (line && refusal) this.refuse(line, { ...refusal, nick });
       else if (line) this.welcome(line, id, position);
     }
@@ -291,7 +291,7 @@ export class ModelCluster {
   private welcome(line: Line, id: string, position: number): void {
     const { chat } = this;
     const { person, lastSeq } = chat.sessions.get(id) as Session;
-    const { birth, time } = chat;
+    const { logId, time } = chat;
     line.person = person;
     const nick = chat.nickOf(person);
     const rooms = listOwnRooms(chat, person);
@@ -301,7 +301,7 @@ export class ModelCluster {
       server: 1,
       nick,
       position,
-      birth,
+      logId,
       time,
       lastSeq,
       rooms,
@@ -310,10 +310,10 @@ export class ModelCluster {
   }
 
   private answer(line: Line, message: ServerMessage): void {
-    const { attachment } = line;
-    if (attachment === 0) return;
+    const { assignment } = line;
+    if (assignment === 0) return;
     line.number += 1;
-    this.emit(line, { frame: { type: 'data', attachment, number: line.number }, message });
+    this.emit(line, { frame: { type: 'data', assignment, number: line.number }, message });
   }
 
   private emit(line: Line, downward: Downward): void {

@@ -6,7 +6,7 @@ const FOO = { nick: 'foo', position: 5 };
 
 test('events from before the change are still the own ones', () => {
   const script = new Script().online().deliver(ownJoin(1, 0));
-  script.attached(2, 'moved').look();
+  script.assigned(2, 'moved').look();
   const welcomed = script.welcome({ ...FOO, rooms: [{ name: 'lobby', lines: 1, read: 0 }] }).look();
   expect(eventsIn(welcomed, 'welcome')).toMatchObject([{ nick: 'alice' }]);
   const events = [
@@ -26,7 +26,7 @@ test('events from before the change are still the own ones', () => {
 
 test('whoever is in no room is told when everything else was read', () => {
   const script = new Script().online();
-  script.attached(2, 'moved').welcome(FOO).look();
+  script.assigned(2, 'moved').welcome(FOO).look();
   const read = script.page({ after: 0, through: 5, live: true }).look();
   expect(eventsIn(read, 'presence')).toMatchObject([{ room: '', event: 'nick', nick: 'alice', text: 'foo' }]);
   expect(script.session.nick).toBe('foo');
@@ -34,7 +34,7 @@ test('whoever is in no room is told when everything else was read', () => {
 
 test('a later change counts', () => {
   const script = new Script().online().deliver(ownJoin(1, 0));
-  script.attached(2, 'moved').welcome(FOO);
+  script.assigned(2, 'moved').welcome(FOO);
   const events = [
     line(5, 1, { kind: 'nick', nick: 'alice', session: OTHER, text: 'foo' }),
     line(6, 1, { kind: 'nick', nick: 'foo', session: OTHER, text: 'bar' }),

@@ -3,7 +3,7 @@ import { runOf } from '../../../src/chat/events';
 import { MAX_PAGE_LINES, MAX_QUESTIONS } from '../../../src/client/session/limits';
 import { missingText, outageText } from '../../../src/client/text/events';
 import type { WireEvent } from '../../../src/protocol/wire/client';
-import type { AttachReason } from '../../../src/protocol/wire/frames';
+import type { AssignReason } from '../../../src/protocol/wire/frames';
 import { eventsIn, LIMITS, line, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
 /** In the lobby, up to line 3. */
@@ -25,7 +25,7 @@ test('an outage lasts from the last sign of the failed server until all is read 
   script.nowMs += 1000;
   script.frame({ type: 'wait', reason: 'no-majority', connected: 1, needed: 2 });
   script.nowMs += 300;
-  script.attached(3, 'lost', 120).welcome({ server: 3 });
+  script.assigned(3, 'lost', 120).welcome({ server: 3 });
   expect(seams(script)).toEqual([]);
   script.page({ after: 4, through: 6, live: true, events: [own(5, 4, 1), own(6, 5, 2)] });
   const [seam] = eventsIn(script.look(), 'seam');
@@ -38,7 +38,7 @@ test('a payload to this client after the last beat to the balancer is a sign, to
   script.nowMs += 900;
   script.deliver(line(5, 4));
   script.nowMs += 100;
-  script.attached(2, 'lost', 250);
+  script.assigned(2, 'lost', 250);
   script.nowMs += 30;
   script.welcome({ server: 2 }).page({ after: 5, through: 5, live: true });
   expect(seams(script)).toMatchObject([{ reason: 'lost', afterMs: 130 }]);
@@ -46,10 +46,10 @@ test('a payload to this client after the last beat to the balancer is a sign, to
 
 describe('only a server that failed is called lost', () => {
   /** The seam after this reason, a tenth of a second after the last word of server 1. */
-  function seamAfter(why: AttachReason, unservedMs: number, to = 2): string {
+  function seamAfter(why: AssignReason, unservedMs: number, to = 2): string {
     const script = chatting();
     script.nowMs += 100;
-    script.attached(to, why, unservedMs).welcome({ server: to }).page({ after: 4, through: 4, live: true });
+    script.assigned(to, why, unservedMs).welcome({ server: to }).page({ after: 4, through: 4, live: true });
     return eventsIn(script.look(), 'seam').map(outageText).join();
   }
   const NOTHING = 'nothing lost';
@@ -70,7 +70,7 @@ describe('the connection to the balancer', () => {
   /** The seam when it goes on 50 ms after what happened. */
   function seamOn(script: Script): readonly object[] {
     script.nowMs += 50;
-    script.attached(1, 'new').welcome().page({ after: 4, through: 4, live: true });
+    script.assigned(1, 'new').welcome().page({ after: 4, through: 4, live: true });
     return eventsIn(script.look(), 'seam').map(({ reason, from, to, afterMs }) => ({ reason, from, to, afterMs }));
   }
 
@@ -88,7 +88,7 @@ describe('the connection to the balancer', () => {
     script.socket('down').socket('up');
     script.nowMs += 50;
     script
-      .attached(1, 'new')
+      .assigned(1, 'new')
       .welcome()
       .page({ after: 4, through: 5, live: true, events: [own(5, 4, 1)] });
     expect(seams(script)).toMatchObject([{ reason: 'connection', afterMs: 250, resent: 1, lost: 0 }]);
@@ -141,14 +141,14 @@ describe('no server, and then no connection to the balancer', () => {
     ['it falls silent', (script: Script) => script.pass(silenceMs, true), 300 + silenceMs],
   ] as const)('%s: nobody can say what became of the server', (_, breaks, afterMs) => {
     for (const why of ['moved', 'new'] as const) {
-      const script = breaks(waiting()).attached(3, why).welcome({ server: 3 });
+      const script = breaks(waiting()).assigned(3, why).welcome({ server: 3 });
       script.page({ after: 4, through: 4, live: true });
       expect(seams(script)).toMatchObject([{ reason: 'connection', from: 1, to: 3, afterMs }]);
     }
   });
 
   test('unless the balancer knows the reason', () => {
-    const script = waiting().pass(silenceMs, true).attached(3, 'lost', 120).welcome({ server: 3 });
+    const script = waiting().pass(silenceMs, true).assigned(3, 'lost', 120).welcome({ server: 3 });
     script.page({ after: 4, through: 4, live: true });
     expect(seams(script)).toMatchObject([{ reason: 'lost', from: 1, to: 3, afterMs: 300 + silenceMs }]);
   });
@@ -156,7 +156,7 @@ describe('no server, and then no connection to the balancer', () => {
 
 test('the summary comes once, when all that was under way has an outcome', () => {
   const script = chatting().post('a', 'b', 'c').acks(1, 1, 5);
-  script.attached(2, 'moved').welcome({ server: 2 }).post('d');
+  script.assigned(2, 'moved').welcome({ server: 2 }).post('d');
   script.page({ after: 4, through: 5, live: true, events: [own(5, 4, 1)] }).acks(2, 1, 6);
   expect(seams(script)).toEqual([]);
   script.acks(3, 1, 7);
@@ -167,19 +167,19 @@ test('the summary comes once, when all that was under way has an outcome', () =>
 
 test('a second loss before the end belongs to the same outage, with the first reason', () => {
   const script = chatting().post('a');
-  script.attached(2, 'lost').welcome({ server: 2 });
+  script.assigned(2, 'lost').welcome({ server: 2 });
   script.nowMs += 300;
-  script.attached(3, 'left').welcome({ server: 3 }).page({ after: 4, through: 4, live: true }).acks(1, 1, 5);
+  script.assigned(3, 'left').welcome({ server: 3 }).page({ after: 4, through: 4, live: true }).acks(1, 1, 5);
   expect(seams(script)).toEqual([{ reason: 'lost', from: 1, to: 3, afterMs: 300, lost: 0, resent: 1, doubled: 0 }]);
 });
 
 test('after a second loss, the summary also waits for the posts made meanwhile', () => {
   const script = chatting().post('a');
-  script.attached(2, 'lost').welcome({ server: 2 }).page({ after: 4, through: 4, live: true });
+  script.assigned(2, 'lost').welcome({ server: 2 }).page({ after: 4, through: 4, live: true });
   script.post('b');
   expect(seams(script)).toEqual([]);
   script.nowMs += 300;
-  script.attached(3, 'lost').acks(1, 2, 5);
+  script.assigned(3, 'lost').acks(1, 2, 5);
   expect(seams(script)).toEqual([]);
   script.welcome({ server: 3, lastSeq: 2 }).page({ after: 4, through: 4, live: true });
   expect(seams(script)).toEqual([]);
@@ -192,7 +192,7 @@ test('after a second loss, the summary also waits for the posts made meanwhile',
 describe('lines are missing in a page', () => {
   /** Line 4 and lines 6 and 7 did not come; the history was asked for them. */
   function gaps(): { readonly script: Script; readonly answer: (at: number, events: readonly WireEvent[]) => void } {
-    const script = chatting().attached(2, 'moved').welcome({ server: 2 });
+    const script = chatting().assigned(2, 'moved').welcome({ server: 2 });
     script.page({ after: 4, through: 9, live: true, events: [line(8, 5), line(9, 8)] });
     const asked = requestsIn(script.look(), 'history');
     expect(asked).toMatchObject([
@@ -288,7 +288,7 @@ test('a line that is missing while online is reported at once', () => {
 });
 
 test('own lines with one number in one round, as the answers of a consumer are, are not counted', () => {
-  const script = chatting().post('a', 'b').attached(2, 'moved').welcome({ server: 2 });
+  const script = chatting().post('a', 'b').assigned(2, 'moved').welcome({ server: 2 });
   script.page({
     after: 4,
     through: 7,
@@ -299,13 +299,13 @@ test('own lines with one number in one round, as the answers of a consumer are, 
 });
 
 test('an own line that is in the log twice is counted', () => {
-  const script = chatting().post('a', 'b').attached(2, 'moved').welcome({ server: 2 });
+  const script = chatting().post('a', 'b').assigned(2, 'moved').welcome({ server: 2 });
   script.page({ after: 4, through: 7, live: true, events: [own(5, 4, 1), own(6, 5, 2), own(7, 6, 2)] });
   expect(seams(script)).toMatchObject([{ doubled: 1, lost: 0 }]);
 });
 
 test('if the session has ended, the summary waits for the posts that are sent again', () => {
-  const script = chatting().post('a', 'b').attached(2, 'moved').refused('session-gone');
+  const script = chatting().post('a', 'b').assigned(2, 'moved').refused('session-gone');
   script.welcome({ session: NEXT_SESSION, server: 2, position: 9 });
   script.page({ after: 4, through: 9, live: true, events: [own(5, 4, 1)] });
   expect(seams(script)).toEqual([]);
@@ -316,7 +316,7 @@ test('if the session has ended, the summary waits for the posts that are sent ag
 test('lines from before a join, or after leaving, are not missing', () => {
   const script = chatting();
   script.deliver(line(5, 4, { kind: 'leave', session: SESSION, text: '' }), ownJoin(9, 20), line(10, 21));
-  script.attached(2, 'moved').welcome({ server: 2 }).page({ after: 10, through: 10, live: true });
+  script.assigned(2, 'moved').welcome({ server: 2 }).page({ after: 10, through: 10, live: true });
   expect(seams(script)).toMatchObject([{ lost: 0 }]);
 });
 
@@ -327,7 +327,7 @@ test('the first server ends no outage', () => {
 test('a conversation has no gap when its nick passes to somebody else', () => {
   const script = chatting()
     .deliver(line(5, 1, { room: '@bob' }))
-    .attached(2, 'moved')
+    .assigned(2, 'moved')
     .welcome({ server: 2 });
   script.page({ after: 5, through: 9, live: true, events: [line(9, 7, { room: '@bob' })] });
   expect(seams(script)).toMatchObject([{ lost: 0 }]);

@@ -77,7 +77,7 @@ describe('posting', () => {
       ['message', 12],
     ]);
     expect(script.session.unconfirmed).toBe(1);
-    script.attached(2, 'moved').welcome({ server: 2, lastSeq: 3 }).look();
+    script.assigned(2, 'moved').welcome({ server: 2, lastSeq: 3 }).look();
     const page = script.page({ after: 12, through: 14, live: true, events: [own(13, 3)] }).look();
     expect(eventsIn(page, 'ack')).toEqual([
       { type: 'ack', id: 'c', seq: 3, position: 13, round: 5, resends: 1, afterMs: 0 },
@@ -207,7 +207,7 @@ describe('posting', () => {
     ]);
     script.acks(1, 1, 11).pass(4000);
     expect(left()).toEqual([['b', 1]]);
-    script.attached(2, 'moved').welcome({ server: 2, lastSeq: 2 }).post('c');
+    script.assigned(2, 'moved').welcome({ server: 2, lastSeq: 2 }).post('c');
     expect(left()).toEqual([
       ['b', 2],
       ['c', 0],

@@ -42,11 +42,11 @@ describe('questions', () => {
     const script = new Script().online();
     expect(requestsIn(names(script).look(), 'query')).toHaveLength(1);
     expect(requestsIn(script.pass(4000).look(), 'query')).toHaveLength(1);
-    expect(requestsIn(script.attached(2, 'moved').welcome({ server: 2 }).look(), 'query')).toHaveLength(1);
+    expect(requestsIn(script.assigned(2, 'moved').welcome({ server: 2 }).look(), 'query')).toHaveLength(1);
   });
 
   test('only questions about the cluster are sent before the session is open', () => {
-    const script = new Script().attached(1);
+    const script = new Script().assigned(1);
     script.look();
     for (const what of ['rooms', 'devices', 'accounts', 'markers'] as const)
       script.ask({ type: 'query', what, name: '' });
@@ -54,7 +54,7 @@ describe('questions', () => {
     const asked = script.look();
     expect([requestsIn(asked, 'query'), requestsIn(asked, 'cluster')]).toMatchObject([[], [{ id: 5 }]]);
     expect(requestsIn(script.pass(4000).look(), 'cluster')).toHaveLength(1);
-    expect(requestsIn(script.attached(2, 'lost').look(), 'cluster')).toHaveLength(1);
+    expect(requestsIn(script.assigned(2, 'lost').look(), 'cluster')).toHaveLength(1);
     const ballot = { counter: 0, server: 0 };
     script.says({ type: 'cluster', id: 5, server: 2, ballot, servers: [] });
     expect(eventsIn(script.look(), 'cluster')).toMatchObject([{ server: 2, leader: 0 }]);
@@ -94,7 +94,7 @@ describe('questions', () => {
     expect(ids()).toEqual([5]);
     script.says({ type: 'error', id: 1, seq: 0, code: 'not-found', message: 'no' });
     expect(ids()).toEqual([6]);
-    script.attached(2, 'moved').welcome({ server: 2 });
+    script.assigned(2, 'moved').welcome({ server: 2 });
     expect(ids()).toEqual([3, 4, 5, 6]);
   });
 

@@ -53,7 +53,7 @@ test('markers that do not fit are sent later', () => {
 });
 
 test('markers wait for a server', () => {
-  const script = new Script().attached(1);
+  const script = new Script().assigned(1);
   script.session.markRead('lobby', 1);
   expect(readIn(script.pass(1000).look())).toEqual([]);
   expect(readIn(script.welcome().pass(100).look())).toEqual(['lobby 1']);
@@ -90,13 +90,13 @@ test('markers wait while nothing can be posted', () => {
 test('markers are sent again in the next session, but not in another log', () => {
   for (const [code, expected] of [
     ['session-gone', ['lobby 3']],
-    ['other-birth', []],
-    ['log-put-back', []],
+    ['other-log', []],
+    ['log-rolled-back', []],
   ] as const) {
     const script = online({ limits: { resendMs: 60_000 } });
     script.session.markRead('lobby', 3);
     script.pass(100);
-    script.attached(2, 'moved').refused(code);
+    script.assigned(2, 'moved').refused(code);
     script.look();
     const told = script.welcome().page({ after: 0, through: 0, live: true }).pass(READ_MARKER_MS).look();
     expect([code, readIn(told)]).toEqual([code, expected]);
@@ -108,7 +108,7 @@ test('a marker that was not sent is sent once in the next session', () => {
   const script = online({ limits: { window: 1, resendMs: 60_000 } }).post('a');
   script.session.markRead('lobby', 3);
   script.pass(100);
-  script.attached(2, 'moved').refused('session-gone').look();
+  script.assigned(2, 'moved').refused('session-gone').look();
   script.salts = 2;
   script.welcome().page({ after: 0, through: 0, live: true });
   const told: string[] = [];
@@ -125,7 +125,7 @@ test('markers of an earlier process are sent, and emit nothing', () => {
     .flatMap((effect) => (effect.type === 'save' ? [effect.saved] : []));
   const script = new Script({ outbox: { saved: saved.at(-1) } });
   script.salts = 1;
-  const sent = script.attached(1).welcome().page({ after: 0, through: 0, live: true }).look();
+  const sent = script.assigned(1).welcome().page({ after: 0, through: 0, live: true }).look();
   expect(readIn(sent)).toEqual(['lobby 3']);
   expect(requestsIn(script.ask({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
   // Only the question for them waits.
@@ -135,7 +135,7 @@ test('markers of an earlier process are sent, and emit nothing', () => {
   expect(requestsIn(acked, 'query')).toMatchObject([{ what: 'markers' }]);
   const gone = new Script({ outbox: { saved: saved.at(-1) } });
   gone.salts = 1;
-  expect(eventsIn(gone.attached(1).refused('session-gone').look(), 'error')).toEqual([]);
+  expect(eventsIn(gone.assigned(1).refused('session-gone').look(), 'error')).toEqual([]);
 });
 
 test('the number of markers is limited, and so are those sent at one time', () => {

@@ -51,7 +51,7 @@ describe('reading', () => {
   });
 
   test('a read without an answer is repeated', () => {
-    const script = new Script().attached(1).welcome();
+    const script = new Script().assigned(1).welcome();
     script.look();
     expect(requestsIn(script.pass(4000).look(), 'read')).toEqual([{ type: 'read', after: 0 }]);
   });
@@ -65,7 +65,7 @@ describe('reading', () => {
   });
 
   test('a payload that comes twice or late leads to no further read', () => {
-    const script = new Script().attached(1).welcome();
+    const script = new Script().assigned(1).welcome();
     script.look();
     const first = script.page({ after: 0, through: 500, live: false }).look();
     expect(requestsIn(first, 'read')).toEqual([{ type: 'read', after: 500 }]);
@@ -79,7 +79,7 @@ describe('reading', () => {
   });
 
   test('a page that a delivery has overtaken does not make the client live', () => {
-    const script = new Script().attached(1).welcome();
+    const script = new Script().assigned(1).welcome();
     script.look();
     script.loses().deliver(line(3, 2));
     const late = script.late({ after: 0, through: 2, live: true, events: [ownJoin(1, 0), line(2, 1)] }, 1).look();
@@ -131,7 +131,7 @@ describe('the past', () => {
     const ask = () =>
       script.did(script.session.ask({ type: 'history', room: 'lobby', before: 5, limit: 10 }, script.nowMs)).look();
     expect(requestsIn(ask(), 'history')).toEqual([{ type: 'history', id: 1, room: 'lobby', before: 5, limit: 10 }]);
-    script.attached(2, 'moved');
+    script.assigned(2, 'moved');
     expect(requestsIn(script.welcome().look(), 'history')).toMatchObject([{ id: 1 }]);
     const answer = {
       type: 'history',
@@ -180,20 +180,20 @@ describe('a session with the option `after`', () => {
   const firstRead = (script: Script) => requestsIn(script.look(), 'read').map(({ after }) => after);
 
   test('gets what came after that position, and goes on from where it is at the next server', () => {
-    const script = new Script({ after: 3 }).attached(1).welcome({ position: 5 });
+    const script = new Script({ after: 3 }).assigned(1).welcome({ position: 5 });
     expect(firstRead(script)).toEqual([3]);
     const shown = script.page({ after: 3, through: 5, live: true, events: [line(4, 7), line(5, 8)] }).look();
     expect(eventsIn(shown, 'message').map(({ position }) => position)).toEqual([4, 5]);
-    expect(firstRead(script.attached(2).welcome({ position: 9 }))).toEqual([5]);
+    expect(firstRead(script.assigned(2).welcome({ position: 9 }))).toEqual([5]);
   });
 
   test('begins at the end of the log if that is earlier', () => {
-    expect(firstRead(new Script({ after: 9 }).attached(1).welcome({ position: 5 }))).toEqual([5]);
+    expect(firstRead(new Script({ after: 9 }).assigned(1).welcome({ position: 5 }))).toEqual([5]);
   });
 
   test('does not use it again in another log', () => {
-    const script = new Script({ after: 3 }).attached(1).welcome({ position: 5 });
-    script.refused('log-put-back').look();
+    const script = new Script({ after: 3 }).assigned(1).welcome({ position: 5 });
+    script.refused('log-rolled-back').look();
     expect(firstRead(script.welcome({ position: 4 }))).toEqual([4]);
   });
 });

@@ -22,7 +22,7 @@ async function withBob(onlyJoined: boolean) {
   const [story, events, session] = [new Story(), [] as ClientEvent[], sessionId(2, 1)];
   const who = { session, key: personKey(2), device: '', code: '', nick: 'bob', named: true, guest: false };
   const nothing = { position: 0, epoch: '', settled: 0 };
-  cluster.apply({ type: 'open', ...who, server: 1, attachment: 'bob', resume: false, ...nothing });
+  cluster.apply({ type: 'open', ...who, server: 1, assignment: 'bob', resume: false, ...nothing });
   let firstSeq = 1;
   const bobDoes = (...commands: readonly Command[]) => {
     cluster.apply({ type: 'group', session, firstSeq, settled: 0, commands: toGroupCommands(commands) });

@@ -22,7 +22,7 @@ function shownIn(effects: readonly SessionEffect[]): readonly string[] {
 
 /** Somebody posts in both rooms after the client was welcomed, and before it has joined the lobby. */
 function joining(options: ConstructorParameters<typeof Script>[0]): Script {
-  const script = new Script(options).command({ type: 'join', room: '#Lobby' }).attached(1);
+  const script = new Script(options).command({ type: 'join', room: '#Lobby' }).assigned(1);
   script.welcome({ position: 10, rooms: ROOMS }).page({ after: 10, through: 10, live: true });
   return script.deliver(line(11, 6), line(12, 4, { room: 'attic' }), line(13, 1, { room: '@bob' }));
 }
@@ -56,7 +56,7 @@ test('a client for all rooms shows their lines at once, and no line again after 
 test('the join waits until all that was missed is read, so that the last lines are known', () => {
   const script = new Script({ onlyJoined: true })
     .online()
-    .attached(2, 'moved')
+    .assigned(2, 'moved')
     .command({ type: 'join', room: 'lobby' });
   script.welcome({ position: 10, rooms: ROOMS }).acks(1, 1, 10).look();
   expect(shownIn(script.page({ after: 0, through: 8, live: false, events: [line(8, 4)] }).look())).toEqual([]);

@@ -35,7 +35,7 @@ describe('the session is saved', () => {
   test('before a command is sent, and before it can be sent', () => {
     const script = new Script({ outbox: NOTHING }).post('early');
     const early = lastSaved(script);
-    expect(early).toMatchObject({ birth: '', position: 0, settled: 0, sent: 0 });
+    expect(early).toMatchObject({ logId: '', position: 0, settled: 0, sent: 0 });
     expect(texts(early)).toEqual(['early']);
     const effects = script.online().look();
     const types = effects.flatMap((effect) => (effect.type === 'event' ? [] : [effect]));
@@ -102,7 +102,7 @@ describe('closing', () => {
 
   test('posts what is not in the log in a new session first, if the old one has ended', () => {
     const script = new Script({ outbox: NOTHING, limits: { window: 1 } }).online().post('a', 'b');
-    script.did(script.session.close(0)).attached(2, 'moved').refused('session-gone').welcome().look();
+    script.did(script.session.close(0)).assigned(2, 'moved').refused('session-gone').welcome().look();
     const events = [line(1, 1, { session: SESSION, seq: 1 })];
     const read = script.page({ after: 0, through: 1, live: true, events }).look();
     expect(groupsIn(read)).toMatchObject([{ session: NEXT_SESSION, firstSeq: 1, texts: ['b'] }]);
@@ -117,7 +117,7 @@ describe('closing', () => {
   });
 
   test('leaves the posts to the next process if a refusal ended the session', () => {
-    const script = new Script({ outbox: NOTHING }).attached(1).post('a');
+    const script = new Script({ outbox: NOTHING }).assigned(1).post('a');
     const saved = savedIn(script.refused('nick-in-use').look());
     expect(script.session.ended).toBe(true);
     expect(saved.at(-1)).toMatchObject({ commands: [{ text: 'a' }] });
@@ -145,8 +145,8 @@ describe('the next process', () => {
         ],
       },
     ]);
-    const open = requestsIn(script.post('e').attached(1).look(), 'open');
-    expect(open).toMatchObject([{ resume: true, birth: 'bbbbbbbbbbbbbbbb', position: 3 }]);
+    const open = requestsIn(script.post('e').assigned(1).look(), 'open');
+    expect(open).toMatchObject([{ resume: true, logId: 'bbbbbbbbbbbbbbbb', position: 3 }]);
     const welcomed = script.welcome({ lastSeq: 3, position: 40, rooms: [LOBBY] }).look();
     expect(eventsIn(welcomed, 'welcome')).toMatchObject([{ session: SESSION, rooms: ['lobby'] }]);
     // One that has an outcome goes with the others: a group has no gaps.
@@ -166,7 +166,7 @@ describe('the next process', () => {
 
   test('looks for the posts of a session that has ended, and the process after it goes on with that', () => {
     const script = reopened(left(), { limits: { window: 2 } });
-    expect(eventsIn(script.attached(1).refused('session-gone').look(), 'error')).toEqual([]);
+    expect(eventsIn(script.assigned(1).refused('session-gone').look(), 'error')).toEqual([]);
     script.salts = 2;
     script.welcome({ position: 9 });
     const own = (position: number, seq: number) => line(position, seq, { session: SESSION, seq });
@@ -182,7 +182,7 @@ describe('the next process', () => {
       ['restored 2', false],
     ]);
     next.salts = 2;
-    expect(groupsIn(next.attached(1).welcome().look())).toEqual([]);
+    expect(groupsIn(next.assigned(1).welcome().look())).toEqual([]);
     const read = next.page({ after: 4, through: 9, live: true, events: [own(6, 3)] }).look();
     expect(eventsIn(read, 'ack')).toMatchObject([{ id: 'restored 1', position: 6 }]);
     expect(groupsIn(read)).toEqual([{ session: NEXT_SESSION, firstSeq: 1, texts: ['d'] }]);
@@ -190,12 +190,12 @@ describe('the next process', () => {
 
   test('does not post in another log what was written for this one', () => {
     const script = reopened(left()).command({ type: 'join', room: 'lobby' }).post('new');
-    const other = script.attached(1).refused('other-birth').look();
+    const other = script.assigned(1).refused('other-log').look();
     expect(eventsIn(other, 'error').map(({ id, code }) => [id, code])).toEqual([
       ['restored 1', 'unconfirmed'],
       ['restored 3', 'unconfirmed'],
       ['restored 4', 'not-posted'],
-      [undefined, 'other-birth'],
+      [undefined, 'other-log'],
     ]);
     script.salts = 2;
     expect(groupsIn(script.welcome().look())).toMatchObject([{ texts: ['join', 'join', 'new'] }]);
@@ -210,7 +210,7 @@ describe('the next process', () => {
       .command({ type: 'read', room: 'lobby', index: 1 })
       .command({ type: 'mute', who: 'bob', on: true, text: '' });
     const next = reopened(lastSaved(script.flush()));
-    const told = eventsIn(next.attached(1).refused('other-birth').look(), 'error');
+    const told = eventsIn(next.assigned(1).refused('other-log').look(), 'error');
     expect(told.map(({ id, message }) => [id, message])).toEqual([
       ['restored 1', expect.stringMatching(/^not done, as it was written for .*: topic lobby x{68}…$/)],
       ['restored 4', expect.stringMatching(/: mute bob true$/)],
@@ -222,7 +222,7 @@ describe('the next process', () => {
 
   test.each([5, 6, 9])('starts a new session if another client has used this one, up to command %i', (lastSeq) => {
     const script = reopened(left()).post('new');
-    script.attached(1).look();
+    script.assigned(1).look();
     const shared = script.welcome({ lastSeq }).look();
     expect(groupsIn(shared)).toEqual([]);
     expect(eventsIn(shared, 'error').map(({ id, code }) => [id, code])).toEqual([
@@ -239,7 +239,7 @@ describe('the next process', () => {
   test('opens a session as new that no server had welcomed', () => {
     const saved = lastSaved(new Script({ outbox: NOTHING }).post('a'));
     const script = reopened(saved);
-    expect(requestsIn(script.attached(1).look(), 'open')).toMatchObject([{ resume: false, birth: '', position: 0 }]);
+    expect(requestsIn(script.assigned(1).look(), 'open')).toMatchObject([{ resume: false, logId: '', position: 0 }]);
     const welcomed = script.welcome({ position: 30 }).look();
     expect(groupsIn(welcomed)).toMatchObject([{ session: SESSION, firstSeq: 1, texts: ['a'] }]);
     expect(requestsIn(welcomed, 'read')).toEqual([{ type: 'read', after: 30 }]);
@@ -248,8 +248,8 @@ describe('the next process', () => {
 
 test('a removed device with a saved session comes back with a new code, once', () => {
   const saved = lastSaved(new Script({ outbox: NOTHING }).online().post('kept'));
-  expect(eventsIn(reopened(saved).attached(1).refused('device-removed').look(), 'ended')).toHaveLength(1);
-  const script = reopened(saved, { code: 'ABCD2345' }).attached(1);
+  expect(eventsIn(reopened(saved).assigned(1).refused('device-removed').look(), 'ended')).toHaveLength(1);
+  const script = reopened(saved, { code: 'ABCD2345' }).assigned(1);
   const effects = script.refused('device-removed').refused('session-gone').look();
   expect(eventsIn(effects, 'ended')).toEqual([]);
   expect(requestsIn(effects, 'open').at(-1)).toMatchObject({ code: 'ABCD2345', resume: false });

@@ -13,7 +13,7 @@ import { seededRandom } from '../../../src/lib/prng';
 import type { Signer } from '../../../src/lib/signer';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
 import type { ClientRequest, ServerMessage, WireEvent } from '../../../src/protocol/wire/client';
-import type { AttachReason, ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
+import type { AssignReason, ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
 import { NONCE_BYTES } from '../../../src/protocol/wire/proof';
 import { person, salt, sessionId } from '../../people';
 
@@ -29,14 +29,14 @@ export const LIMITS: ClientLimits = {
   pingMs: 1000,
   silenceMs: 4000,
   resendMs: 3000,
-  resendMostMs: 30_000,
+  resendMaxMs: 30_000,
 };
 
 /** Of the first salt, and of the one after it. */
 export const SESSION = sessionId(1, 1);
 export const NEXT_SESSION = sessionId(1, 2);
 export const NONCE = new Uint8Array(NONCE_BYTES).fill(9);
-export const BIRTH = 'bbbbbbbbbbbbbbbb';
+export const LOG_ID = 'bbbbbbbbbbbbbbbb';
 
 type Sent = Extract<SessionEffect, { type: 'send' }>;
 type EventOf<Type extends ClientEvent['type']> = Extract<ClientEvent, { type: Type }>;
@@ -61,7 +61,7 @@ export class Script {
   private dueMs = Number.POSITIVE_INFINITY;
   readonly session: ClientSession;
   nowMs = 0;
-  attachment = 0;
+  assignment = 0;
   private number = 0;
   salts = 0;
   /** Whether the server says nothing by itself. */
@@ -76,7 +76,7 @@ export class Script {
       limits?: Partial<ClientLimits>;
       spareNicks?: readonly string[];
       onlyJoined?: true;
-      isOnSharedLink?: true;
+      isOnSharedConnection?: true;
       otherSigner?: () => Signer;
       outbox?: { readonly saved: SavedSession | undefined };
     } = {},
@@ -101,7 +101,7 @@ export class Script {
       after: options.after,
       ...(options.outbox && { outbox: options.outbox }),
       ...(options.otherSigner && { otherSigner: options.otherSigner, named: true }),
-      ...(options.isOnSharedLink && { isOnSharedLink: true }),
+      ...(options.isOnSharedConnection && { isOnSharedConnection: true }),
       ...(options.onlyJoined && { onlyJoined: true }),
     });
     this.did(this.session.start(this.nowMs));
@@ -114,23 +114,23 @@ export class Script {
     return effects;
   }
 
-  /** Attached, welcome, everything read: online. */
+  /** Assigned, welcome, everything read: online. */
   online(position = 0): this {
-    this.attached(1).welcome({ position });
+    this.assigned(1).welcome({ position });
     this.page({ after: position, through: position, live: true });
     return this;
   }
 
-  attached(server: number, reason: AttachReason = 'new', unservedMs = 0): this {
-    this.attachment += 1;
+  assigned(server: number, reason: AssignReason = 'new', unservedMs = 0): this {
+    this.assignment += 1;
     this.number = 0;
-    const { attachment } = this;
-    return this.frame({ type: 'attached', attachment, server, reason, unservedMs, cluster: 'test' });
+    const { assignment } = this;
+    return this.frame({ type: 'assigned', assignment, server, reason, unservedMs, cluster: 'test' });
   }
 
   welcome(fields: Partial<Extract<ServerMessage, { type: 'welcome' }>> = {}): this {
     const session = sessionId(1, this.salts);
-    const welcome = { session, server: 1, nick: 'alice', position: 0, birth: BIRTH, time: 0, lastSeq: 0, rooms: [] };
+    const welcome = { session, server: 1, nick: 'alice', position: 0, logId: LOG_ID, time: 0, lastSeq: 0, rooms: [] };
     return this.says({ type: 'welcome', person: 0, ...welcome, ...fields });
   }
 
@@ -140,8 +140,8 @@ export class Script {
 
   /** A page that comes after so many others that were sent after it. */
   late({ events = [], ...fields }: PageFields, overtakenBy: number): this {
-    const { attachment, number } = this;
-    const frame = { type: 'data', attachment, number: number - overtakenBy } as const;
+    const { assignment, number } = this;
+    const frame = { type: 'data', assignment, number: number - overtakenBy } as const;
     const page = { type: 'page', epoch: '', runs: events.map(runOf), ...fields } as const;
     return this.did(this.session.onFrame(frame, page, this.nowMs));
   }
@@ -160,8 +160,8 @@ export class Script {
 
   says(message: ServerMessage): this {
     this.number += 1;
-    const { attachment, number } = this;
-    return this.did(this.session.onFrame({ type: 'data', attachment, number }, message, this.nowMs));
+    const { assignment, number } = this;
+    return this.did(this.session.onFrame({ type: 'data', assignment, number }, message, this.nowMs));
   }
 
   /** Something that the server says does not come. */
@@ -271,7 +271,7 @@ export function settledIn(effects: readonly SessionEffect[]): readonly number[] 
   });
 }
 
-/** States of the link, as they were told. */
+/** States of the connection, as they were told. */
 export function statesIn(effects: readonly SessionEffect[]): readonly string[] {
   return eventsIn(effects, 'status').map(({ state, server }) => `${state} ${server}`);
 }

@@ -58,7 +58,7 @@ test('filters are taken out of the text, matches are marked, and an index that i
 });
 
 test('another server is asked after a move, and an answer that comes twice counts once', () => {
-  const script = searching().attached(2, 'moved').welcome();
+  const script = searching().assigned(2, 'moved').welcome();
   expect(requestsIn(script.look(), 'search')).toHaveLength(2);
   const answer = { type: 'found', id: 1, runs: [runOf(line(9, 8))], before: 0, indexed: 100 } as const;
   expect(eventsIn(script.says(answer).says(answer).look(), 'found')).toHaveLength(1);

@@ -2,7 +2,7 @@ import { runOf } from '../../../src/chat/events';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
 import { person, salt, sessionId } from '../../people';
 import {
-  BIRTH,
+  LOG_ID,
   eventsIn,
   framesIn,
   groupsIn,
@@ -22,8 +22,8 @@ describe('finding a server', () => {
   test('a client says hello, opens its session, reads to the end and is online', () => {
     const script = new Script();
     expect(framesIn(script.look())).toEqual(['hello']);
-    const [open] = requestsIn(script.attached(2).look(), 'open');
-    expect(open).toMatchObject({ nick: 'alice', resume: false, position: 0, birth: '' });
+    const [open] = requestsIn(script.assigned(2).look(), 'open');
+    expect(open).toMatchObject({ nick: 'alice', resume: false, position: 0, logId: '' });
     const welcomed = script.welcome({ server: 2, position: 7 }).look();
     expect(eventsIn(welcomed, 'welcome')).toEqual([
       { type: 'welcome', person: 0, session: SESSION, server: 2, nick: 'alice', position: 7, rooms: [] },
@@ -78,15 +78,15 @@ describe('finding a server', () => {
     const script = new Script().online();
     script.look();
     const pings = () => script.look().flatMap((effect) => (effect.type === 'send' ? [effect.frame] : []));
-    expect(script.pass(1000) && pings()).toEqual([{ type: 'ping', attachment: 1, token: 0 }]);
+    expect(script.pass(1000) && pings()).toEqual([{ type: 'ping', assignment: 1, token: 0 }]);
     script.frame({ type: 'pong', token: 7 });
     expect(pings()).toEqual([]);
     script.frame({ type: 'check', token: 8 });
-    expect(pings()).toEqual([{ type: 'ping', attachment: 1, token: 8 }]);
+    expect(pings()).toEqual([{ type: 'ping', assignment: 1, token: 8 }]);
     script.pass(900);
     expect(pings()).toEqual([]);
     script.pass(100, true);
-    expect(pings()).toEqual([{ type: 'ping', attachment: 1, token: 8 }]);
+    expect(pings()).toEqual([{ type: 'ping', assignment: 1, token: 8 }]);
   });
 
   test('a client that sends too fast and has no commands to hold back emits an error', () => {
@@ -132,12 +132,12 @@ describe('finding a server', () => {
     expect(framesIn(script.frame({ type: 'unknown' }).look())).toEqual([]);
   });
 
-  test('an attachment that is announced twice is opened once', () => {
-    const script = new Script().attached(1);
+  test('an assignment that is announced twice is opened once', () => {
+    const script = new Script().assigned(1);
     script.look();
     const frame = {
-      type: 'attached',
-      attachment: 1,
+      type: 'assigned',
+      assignment: 1,
       server: 1,
       reason: 'new',
       unservedMs: 0,
@@ -147,17 +147,17 @@ describe('finding a server', () => {
   });
 
   test('an open without an answer is sent again', () => {
-    const script = new Script().attached(1);
+    const script = new Script().assigned(1);
     script.look();
     expect(requestsIn(script.pass(4000).look(), 'open')).toHaveLength(1);
   });
 
-  test('messages of an earlier attachment are ignored', () => {
+  test('messages of an earlier assignment are ignored', () => {
     const script = new Script().online();
-    script.attached(2, 'moved');
+    script.assigned(2, 'moved');
     script.look();
     const stale = { type: 'deliver', epoch: '', runs: [runOf(line(1, 1))] } as const;
-    expect(script.did(script.session.onFrame({ type: 'data', attachment: 1, number: 2 }, stale, 0)).look()).toEqual([]);
+    expect(script.did(script.session.onFrame({ type: 'data', assignment: 1, number: 2 }, stale, 0)).look()).toEqual([]);
   });
 
   test('a refusal by the balancer ends the session', () => {
@@ -169,7 +169,7 @@ describe('finding a server', () => {
   });
 
   test('if a default nick is in use, the next spare nick is tried', () => {
-    const script = new Script({ spareNicks: ['alice-2', 'alice-3'] }).attached(1);
+    const script = new Script({ spareNicks: ['alice-2', 'alice-3'] }).assigned(1);
     for (const nick of ['alice', 'alice-2', 'alice-3']) {
       const effects = script.look();
       expect(eventsIn(effects, 'error')).toEqual([]);
@@ -182,7 +182,7 @@ describe('finding a server', () => {
   });
 
   test('a refusal that comes twice uses up one spare nick', () => {
-    const script = new Script({ spareNicks: ['alice-2'] }).attached(1);
+    const script = new Script({ spareNicks: ['alice-2'] }).assigned(1);
     script.refused('nick-in-use');
     const effects = script.refused('nick-in-use', SESSION, 'alice').look();
     expect(eventsIn(effects, 'error')).toEqual([]);
@@ -191,7 +191,7 @@ describe('finding a server', () => {
   });
 
   test('a chosen nick that is in use ends the session with status 1, and its posts are not confirmed', () => {
-    const script = new Script().post('never sent').attached(1);
+    const script = new Script().post('never sent').assigned(1);
     script.look();
     const effects = script.refused('nick-in-use').look();
     expect(eventsIn(effects, 'error').map(({ code, id }) => [code, id])).toEqual([
@@ -205,19 +205,19 @@ describe('finding a server', () => {
 });
 
 test('if the device belongs to somebody with another nick, its other key is tried once', () => {
-  const script = new Script({ otherSigner: () => person(2) }).post('hi').attached(1);
+  const script = new Script({ otherSigner: () => person(2) }).post('hi').assigned(1);
   expect(requestsIn(script.look(), 'open')).toMatchObject([{ key: person(1).key, named: true }]);
   const other = script.refused('other-person').look();
   expect(eventsIn(other, 'error')).toEqual([]);
   expect(requestsIn(other, 'open')).toMatchObject([{ key: person(2).key, nick: 'alice', named: true, resume: false }]);
   const session = sessionId(2, 2);
-  const refused = new Script({ otherSigner: () => person(2) }).attached(1).refused('other-person');
+  const refused = new Script({ otherSigner: () => person(2) }).assigned(1).refused('other-person');
   expect(eventsIn(refused.refused('other-person', session).look(), 'ended')).toEqual([{ type: 'ended', status: 1 }]);
   expect(groupsIn(script.welcome({ session }).look())).toEqual([{ session, firstSeq: 1, texts: ['hi'] }]);
 });
 
 test('a refused signature is reported and tried again', () => {
-  const script = new Script().attached(1);
+  const script = new Script().assigned(1);
   script.look();
   const effects = script.refused('bad-proof').look();
   expect(eventsIn(effects, 'ended')).toEqual([]);
@@ -228,7 +228,7 @@ test('a refused signature is reported and tried again', () => {
 test('a server that welcomes the session has a majority until it says otherwise', () => {
   const script = new Script().online().says({ type: 'state', majority: false, reason: '1 of 3 servers' });
   expect(eventsIn(script.look(), 'status').at(-1)).toMatchObject({ state: 'no-majority' });
-  script.attached(2, 'moved').welcome({ server: 2 }).page({ after: 0, through: 0, live: true });
+  script.assigned(2, 'moved').welcome({ server: 2 }).page({ after: 0, through: 0, live: true });
   expect(eventsIn(script.look(), 'status').at(-1)).toMatchObject({ state: 'online', server: 2 });
 });
 
@@ -236,7 +236,7 @@ test('the time of the next attempt is known for the balancer, the session and po
   const next = ({ session, nowMs }: Script) => session.nextTryMs(nowMs);
   const script = new Script();
   expect(next(script)).toBeGreaterThan(1000);
-  expect(next(script.attached(1))).toBeGreaterThan(1000);
+  expect(next(script.assigned(1))).toBeGreaterThan(1000);
   expect(next(script.welcome().page({ after: 0, through: 0, live: true }))).toBeUndefined();
   const asked = next(script.post('a')) ?? 0;
   expect(asked).toBeGreaterThan(1000);
@@ -252,9 +252,9 @@ describe('resuming', () => {
     script.deliver(ownJoin(1, 0), line(2, 1)).post('a', 'b').post('c');
     script.acks(1, 1, 3);
     script.look();
-    const moved = script.attached(3, 'moved').look();
+    const moved = script.assigned(3, 'moved').look();
     expect(statesIn(moved)).toEqual(['rerouted 3']);
-    expect(requestsIn(moved, 'open')).toMatchObject([{ resume: true, position: 2, birth: 'bbbbbbbbbbbbbbbb' }]);
+    expect(requestsIn(moved, 'open')).toMatchObject([{ resume: true, position: 2, logId: 'bbbbbbbbbbbbbbbb' }]);
     // Not a word before the welcome.
     expect(groupsIn(script.post('d').look())).toEqual([]);
     const resumed = script.welcome({ server: 3, lastSeq: 2 }).look();
@@ -264,7 +264,7 @@ describe('resuming', () => {
   });
 
   test('a welcome that comes twice is answered once', () => {
-    const script = new Script().attached(1).welcome();
+    const script = new Script().assigned(1).welcome();
     script.look();
     expect(script.welcome().look()).toEqual([]);
   });
@@ -273,7 +273,7 @@ describe('resuming', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), line(2, 1));
     script.look();
-    expect(eventsIn(script.attached(1, 'lagged').look(), 'status')).toMatchObject([
+    expect(eventsIn(script.assigned(1, 'lagged').look(), 'status')).toMatchObject([
       { state: 'rerouted', reason: expect.stringContaining('fast enough') },
     ]);
     script.welcome();
@@ -284,10 +284,10 @@ describe('resuming', () => {
   test('if the session has ended, its posts are looked for in the log, and those that are not there are sent again', () => {
     const script = new Script({ limits: { window: 4 } }).online().deliver(ownJoin(1, 0));
     script.command({ type: 'direct', nick: 'bob', text: 'psst', kind: 'message' }, 'direct');
-    script.post('a', 'b', 'c', 'waiting').attached(2, 'moved').look();
+    script.post('a', 'b', 'c', 'waiting').assigned(2, 'moved').look();
     const gone = script.refused('session-gone').look();
     expect(eventsIn(gone, 'error')).toEqual([]);
-    expect(requestsIn(gone, 'open')).toMatchObject([{ resume: false, salt: salt(2), position: 1, birth: BIRTH }]);
+    expect(requestsIn(gone, 'open')).toMatchObject([{ resume: false, salt: salt(2), position: 1, logId: LOG_ID }]);
     const welcomed = script.welcome({ position: 30 }).post('new').look();
     expect(requestsIn(welcomed, 'read')).toEqual([{ type: 'read', after: 1 }]);
     const own = (position: number, seq: number, room = 'lobby') => line(position, seq, { session: SESSION, seq, room });
@@ -354,7 +354,7 @@ describe('resuming', () => {
   ] as const)('in an older copy of the log, the rooms are joined again: %s of %s', (kind, nick, rooms) => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'), line(3, 0, { kind, nick }));
-    script.refused('log-put-back');
+    script.refused('log-rolled-back');
     script.look();
     const [{ group } = { group: new Uint8Array() }] = requestsIn(script.welcome().look(), 'submit');
     expect(decodeGroup(group)).toMatchObject({ commands: rooms.map((room) => ({ type: 'join', room })) });
@@ -392,9 +392,9 @@ describe('resuming', () => {
       events: [ownJoin(1, 0), line(40, 9), line(50, 10)],
     });
     script.look();
-    const [opened] = requestsIn(script.attached(2, 'lost').look(), 'open');
+    const [opened] = requestsIn(script.assigned(2, 'lost').look(), 'open');
     expect(opened).toMatchObject({ resume: true, position: 50, epoch: 'one', settled: 0 });
-    expect(eventsIn(script.refused('log-put-back').look(), 'error')).toMatchObject([{ code: 'log-put-back' }]);
+    expect(eventsIn(script.refused('log-rolled-back').look(), 'error')).toMatchObject([{ code: 'log-rolled-back' }]);
     script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
     const [history] = requestsIn(script.deliver(ownJoin(61, 12, 'lobby', NEXT_SESSION)).look(), 'history');
     // Of the copy, said since, and said since at positions that the other log had, too.
@@ -407,8 +407,8 @@ describe('resuming', () => {
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([9, 10, 12]);
   });
 
-  test.each(['log-put-back', 'other-birth'])('after %s, no summary claims that nothing was lost', (code) => {
-    const script = new Script().online().attached(2, 'lost').refused(code);
+  test.each(['log-rolled-back', 'other-log'])('after %s, no summary claims that nothing was lost', (code) => {
+    const script = new Script().online().assigned(2, 'lost').refused(code);
     script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
     expect(eventsIn(script.look(), 'seam')).toEqual([]);
   });
@@ -416,8 +416,8 @@ describe('resuming', () => {
   test('if the next session is gone as well, no line is shown again', () => {
     const script = new Script().online();
     const events = [ownJoin(1, 0), line(40, 9), line(50, 10)];
-    script.page({ after: 0, through: 50, live: true, epoch: 'one', events }).attached(2, 'lost').look();
-    script.refused('log-put-back').welcome({ position: 60 }).attached(3, 'lost').refused('session-gone', NEXT_SESSION);
+    script.page({ after: 0, through: 50, live: true, epoch: 'one', events }).assigned(2, 'lost').look();
+    script.refused('log-rolled-back').welcome({ position: 60 }).assigned(3, 'lost').refused('session-gone', NEXT_SESSION);
     script.welcome({ position: 61 }).page({ after: 60, through: 61, live: true }).look();
     const [history] = requestsIn(script.deliver(ownJoin(62, 12, 'lobby', sessionId(1, 3))).look(), 'history');
     const runs = [line(30, 8), { ...line(45, 9), time: 51_000 }].map(runOf);
@@ -429,12 +429,12 @@ describe('resuming', () => {
 
   test('in a new log, the client says so and starts afresh', () => {
     const script = new Script().online(50);
-    script.deliver(ownJoin(51, 3)).attached(2, 'moved');
+    script.deliver(ownJoin(51, 3)).assigned(2, 'moved');
     script.look();
-    const other = script.refused('other-birth').look();
-    expect(eventsIn(other, 'error')).toMatchObject([{ code: 'other-birth' }]);
-    expect(requestsIn(other, 'open')).toMatchObject([{ resume: false, birth: '' }]);
-    const fresh = script.welcome({ position: 4, birth: 'eeeeeeeeeeeeeeee' }).look();
+    const other = script.refused('other-log').look();
+    expect(eventsIn(other, 'error')).toMatchObject([{ code: 'other-log' }]);
+    expect(requestsIn(other, 'open')).toMatchObject([{ resume: false, logId: '' }]);
+    const fresh = script.welcome({ position: 4, logId: 'eeeeeeeeeeeeeeee' }).look();
     expect(requestsIn(fresh, 'read')).toEqual([{ type: 'read', after: 4 }]);
     const delivered = script
       .page({ after: 4, through: 4, live: true })
@@ -474,7 +474,7 @@ describe('ending', () => {
 
   test('if the end was committed but not acknowledged, the session has ended all the same', () => {
     const script = new Script().online();
-    script.did(script.session.close(0)).attached(2, 'moved');
+    script.did(script.session.close(0)).assigned(2, 'moved');
     script.look();
     const gone = script.refused('session-gone').look();
     expect(eventsIn(gone, 'ended')).toEqual([{ type: 'ended', status: 0 }]);
@@ -513,8 +513,8 @@ function textsIn(root: unknown): readonly string[] {
   return texts;
 }
 
-test('a session at rest sleeps until its next ping, and on a shared link until something happens', () => {
-  const [own, shared] = [new Script().online(), new Script({ isOnSharedLink: true }).online()];
+test('a session at rest sleeps until its next ping, and on a shared connection until something happens', () => {
+  const [own, shared] = [new Script().online(), new Script({ isOnSharedConnection: true }).online()];
   expect([own.session.tickMs, shared.session.tickMs]).toEqual([1000, Number.POSITIVE_INFINITY]);
   expect([own, shared].map((script) => script.post('hello').session.tickMs)).toEqual([100, 100]);
 });

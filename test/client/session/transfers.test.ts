@@ -2,14 +2,14 @@
 import type { ClientEvent } from '../../../src/client/session/events';
 import { Transfers } from '../../../src/client/session/transfers';
 
-/** Sends a file of six pieces. @param onPiece gets each index, and returns how many pieces the server has then */
-async function outcomeOf(onPiece: (index: number) => number): Promise<ClientEvent> {
+/** Sends a file of six chunks. @param onChunk gets each index, and returns how many chunks the server has then */
+async function outcomeOf(onChunk: (index: number) => number): Promise<ClientEvent> {
   return new Promise((resolve) => {
     const transfers: Transfers = new Transfers({
       post: (_, id) => transfers.take({ type: 'ack', id } as ClientEvent),
       ask: (question, then) => {
-        const pieces = question.type === 'piece' ? onPiece(question.index) : 0;
-        then({ type: 'stored', id: 1, pieces, pieceBytes: 1, previewBytes: 0 });
+        const chunks = question.type === 'chunk' ? onChunk(question.index) : 0;
+        then({ type: 'stored', id: 1, chunks, chunkBytes: 1, previewBytes: 0 });
       },
       emit: (event) => event.type !== 'upload' && resolve(event),
       randomBytes: (count) => new Uint8Array(count),
@@ -18,17 +18,17 @@ async function outcomeOf(onPiece: (index: number) => number): Promise<ClientEven
   });
 }
 
-test('answers to pieces that overtook an earlier one do not end the upload', async () => {
-  let [pieces, asked] = [0, 0];
+test('answers to chunks that overtook an earlier one do not end the upload', async () => {
+  let [chunks, asked] = [0, 0];
   const outcome = await outcomeOf((index) => {
     asked += 1;
-    // The first piece is not taken at first, so the next ones are not taken.
-    if (index === pieces + 1 && asked !== 2) pieces += 1;
-    return pieces;
+    // The first chunk is not taken at first, so the next ones are not taken.
+    if (index === chunks + 1 && asked !== 2) chunks += 1;
+    return chunks;
   });
-  expect([outcome.type, pieces]).toEqual(['ack', 6]);
+  expect([outcome.type, chunks]).toEqual(['ack', 6]);
 });
 
-test('an upload ends if the servers have fewer pieces than they had', async () => {
+test('an upload ends if the servers have fewer chunks than they had', async () => {
   expect(await outcomeOf((index) => (index < 4 ? index : 1))).toMatchObject({ type: 'error', code: 'no-such-file' });
 });

@@ -313,12 +313,12 @@ test('characters that bypass the segmenter are split as it would split them', ()
 test('a long text is segmented in pieces', () => {
   const segment = jest.spyOn(Intl.Segmenter.prototype, 'segment');
   expect(graphemes('ab'.repeat(100))).toHaveLength(200);
-  for (const [piece] of segment.mock.calls) expect(piece.length).toBeLessThan(100);
+  for (const [part] of segment.mock.calls) expect(part.length).toBeLessThan(100);
   segment.mockRestore();
 });
 
 describe('whatever is pressed', () => {
-  const pieces = [
+  const parts = [
     'a',
     ' ',
     '_',
@@ -340,8 +340,8 @@ describe('whatever is pressed', () => {
     'left right home end backspace delete up down C-a C-e C-b C-f C-left C-right C-d C-h C-k C-u C-w C-y C-t C-_ C-x',
     'M-b M-f M-d M-backspace M-y M-u M-l M-c M-_ M-return C-home C-end',
   ].flatMap((row) => row.split(' '));
-  const key = fc.oneof(fc.constantFrom(...names), fc.constantFrom(...pieces));
-  const text = fc.array(fc.constantFrom(...pieces)).map((all) => all.join(''));
+  const key = fc.oneof(fc.constantFrom(...names), fc.constantFrom(...parts));
+  const text = fc.array(fc.constantFrom(...parts)).map((all) => all.join(''));
   const step = fc.oneof(
     { weight: 9, arbitrary: key.map((value) => ({ type: 'key', value })) },
     { weight: 2, arbitrary: text.map((value) => ({ type: 'paste', value })) },

@@ -29,7 +29,7 @@ const KEPT: SavedSession = {
   device: personKey(1),
   nick: 'alice',
   salt: salt(1),
-  birth: 'b'.repeat(16),
+  logId: 'b'.repeat(16),
   position: 7,
   epoch: 'e'.repeat(8),
   rooms: ['lobby'],
@@ -67,7 +67,7 @@ test('a session is read as it was written', () => {
   if (holds.kind !== 'checked') throw new Error('its sequence numbers are not checked');
   const sessions = (valuesOf(holds.inner) as fc.Arbitrary<SavedSession>).map((session) => {
     const settled = session.settled % 1_000_000;
-    return { ...session, birth: 'b'.repeat(16), settled, sent: settled + session.commands.length, done: [] };
+    return { ...session, logId: 'b'.repeat(16), settled, sent: settled + session.commands.length, done: [] };
   });
   fc.assert(
     fc.property(fc.oneof(fc.constant(KEPT), sessions), (session) => {
@@ -189,7 +189,7 @@ test.each([
   ['[]', 'it has no version'],
   [KEPT_TEXT.replace('"version":4', '"version":1'), 'an earlier synod wrote it'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers do not fit'],
-  [encodeFile(OUTBOX_FILE, { ...KEPT, birth: 'x'.repeat(16) }), 'birth: not a birth id'],
+  [encodeFile(OUTBOX_FILE, { ...KEPT, logId: 'x'.repeat(16) }), 'logId: not a log ID'],
   [KEPT_TEXT.replace('[0,"lobby"', '[99,"lobby"'), 'commands: unknown kind'],
   [KEPT_TEXT.replace('"bob",1', '"bob",9'), 'role: unknown kind'],
   [KEPT_TEXT.replace('“two”', '\\ud800'), 'commands: cannot be sent'],

@@ -13,7 +13,7 @@ const lines = (from: number, to: number, fields = {}) =>
 const lobby = (story: Story) => story.rooms[0] as RoomModel;
 
 /** In #dev, while the log in which #lobby had 500 lines is gone. */
-function renewed(code = 'other-birth'): Story {
+function renewed(code = 'other-log'): Story {
   const story = Story.online().hear(...lines(2, 500));
   story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 501 }));
   story.hear({ type: 'discontinuity', room: 'lobby', after: 40, before: 42, missing: 1 });
@@ -26,7 +26,7 @@ function renewed(code = 'other-birth'): Story {
     );
 }
 
-test.each(['other-birth', 'log-put-back'])(
+test.each(['other-log', 'log-rolled-back'])(
   '%s: nothing of the log before is counted, and what comes is news',
   (code) => {
     const story = renewed(code).hear(message({ index: 3, position: 7, text: 'alice: look' }));

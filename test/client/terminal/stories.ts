@@ -27,10 +27,10 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
       message({ index: 5, text: 'שלום עולם, مرحبا, नमस्ते, ไทย' }),
     ),
   'the first connection': () => new Story(),
-  'changing the server': linkIs({ state: 'rerouted', server: 0, reason: 'server 2 is gone' }),
-  'no server': linkIs({ state: 'waiting', server: 0, reason: 'the balancer has no server for it' }),
-  'no majority': linkIs({ state: 'no-majority', server: 2, reason: '1 of 3 servers answers' }),
-  'posting too fast': linkIs({ state: 'slowed', server: 2, reason: 'you post faster than the server takes' }),
+  'changing the server': connectionIs({ state: 'rerouted', server: 0, reason: 'server 2 is gone' }),
+  'no server': connectionIs({ state: 'waiting', server: 0, reason: 'the balancer has no server for it' }),
+  'no majority': connectionIs({ state: 'no-majority', server: 2, reason: '1 of 3 servers answers' }),
+  'posting too fast': connectionIs({ state: 'slowed', server: 2, reason: 'you post faster than the server takes' }),
   'a long line being typed': (story) => story.type(`the beginning ${'of a long line '.repeat(12)}ends`),
   'the cursor in the middle of it': (story) => story.type('word '.repeat(60)).press('home', 'M-f', 'M-f'),
   'Ctrl-C pressed once': (story) => story.type('a draft').press('C-c'),
@@ -121,7 +121,7 @@ function evening(story: Story): Story {
   return story.enter('on its way').type('and a draft');
 }
 
-/** An evening on which something becomes of the link. */
-function linkIs(status: Omit<StatusEvent, 'type'>): (story: Story) => Story {
+/** An evening on which something becomes of the connection. */
+function connectionIs(status: Omit<StatusEvent, 'type'>): (story: Story) => Story {
   return (story) => evening(story).hear({ type: 'status', ...status });
 }

@@ -37,7 +37,7 @@ function ack(id: string, seq: number) {
 test('the window first joins its room', () => {
   const story = new Story();
   expect(story.effects()).toEqual([{ type: 'post', command: { type: 'join', room: 'lobby' }, id: 'join lobby' }]);
-  expect(story.chat).toMatchObject({ nick: 'alice', current: { name: 'lobby' }, link: { state: 'connecting' } });
+  expect(story.chat).toMatchObject({ nick: 'alice', current: { name: 'lobby' }, connection: { state: 'connecting' } });
 });
 
 test('after a join it asks for people and topic, and prints neither answer', () => {

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { inert, inertLine } from '../../../src/client/text/sanitize';
+import { sanitize, sanitizeLine } from '../../../src/client/text/sanitize';
 
 test.each([
   ['plain', 'plain'],
@@ -28,16 +28,16 @@ test.each([
   ['{red-fg}x{/}', '{red-fg}x{/}'],
   ['👨‍👩‍👧 漢字 é', '👨‍👩‍👧 漢字 é'],
 ])('%j', (text, expected) => {
-  expect(inert(text)).toBe(expected);
+  expect(sanitize(text)).toBe(expected);
 });
 
 test('an escape sequence without an end removes nothing of the next line', () => {
-  expect(inert('\u001b]0;title\nnext')).toBe('\nnext');
-  expect(inert('\u001b[31\nnext')).toBe('\nnext');
+  expect(sanitize('\u001b]0;title\nnext')).toBe('\nnext');
+  expect(sanitize('\u001b[31\nnext')).toBe('\nnext');
 });
 
 test('on one line, a line break becomes a mark', () => {
-  expect(inertLine('a\nb')).toBe('a ⏎ b');
+  expect(sanitizeLine('a\nb')).toBe('a ⏎ b');
 });
 
 test('the result never has anything that a terminal obeys, and a second pass changes nothing', () => {
@@ -47,10 +47,10 @@ test('the result never has anything that a terminal obeys, and a second pass cha
   );
   fc.assert(
     fc.property(fc.array(unit, { maxLength: 80 }), (units) => {
-      const shown = inert(units.join(''));
+      const shown = sanitize(units.join(''));
       // biome-ignore lint/suspicious/noControlCharactersInRegex: none of them may be left
       expect(shown).not.toMatch(/[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069\ud800-\udfff]/u);
-      expect(inert(shown)).toBe(shown);
+      expect(sanitize(shown)).toBe(shown);
     }),
     { numRuns: 1000 },
   );

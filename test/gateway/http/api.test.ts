@@ -383,7 +383,7 @@ describe('the API', () => {
       const claim = { name: room, claim: 'a' };
       await call('lock', { ...claim, leaseMs: 600_000 });
       const caller = gateway.http.callers.get(token, '') as unknown as { onEvent(event: object): void };
-      caller.onEvent({ type: 'error', code: 'log-put-back', message: '' });
+      caller.onEvent({ type: 'error', code: 'log-rolled-back', message: '' });
       expect(await call('renew', claim)).toMatchObject({ status: 409, code: 'no-claim' });
       await call('unlock', claim);
       await call('lock', { ...claim, leaseMs: 600_000 });
@@ -538,7 +538,7 @@ describe('bad input', () => {
     }),
   );
 
-  test('a body in many small pieces is put together', () =>
+  test('a body in many small chunks is put together', () =>
     withPrograms(async ({ hook, texts }) => {
       const text = Array.from({ length: 300 }, (_, at) => at).join(' ');
       await hook('', { body: ReadableStream.from(Array.from(text, (one) => Buffer.from(one))), duplex: 'half' });

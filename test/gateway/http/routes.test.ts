@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import type { ClusterLink } from '../../../src/gateway/cluster-connection';
+import type { ClusterConnection } from '../../../src/gateway/cluster-connection';
 import { listenForWeb } from '../../../src/gateway/http/server';
 import { HttpService } from '../../../src/gateway/http/service';
 import type { Listener } from '../../../src/gateway/listen';
@@ -30,9 +30,9 @@ const closed: string[] = [];
 let listener: Listener;
 
 beforeAll(async () => {
-  const link = { machine: thisMachine, limits: { questionsAtOnce: 1 } } as ClusterLink;
+  const connection = { machine: thisMachine, limits: { questionsAtOnce: 1 } } as ClusterConnection;
   const log = { error: (text: string) => void errors.push(text) } as Logger;
-  const service = new HttpService(link, { url: '', sessionOf: unexpected }, log);
+  const service = new HttpService(connection, { url: '', sessionOf: unexpected }, log);
   const place = { host: '127.0.0.1', port: 0 };
   listener = await listenForWeb(place, unexpected, unexpected, (request, http) => {
     const who = /large\/(.*)/.exec(request.url)?.[1];

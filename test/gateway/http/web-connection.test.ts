@@ -1,12 +1,12 @@
 /** What the gateway passes on for a page. */
 
 import { defaultLimits } from '../../../src/config/limits';
-import { PageLink } from '../../../src/gateway/http/web-connection';
+import { PageConnection } from '../../../src/gateway/http/web-connection';
 import { LoginThrottle } from '../../../src/gateway/login-throttle';
 import { Output } from '../../../src/gateway/output';
 import { thisMachine } from '../../../src/lib/machine';
 import type { OnFrames } from '../../../src/protocol/transport/sockets';
-import type { Frames, OnLink } from '../../../src/protocol/transport/transport';
+import type { Frames, OnConnectionChange } from '../../../src/protocol/transport/transport';
 import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../src/protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient, encodeToClient } from '../../../src/protocol/wire/frames';
 
@@ -25,25 +25,25 @@ const OPEN: ClientRequest = {
   position: 0,
   epoch: '',
   settled: 0,
-  birth: '',
+  logId: '',
   resume: false,
 };
 
-/** A page with attachment 7. */
-function attached() {
+/** A page with assignment 7. */
+function assigned() {
   const passed: Frames[] = [];
   const time = { ms: 0 };
   let receive: OnFrames = () => {};
-  let onLink: OnLink = () => {};
-  const open = (onMessage: OnFrames, onState: OnLink) => {
-    onLink = onState;
+  let onConnectionChange: OnConnectionChange = () => {};
+  const open = (onMessage: OnFrames, onState: OnConnectionChange) => {
+    onConnectionChange = onState;
     receive = onMessage;
     return { send: (frames: Frames) => passed.push(frames), close: () => {} };
   };
   const clock = { monotonicMs: () => time.ms, wallMs: () => 0 };
   const gateway = {
-    sharedLink: { open },
-    transport: { connectDealer: () => open(receive, onLink), keyAt: () => '' },
+    sharedConnection: { open },
+    transport: { connectDealer: () => open(receive, onConnectionChange), keyAt: () => '' },
     endpoints: [''],
     cluster: 'test',
     limits: defaultLimits().client,
@@ -52,60 +52,60 @@ function attached() {
     machine: { ...thisMachine, clock },
     throttle: new LoginThrottle(),
   };
-  const link = new PageLink(gateway, '192.0.2.1', new Output(() => {}));
+  const connection = new PageConnection(gateway, '192.0.2.1', new Output(() => {}));
   receive([
-    encodeToClient({ type: 'attached', attachment: 7, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' }),
+    encodeToClient({ type: 'assigned', assignment: 7, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' }),
     Buffer.alloc(0),
   ]);
-  link.output.take();
-  const send = (payload: Buffer, attachment = 7) =>
-    link.onLine(
-      `${Buffer.from(encodeClient({ type: 'data', attachment })).toString('base64')} ${payload.toString('base64')}`,
+  connection.output.take();
+  const send = (payload: Buffer, assignment = 7) =>
+    connection.onLine(
+      `${Buffer.from(encodeClient({ type: 'data', assignment })).toString('base64')} ${payload.toString('base64')}`,
     );
   return {
-    link,
+    connection,
     time,
     receive,
-    onLink,
+    onConnectionChange,
     send,
     requests: () => passed.map(([, payload]) => codec.decodeRequest(payload as Uint8Array)),
   };
 }
 
 test('a stranger can only open a session, and not as a new person or guest', () => {
-  const { send, requests } = attached();
+  const { send, requests } = assigned();
   for (const request of [{ type: 'cluster', id: 1 } as const, OPEN]) send(codec.encodeRequest(request));
   expect(requests()).toMatchObject([{ type: 'open', nick: '', named: false, guest: false, visit: undefined }]);
 });
 
-test('nothing of another attachment passes, in either direction', () => {
-  const { link, send, receive, requests } = attached();
+test('nothing of another assignment passes, in either direction', () => {
+  const { connection, send, receive, requests } = assigned();
   send(codec.encodeRequest(OPEN), 6);
-  receive([encodeToClient({ type: 'data', attachment: 6, number: 1 }), codec.encodeMessage({ type: 'alive' })]);
-  expect([requests(), link.output.take().lines]).toEqual([[], []]);
+  receive([encodeToClient({ type: 'data', assignment: 6, number: 1 }), codec.encodeMessage({ type: 'alive' })]);
+  expect([requests(), connection.output.take().lines]).toEqual([[], []]);
 });
 
 test('a stranger has a limited number of tries, and a minute', () => {
-  const { link, time, send, requests } = attached();
+  const { connection, time, send, requests } = assigned();
   for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(OPEN));
   expect(requests()).toHaveLength(200);
   time.ms = 60_001;
   send(codec.encodeRequest(OPEN));
-  link.tick();
-  expect(link.isGone).toBe(true);
+  connection.tick();
+  expect(connection.isGone).toBe(true);
 });
 
 test('a payload that the balancer would not take ends only this page', () => {
-  const { link, send } = attached();
+  const { connection, send } = assigned();
   send(Buffer.alloc(201));
-  expect(link.isGone).toBe(true);
+  expect(connection.isGone).toBe(true);
 });
 
 test('a page that was refused can neither ask nor try another key', () => {
-  const { send, receive, requests } = attached();
+  const { send, receive, requests } = assigned();
   send(codec.encodeRequest(OPEN));
   receive([
-    encodeToClient({ type: 'data', attachment: 7, number: 1 }),
+    encodeToClient({ type: 'data', assignment: 7, number: 1 }),
     codec.encodeMessage({ type: 'refused', session: '', nick: '', code: 'bad-code', message: '' }),
   ]);
   send(codec.encodeRequest({ type: 'cluster', id: 1 }));
@@ -115,13 +115,13 @@ test('a page that was refused can neither ask nor try another key', () => {
 
 test("the clients' key goes only to a page that was welcomed", () => {
   const linesAfter = (message: ServerMessage) => {
-    const { link, send, receive } = attached();
+    const { connection, send, receive } = assigned();
     send(codec.encodeRequest(OPEN));
-    receive([encodeToClient({ type: 'data', attachment: 7, number: 1 }), codec.encodeMessage(message)]);
-    return link.output.take().lines.filter((line) => line.includes('#'));
+    receive([encodeToClient({ type: 'data', assignment: 7, number: 1 }), codec.encodeMessage(message)]);
+    return connection.output.take().lines.filter((line) => line.includes('#'));
   };
   const who = { session: '0'.repeat(16), nick: 'bob' };
-  const log = { position: 0, birth: '', time: 0, lastSeq: 0, rooms: [] };
+  const log = { position: 0, logId: '', time: 0, lastSeq: 0, rooms: [] };
   expect(linesAfter({ type: 'alive' })).toEqual([]);
   expect(linesAfter({ type: 'refused', ...who, code: 'bad-code', message: '' })).toEqual([]);
   expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, person: 1 })).toEqual(['#cluster=test/key=KEY']);
@@ -130,38 +130,38 @@ test("the clients' key goes only to a page that was welcomed", () => {
 const lineOf = (frame: ClientFrame) => `${Buffer.from(encodeClient(frame)).toString('base64')} `;
 
 test('a page that says hello again and again is closed', () => {
-  const { link } = attached();
+  const { connection } = assigned();
   const gone = Array.from({ length: 9 }, () => {
-    link.onLine(lineOf({ type: 'hello', version: 1, cluster: '', previous: 0 }));
-    return link.isGone;
+    connection.onLine(lineOf({ type: 'hello', version: 1, cluster: '', previous: 0 }));
+    return connection.isGone;
   });
   expect(gone.indexOf(true)).toBe(8);
 });
 
 test('the gateway answers pings itself, while it has a balancer', () => {
-  const { link, requests, onLink } = attached();
-  const answerTo = (attachment: number) => {
-    link.output.take();
-    link.onLine(lineOf({ type: 'ping', attachment, token: 0 }));
-    return link.output.take().lines.map((line) => decodeToClient(Buffer.from(line, 'base64'))?.type);
+  const { connection, requests, onConnectionChange } = assigned();
+  const answerTo = (assignment: number) => {
+    connection.output.take();
+    connection.onLine(lineOf({ type: 'ping', assignment, token: 0 }));
+    return connection.output.take().lines.map((line) => decodeToClient(Buffer.from(line, 'base64'))?.type);
   };
   expect(answerTo(7)).toEqual([]);
-  onLink('up');
+  onConnectionChange('up');
   expect([answerTo(7), answerTo(6), requests()]).toEqual([['pong'], ['unknown'], []]);
 });
 
 test('a silent page is pinged after 15 s, and closed if it does not answer within 20 s', () => {
-  const { link } = attached();
-  link.isAdmitted = true;
+  const { connection } = assigned();
+  connection.isAdmitted = true;
   const linesIn = (seconds: number) => {
-    for (let tick = 0; tick < seconds; tick += 1) link.tick();
-    return link.output.take().lines;
+    for (let tick = 0; tick < seconds; tick += 1) connection.tick();
+    return connection.output.take().lines;
   };
   expect([linesIn(14), linesIn(1)]).toEqual([[], ['ping']]);
-  for (const line of ['pong', 'ping']) link.onLine(line);
-  expect([linesIn(0), linesIn(35), link.isGone]).toEqual([['pong'], ['ping'], false]);
-  link.tick();
-  expect(link.isGone).toBe(true);
+  for (const line of ['pong', 'ping']) connection.onLine(line);
+  expect([linesIn(0), linesIn(35), connection.isGone]).toEqual([['pong'], ['ping'], false]);
+  connection.tick();
+  expect(connection.isGone).toBe(true);
 });
 
 test('tries that succeed do not count against an address', () => {
@@ -175,9 +175,9 @@ test('tries that succeed do not count against an address', () => {
 });
 
 test('an opening that had to wait is passed on without being sent again', () => {
-  const { link, time, send, requests } = attached();
+  const { connection, time, send, requests } = assigned();
   for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(OPEN));
   time.ms = 1000;
-  for (let count = 0; count < 2; count += 1) link.tick();
+  for (let count = 0; count < 2; count += 1) connection.tick();
   expect(requests()).toHaveLength(201);
 });

@@ -223,7 +223,7 @@ test('long lists come whole, in several replies', () =>
     }
   }));
 
-test('what a client has confirmed does not come again while its broken link is still open', () =>
+test('what a client has confirmed does not come again while its broken connection is still open', () =>
   withGateway(async (gateway, enter, room) => {
     const login = await register(gateway, enter('bob'));
     const [ann, bob, again] = [gateway.client(), gateway.client(), gateway.client()];

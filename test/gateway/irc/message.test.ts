@@ -59,13 +59,13 @@ test('no line is longer than IRC allows, and no character is cut in half', () =>
   );
 });
 
-/** The lines that arrive if the bytes come in these pieces. */
-function linesOf(pieces: readonly Uint8Array[]): readonly string[] {
+/** The lines that arrive if the bytes come in these chunks. */
+function linesOf(chunks: readonly Uint8Array[]): readonly string[] {
   const lines: string[] = [];
   const stream = new PassThrough();
   const reader = new LineReader(stream);
-  for (const piece of pieces) {
-    stream.write(piece);
+  for (const chunk of chunks) {
+    stream.write(chunk);
     for (let line = reader.next(); line !== undefined; line = reader.next())
       lines.push(Buffer.from(line, 'latin1').toString());
   }
@@ -77,13 +77,13 @@ test('lines are the same however their bytes arrive', () => {
   fc.assert(
     fc.property(lines, fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }), (sent, sizes) => {
       const bytes = Buffer.from(sent.map((line, at) => `${line}${at % 2 ? '\n' : '\r\n'}`).join(''));
-      const pieces: Uint8Array[] = [];
+      const chunks: Uint8Array[] = [];
       for (let at = 0, turn = 0; at < bytes.length; turn += 1) {
         const size = sizes[turn % sizes.length] as number;
-        pieces.push(bytes.subarray(at, at + size));
+        chunks.push(bytes.subarray(at, at + size));
         at += size;
       }
-      expect(linesOf(pieces)).toEqual(sent.filter((line) => line !== ''));
+      expect(linesOf(chunks)).toEqual(sent.filter((line) => line !== ''));
     }),
   );
 });

@@ -71,10 +71,10 @@ describe('the lossy transport', () => {
     for (const address of [ADDRESS, asked]) lossy.cut(address);
     dealer.send([bytes('cut')]);
     expect(await requester.ask(bytes('cut'), 10)).toBeUndefined();
-    for (const address of [ADDRESS, asked]) lossy.mend(address);
-    dealer.send([bytes('mended')]);
-    expect(text(await requester.ask(bytes('mended'), 20_000))).toBe('mended');
+    for (const address of [ADDRESS, asked]) lossy.repair(address);
+    dealer.send([bytes('repaired')]);
+    expect(text(await requester.ask(bytes('repaired'), 20_000))).toBe('repaired');
     await until('it is heard', () => heard.length > 0);
-    expect(heard).toEqual(['mended']);
+    expect(heard).toEqual(['repaired']);
   });
 });

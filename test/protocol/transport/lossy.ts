@@ -4,7 +4,7 @@
  * if bytes were lost on the wire, but the connection.
  */
 import { type Random, randomInt } from '../../../src/lib/prng';
-import type { Closable, LinkState, Requester, Transport } from '../../../src/protocol/transport/transport';
+import type { Closable, ConnectionState, Requester, Transport } from '../../../src/protocol/transport/transport';
 
 export interface LossPolicy {
   readonly random: Random;
@@ -19,7 +19,7 @@ export interface LossPolicy {
 export interface LossyTransport extends Transport {
   /** From now on nothing passes between this transport and the socket bound at this address. */
   cut(address: string): void;
-  mend(address: string): void;
+  repair(address: string): void;
   /** The number of published messages that were lost on purpose. */
   readonly lost: number;
 }
@@ -36,7 +36,7 @@ export function lossyTransport(inner: Transport, policy: LossPolicy): LossyTrans
   const connectSubscriber = (
     address: string,
     onMessage: (payload: Uint8Array) => void,
-    onLink: (state: LinkState) => void,
+    onConnectionChange: (state: ConnectionState) => void,
   ): Closable => {
     let held: Held[] = [];
     const pass = (payload: Uint8Array) => {
@@ -54,7 +54,7 @@ export function lossyTransport(inner: Transport, policy: LossPolicy): LossyTrans
           held.push({ payload: payload.slice(), passBy: randomInt(policy.random, 1, policy.late + 1) });
         } else pass(payload);
       },
-      onLink,
+      onConnectionChange,
     );
   };
 
@@ -76,11 +76,11 @@ export function lossyTransport(inner: Transport, policy: LossPolicy): LossyTrans
     bindReplier: (address, onQuestion) => inner.bindReplier(address, onQuestion),
     connectRequester,
     bindRouter: (address, handlers, intake) => inner.bindRouter(address, handlers, intake),
-    connectDealer: (address, onMessage, onLink) => {
+    connectDealer: (address, onMessage, onConnectionChange) => {
       const dealer = inner.connectDealer(
         address,
         (frames) => (cuts.has(address) ? undefined : onMessage(frames)),
-        onLink,
+        onConnectionChange,
       );
       return {
         send: (frames) => {
@@ -92,7 +92,7 @@ export function lossyTransport(inner: Transport, policy: LossPolicy): LossyTrans
     keyAt: (address) => inner.keyAt(address),
     close: (lingerMs) => inner.close(lingerMs),
     cut: (address) => void cuts.add(address),
-    mend: (address) => void cuts.delete(address),
+    repair: (address) => void cuts.delete(address),
     get lost() {
       return lost;
     },

@@ -7,7 +7,7 @@ import {
   type Closable,
   type Dealer,
   type Frames,
-  type LinkState,
+  type ConnectionState,
   type PeerKey,
   type Publisher,
   type Replier,
@@ -37,7 +37,7 @@ class Connection {
     private readonly network: MemoryNetwork,
     readonly address: string,
     private readonly onMessage: (frames: Frames) => void | Promise<void>,
-    private readonly onLink: (state: LinkState) => void,
+    private readonly onConnectionChange: (state: ConnectionState) => void,
     /** Whether messages wait if there is no connection. */
     private readonly waits: boolean,
   ) {
@@ -50,14 +50,14 @@ class Connection {
 
   up(bound: Bound): void {
     this.sendToPeer = bound.accept(this);
-    this.onLink('up');
+    this.onConnectionChange('up');
     for (const frames of this.queued.splice(0)) this.send(frames);
   }
 
   down(): void {
     if (!this.sendToPeer) return;
     this.sendToPeer = undefined;
-    if (!this.closed) this.onLink('down');
+    if (!this.closed) this.onConnectionChange('down');
   }
 
   /** Delivers in order. While the handler is busy, messages wait. */
@@ -102,7 +102,7 @@ export class MemoryNetwork {
     if (this.bound.has(address)) throw new TransportError('address-in-use', address);
     if (!/^tcp:\/\/[^:]+:\d+$/.test(address)) throw new TransportError('bad-address', address);
     this.bound.set(address, bound);
-    for (const connection of this.connections) this.link(connection);
+    for (const connection of this.connections) this.establish(connection);
     return {
       close: () => {
         if (this.bound.get(address) !== bound) return;
@@ -116,7 +116,7 @@ export class MemoryNetwork {
 
   connect(connection: Connection): void {
     this.connections.add(connection);
-    this.link(connection);
+    this.establish(connection);
   }
 
   disconnect(connection: Connection): void {
@@ -124,7 +124,7 @@ export class MemoryNetwork {
     if (connection.isUp) this.bound.get(connection.address)?.disconnected(connection);
   }
 
-  private link(connection: Connection): void {
+  private establish(connection: Connection): void {
     setImmediate(() => {
       const bound = this.bound.get(connection.address);
       if (bound && !connection.closed && !connection.isUp) connection.up(bound);
@@ -157,9 +157,9 @@ class MemoryTransport implements Transport {
   connectSubscriber(
     address: string,
     onMessage: (payload: Uint8Array) => void,
-    onLink: (state: LinkState) => void,
+    onConnectionChange: (state: ConnectionState) => void,
   ): Closable {
-    return this.connect(address, ([payload]) => onMessage(payload as Uint8Array), onLink, false);
+    return this.connect(address, ([payload]) => onMessage(payload as Uint8Array), onConnectionChange, false);
   }
 
   async bindReplier(
@@ -190,7 +190,7 @@ class MemoryTransport implements Transport {
   }
 
   connectRequester(address: string): Requester {
-    return new MemoryRequester((onMessage, onLink) => this.connect(address, onMessage, onLink, false));
+    return new MemoryRequester((onMessage, onConnectionChange) => this.connect(address, onMessage, onConnectionChange, false));
   }
 
   async bindRouter(address: string, handlers: RouterHandlers): Promise<Router> {
@@ -219,9 +219,9 @@ class MemoryTransport implements Transport {
   connectDealer(
     address: string,
     onMessage: (frames: Frames) => void | Promise<void>,
-    onLink: (state: LinkState) => void,
+    onConnectionChange: (state: ConnectionState) => void,
   ): Dealer {
-    return this.connect(address, onMessage, onLink, true);
+    return this.connect(address, onMessage, onConnectionChange, true);
   }
 
   keyAt(): string {
@@ -250,10 +250,10 @@ class MemoryTransport implements Transport {
   private connect(
     address: string,
     onMessage: (frames: Frames) => void | Promise<void>,
-    onLink: (state: LinkState) => void,
+    onConnectionChange: (state: ConnectionState) => void,
     waits: boolean,
   ): Connection {
-    const connection = new Connection(this.network, address, onMessage, onLink, waits);
+    const connection = new Connection(this.network, address, onMessage, onConnectionChange, waits);
     this.open.add(connection);
     return connection;
   }
@@ -267,7 +267,7 @@ class MemoryRequester implements Requester {
   private unsent: Uint8Array | undefined;
   private settle: ((answer: Uint8Array | undefined) => void) | undefined;
 
-  constructor(connect: (onMessage: (frames: Frames) => void, onLink: () => void) => Connection) {
+  constructor(connect: (onMessage: (frames: Frames) => void, onConnectionChange: () => void) => Connection) {
     this.connection = connect(
       ([number, answer]) => {
         if (Number(number) === this.number) this.settle?.(answer);

@@ -107,21 +107,21 @@ test.each([
 
 test('a dealer is told that its name is unknown, and sends what waits once it is known', async () => {
   const heard: string[] = [];
-  const links: unknown[] = [];
+  const states: unknown[] = [];
   await create().bindRouter(at('127.0.0.1'), {
     onMessage: (_, [frame]) => void heard.push(text(frame)),
     onUndelivered: () => {},
     onDisconnect: () => {},
   });
   lookup = answered({ error: 'ENOTFOUND' });
-  const onLink = (state: string, why?: string) => void links.push(why ?? state);
+  const onConnectionChange = (state: string, why?: string) => void states.push(why ?? state);
   create()
-    .connectDealer(at('peer.invalid'), () => {}, onLink)
+    .connectDealer(at('peer.invalid'), () => {}, onConnectionChange)
     .send([bytes('early')]);
-  await until('the trouble is told', () => links.length > 0);
+  await until('the trouble is told', () => states.length > 0);
   standFor('127.0.0.1');
-  await until('the message arrives', () => heard.length > 0 && links.length > 1);
-  expect([heard, links]).toEqual([['early'], ['unknown name', 'up']]);
+  await until('the message arrives', () => heard.length > 0 && states.length > 1);
+  expect([heard, states]).toEqual([['early'], ['unknown name', 'up']]);
 });
 
 onLinux('of several addresses, closed ones and those of other programs are passed over', async () => {

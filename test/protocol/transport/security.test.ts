@@ -216,18 +216,18 @@ describe('a connection whose data is damaged on the way', () => {
       towards.push(client);
     });
     await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
-    const links: string[] = [];
+    const states: string[] = [];
     const heard: string[] = [];
     const there = `tcp://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
     const onMessage = (frames: Frames) => void heard.push(text(frames[0]));
     const dealer = create(member).connectDealer(there, onMessage, (state, refused) => {
-      links.push(refused ?? state);
+      states.push(refused ?? state);
       if (state === 'up') dealer.send([bytes('hello')]);
     });
     await until('it is up', () => heard.length === 1);
     for (const socket of towards.splice(0)) damage(socket);
     await until('it is up again', () => heard.length === 2);
-    expect(links).toEqual(['up', 'down', 'up']);
+    expect(states).toEqual(['up', 'down', 'up']);
     for (const socket of towards) socket.destroy();
     proxy.close();
   });

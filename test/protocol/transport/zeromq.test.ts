@@ -10,7 +10,7 @@ import type { TransportLimits } from '../../../src/protocol/transport/limits';
 import { INSECURE } from '../../../src/protocol/transport/security';
 import type { Drop } from '../../../src/protocol/transport/sockets';
 import { receiveAll } from '../../../src/protocol/transport/sockets';
-import type { LinkState, PeerKey, RouterHandlers, Transport } from '../../../src/protocol/transport/transport';
+import type { ConnectionState, PeerKey, RouterHandlers, Transport } from '../../../src/protocol/transport/transport';
 import { createZeroMqTransport } from '../../../src/protocol/transport/zeromq';
 import { createTestTransport, TEST_LIMITS } from './limits';
 import { bytes, freeAddress, PATIENCE_MS, text, until } from './until';
@@ -108,7 +108,7 @@ describe('the ZeroMQ transport', () => {
     const other = heard.find(({ peer }) => peer !== isDeaf)?.peer as PeerKey;
     const payload = Buffer.alloc(90_000);
     const filling = setInterval(() => router.send(isDeaf, [payload]), 1);
-    await until('its link is full', () => undelivered.length > 3);
+    await until('its connection is full', () => undelivered.length > 3);
     clearInterval(filling);
     router.send(other, [bytes('still served')]);
     await until('the other is served', () => got.includes('still served'));
@@ -193,13 +193,13 @@ describe('the ZeroMQ transport', () => {
 
   it('closes a connection that stays silent, and keeps one that sent something', async () => {
     const { router, heard } = await recordingRouter(create({ handshakeMs: 500 }));
-    const links: LinkState[] = [];
+    const states: ConnectionState[] = [];
     const got: string[] = [];
     create()
       .connectDealer(
         address,
         (frames) => void got.push(text(frames[0])),
-        (state) => links.push(state),
+        (state) => states.push(state),
       )
       .send([bytes('hello')]);
     await until('one is known', () => heard.length === 1);
@@ -215,7 +215,7 @@ describe('the ZeroMQ transport', () => {
     await until('all are closed', () => closed === 50);
     router.send(heard[0]?.peer as PeerKey, [bytes('still served')]);
     await until('it is served', () => got.length > 0);
-    expect(links).toEqual(['up']);
+    expect(states).toEqual(['up']);
   });
 
   it('publishes at full speed, even if a subscriber does not read', async () => {
@@ -240,13 +240,13 @@ describe('the ZeroMQ transport', () => {
   });
 
   it('drops a message that is too large to send, and keeps the connection', async () => {
-    const links: string[] = [];
+    const states: string[] = [];
     const { router, heard } = await recordingRouter(create());
     const got: string[] = [];
     const dealer = create().connectDealer(
       address,
       (frames) => void got.push(text(frames[0])),
-      (state) => links.push(state),
+      (state) => states.push(state),
     );
     const tooLarge = Buffer.alloc(TEST_LIMITS.maxMessageBytes - 2);
     dealer.send([bytes('one'), tooLarge]);
@@ -257,7 +257,7 @@ describe('the ZeroMQ transport', () => {
     router.send(heard[0]?.peer as PeerKey, [bytes('ok')]);
     await until('the next arrived', () => got.length > 0);
     expect(got).toEqual(['ok']);
-    expect(links).toEqual(['up']);
+    expect(states).toEqual(['up']);
     const drop = { address, direction: 'sent', reason: 'too-large', bytes: TEST_LIMITS.maxMessageBytes + 1 };
     expect(drops).toEqual([drop, drop]);
   });
@@ -301,12 +301,12 @@ describe('the ZeroMQ transport', () => {
 
   it('closes only the connection of a peer that sends a frame beyond the limit', async () => {
     const { router, heard } = await recordingRouter(create());
-    const links: string[] = [];
+    const states: string[] = [];
     const got: string[] = [];
     const good = create().connectDealer(
       address,
       (frames) => void got.push(text(frames[0])),
-      (state) => links.push(state),
+      (state) => states.push(state),
     );
     good.send([bytes('hello')]);
     await until('known', () => heard.length === 1);
@@ -320,7 +320,7 @@ describe('the ZeroMQ transport', () => {
     await until('it is thrown out', () => disconnected);
     router.send(heard[0]?.peer as PeerKey, [bytes('still here')]);
     await until('the other is served', () => got.length === 1);
-    expect(links).toEqual(['up']);
+    expect(states).toEqual(['up']);
   });
 
   it('refuses subscriptions that are longer than its own', async () => {
@@ -348,13 +348,13 @@ describe('the ZeroMQ transport', () => {
       { onMessage: (_, frames) => void heard.push(text(frames[0])), onUndelivered: ignore, onDisconnect: ignore },
       intake,
     );
-    const links: string[] = [];
-    const dealer = create().connectDealer(address, ignore, (state) => links.push(state));
+    const states: string[] = [];
+    const dealer = create().connectDealer(address, ignore, (state) => states.push(state));
     dealer.send([bytes('x'.repeat(1000))]);
     await until('the largest is heard', () => heard.length === 1);
     dealer.send([bytes('x'.repeat(1001))]);
-    await until('a larger one ends the connection', () => links.includes('down'));
-    await until('which is made again', () => links.length === 3);
+    await until('a larger one ends the connection', () => states.includes('down'));
+    await until('which is made again', () => states.length === 3);
     dealer.send([bytes('still here')]);
     await until('it is heard', () => heard.includes('still here'));
     expect(heard).toHaveLength(2);
@@ -433,22 +433,22 @@ describe('the ZeroMQ transport', () => {
   });
 
   it('reconnects all kinds of sockets when a peer comes back', async () => {
-    const links: string[] = [];
+    const states: string[] = [];
     const first = create();
     await recordingRouter(first);
-    const dealer = create().connectDealer(address, ignore, (state) => links.push(state));
+    const dealer = create().connectDealer(address, ignore, (state) => states.push(state));
     for (let restart = 0; restart < 5; restart += 1) {
-      await until('up', () => links.length === 2 * restart + 1);
+      await until('up', () => states.length === 2 * restart + 1);
       await opened.find((transport) => transport === (restart === 0 ? first : opened.at(-1)))?.close();
-      await until('down', () => links.length === 2 * restart + 2);
+      await until('down', () => states.length === 2 * restart + 2);
       const { heard } = await recordingRouter(create());
       await until('it is heard again', () => {
         dealer.send([bytes('again')]);
         return heard.length > 0;
       });
     }
-    await until('up', () => links.length === 11);
-    expect(links).toEqual(Array.from({ length: 11 }, (_, n) => (n % 2 === 0 ? 'up' : 'down')));
+    await until('up', () => states.length === 11);
+    expect(states).toEqual(Array.from({ length: 11 }, (_, n) => (n % 2 === 0 ? 'up' : 'down')));
   });
 });
 

@@ -24,18 +24,18 @@ export const ownEntries = valuesOf(Entry).filter(({ type }) => type !== 'group')
 // ---- Routing frames: those with a payload are described by their types alone ----------------------------------------
 
 const u32 = fc.oneof(fc.nat(100), fc.integer({ min: 0, max: 0xffff_ffff }), fc.constant(0xffff_ffff));
-const data = fc.record({ type: fc.constant('data' as const), attachment: u32 });
+const data = fc.record({ type: fc.constant('data' as const), assignment: u32 });
 
 export const clientFrames: fc.Arbitrary<ClientFrame> = fc.oneof(valuesOf(FromClient), data);
 export const toServerFrames: fc.Arbitrary<ToServerFrame> = fc.oneof(valuesOf(ToServer), data);
 export const toClientFrames: fc.Arbitrary<ToClientFrame> = fc.oneof(
   valuesOf(ToClient),
-  fc.record({ type: fc.constant('data' as const), attachment: u32, number: u32 }),
+  fc.record({ type: fc.constant('data' as const), assignment: u32, number: u32 }),
 );
 export const serverFrames: fc.Arbitrary<ServerFrame> = fc.oneof(
   valuesOf(FromServer),
   fc.record({
     type: fc.constant('data' as const),
-    to: fc.array(fc.record({ attachment: u32, number: u32 })),
+    to: fc.array(fc.record({ assignment: u32, number: u32 })),
   }),
 );

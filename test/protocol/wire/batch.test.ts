@@ -14,7 +14,7 @@ import { describeCodec } from './codec-suite';
 import { mutated, packed, prefixes, samples, unpacked } from './hostile';
 
 const SESSION = '0123456789abcdef';
-const AT = { time: 1_700_000_000_000, steady: 5 };
+const AT = { time: 1_700_000_000_000, monotonicTime: 5 };
 const entries: fc.Arbitrary<Entry> = fc.oneof(groups, ownEntries);
 const say = (text: string): Command => ({ type: 'say', room: 'lobby', text, kind: 'message' });
 const group = (commands: readonly Command[], firstSeq = 1): Group => ({
@@ -105,11 +105,11 @@ test('limits of the chat are within bounds, all of them', () => {
     limits: { ...FIRST_LIMITS, ...more },
   });
   expect(decodeEntry(encodeEntry(limits()))).toEqual(limits());
-  for (const [name, [least, most]] of Object.entries(CHAT_BOUNDS)) {
-    for (const limit of [least, most]) {
+  for (const [name, [min, max]] of Object.entries(CHAT_BOUNDS)) {
+    for (const limit of [min, max]) {
       expect(decodeEntry(encodeEntry(limits({ [name]: limit })))).toEqual(limits({ [name]: limit }));
     }
-    for (const limit of [least - 1, most + 1, least + 0.5]) {
+    for (const limit of [min - 1, max + 1, min + 0.5]) {
       expect(decodeEntry(encodeEntry(limits({ [name]: limit })))).toHaveProperty('bad');
     }
   }
@@ -120,7 +120,7 @@ test('limits of the chat are within bounds, all of them', () => {
 describe('batches', () => {
   const batches = fc.record({
     time: fc.maxSafeNat(),
-    steady: fc.maxSafeNat(),
+    monotonicTime: fc.maxSafeNat(),
     entries: fc.array(entries, { maxLength: 8 }),
   });
 
@@ -160,7 +160,7 @@ describe('batches', () => {
   });
 
   test('whose lengths do not add up, or whose time is none, are refused', () => {
-    const bytes = encodeBatch(AT, [encodeEntry({ type: 'sweep' }), encodeEntry({ type: 'birth', id: SESSION })]);
+    const bytes = encodeBatch(AT, [encodeEntry({ type: 'sweep' }), encodeEntry({ type: 'log-id', id: SESSION })]);
     const ends = [16, 16 + 4 + 2];
     const taken = [...prefixes(bytes)].filter((part) => !('bad' in decodeBatch(part))).map((part) => part.length);
     expect(taken).toEqual(ends);

@@ -6,7 +6,7 @@ import { encodeToServer } from '../../../src/protocol/wire/frames';
 const u32 = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const bytes = fc.uint8Array().map((some) => Buffer.from(some));
 const parcel = fc.record({ routes: fc.array(fc.record({ channel: u32, route: bytes })), payload: bytes });
-const bundle = fc.record({ link: u32, number: u32, parcels: fc.array(parcel) });
+const bundle = fc.record({ connectionId: u32, number: u32, parcels: fc.array(parcel) });
 
 test('a bundle is read as it was written, and not if its last byte is missing', () => {
   const property = fc.property(bundle, (written) => {
@@ -18,7 +18,7 @@ test('a bundle is read as it was written, and not if its last byte is missing', 
 });
 
 test('any other body is refused, or is just what its parcels make', () => {
-  const [header] = encodeBundle({ link: 1, number: 1, parcels: [] });
+  const [header] = encodeBundle({ connectionId: 1, number: 1, parcels: [] });
   const property = fc.property(fc.array(fc.constantFrom(0, 0, 0, 0, 0, 1, 8, 255), { maxLength: 40 }), (numbers) => {
     const read = decodeBundle([header, Buffer.from(numbers)]);
     if (read) expect([...encodeBundle(read)[1]]).toEqual(numbers);
@@ -28,7 +28,7 @@ test('any other body is refused, or is just what its parcels make', () => {
 
 test('messages keep their order, whether they are bundled or too large for that', () => {
   const property = fc.property(fc.array(fc.constantFrom(0, 100, 9000, 20_000)), (sizes) => {
-    const route = (attachment: number) => Buffer.from(encodeToServer({ type: 'data', attachment }));
+    const route = (assignment: number) => Buffer.from(encodeToServer({ type: 'data', assignment }));
     const messages = sizes.map((size, at) => [route(at), Buffer.alloc(size, at)] as const);
     const shown = (all: readonly (readonly Uint8Array[])[]) =>
       all.map((frames) => Buffer.concat(frames).toString('hex'));

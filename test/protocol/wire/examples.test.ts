@@ -95,7 +95,7 @@ test('the examples of docs/PROTOCOL.md open a session and post', async () => {
   await socket.send([bytesOf(hello), '']);
   let answer = await next();
   while (answer[0] === numberOf('wait', '## Routing frames')) answer = await next();
-  expect(answer[0]).toBe(numberOf('attached', '## Routing frames'));
+  expect(answer[0]).toBe(numberOf('assigned', '## Routing frames'));
   route.writeUInt32BE(answer[1], 1);
   await socket.send([route, pack(valueIn(greet))]);
   const [, nonce] = await nextOf('challenge');

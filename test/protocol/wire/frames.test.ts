@@ -67,8 +67,8 @@ describe.each(UNIONS)('$name', ({ frames, encode, decode }) => {
 
 test('decodes what lies inside a larger buffer', () => {
   const to = [
-    { attachment: 1, number: 2 },
-    { attachment: 2 ** 32 - 1, number: 2 ** 32 - 1 },
+    { assignment: 1, number: 2 },
+    { assignment: 2 ** 32 - 1, number: 2 ** 32 - 1 },
   ];
   const bytes = encodeServer({ type: 'data', to });
   const inside = Buffer.concat([Buffer.alloc(3), bytes, Buffer.alloc(3)]).subarray(3, 3 + bytes.length);
@@ -76,13 +76,13 @@ test('decodes what lies inside a larger buffer', () => {
 });
 
 test('a payload is for so many clients at most', () => {
-  const to = Array.from({ length: MAX_FAN_OUT }, (_, index) => ({ attachment: index, number: index + 1 }));
+  const to = Array.from({ length: MAX_FAN_OUT }, (_, index) => ({ assignment: index, number: index + 1 }));
   const bytes = encodeServer({ type: 'data', to });
   const decoded = decodeServer(bytes);
-  const same = decoded?.type === 'data' && decoded.to.every(({ attachment, number }) => attachment + 1 === number);
+  const same = decoded?.type === 'data' && decoded.to.every(({ assignment, number }) => assignment + 1 === number);
   expect(same).toBe(true);
   expect(decodeServer(Buffer.concat([bytes, Buffer.alloc(8)]))).toBeUndefined();
-  expect(() => encodeServer({ type: 'data', to: [...to, { attachment: 7, number: 8 }] })).toThrow('at most');
+  expect(() => encodeServer({ type: 'data', to: [...to, { assignment: 7, number: 8 }] })).toThrow('at most');
 });
 
 test('a name that is too long for a cluster, and a long reason, are refused', () => {

@@ -8,7 +8,7 @@ const { encodePeer, decodePeer } = createPeerCodec('synod');
 const ballot = { counter: 3, server: 2 };
 
 function envelope(message: PeerEnvelope['message']): PeerEnvelope {
-  return { from: 1, birth: '0123456789abcdef', question: 0, wallMs: 1_700_000_000_000, message };
+  return { from: 1, logId: '0123456789abcdef', question: 0, wallMs: 1_700_000_000_000, message };
 }
 
 /** A message with the fields after its head changed. */
@@ -33,10 +33,10 @@ test('an unknown message is refused', () => {
   expect(decodePeer(packed(fields))).toEqual({ bad: 'message: unknown kind' });
 });
 
-test('a birth is an id, or nothing', () => {
-  for (const birth of ['0123456789abcde', '0123456789ABCDEF', '0123456789abcdef0', ' ']) {
-    expect(decodePeer(encodePeer({ ...envelope({ type: 'StatusRequest' }), birth }))).toEqual({
-      bad: 'birth: not a birth id',
+test('a log ID is well formed, or empty', () => {
+  for (const logId of ['0123456789abcde', '0123456789ABCDEF', '0123456789abcdef0', ' ']) {
+    expect(decodePeer(encodePeer({ ...envelope({ type: 'StatusRequest' }), logId }))).toEqual({
+      bad: 'logId: not a log ID',
     });
   }
 });

@@ -1,4 +1,4 @@
-/** What a person signs is good for one attachment, one cluster, one session and one key. */
+/** What a person signs is good for one assignment, one cluster, one session and one key. */
 import { isKeyText, keyText } from '../../../src/lib/signer';
 import { isProof, proofOf, sessionOf } from '../../../src/protocol/wire/proof';
 import { person, salt } from '../../people';

@@ -1,8 +1,8 @@
 /** A server with two balancers. */
-import { attachmentOf } from '../../../src/server/clients/assigned';
+import { assignmentOf } from '../../../src/server/clients/assigned';
 import { ServerHarness } from '../harness';
 
-/** Each balancer has attached a client, under the same number. */
+/** Each balancer has assigned a client, under the same number. */
 function withTwo() {
   const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
   const { core } = server;
@@ -10,38 +10,38 @@ function withTwo() {
     core.onBalancer({ type: 'beat', instance, connected: 1, needed: 1 }, at);
   for (const at of [0, 1]) {
     beat(at);
-    core.onBalancer({ type: 'attach', attachment: 7 }, at);
+    core.onBalancer({ type: 'assign', assignment: 7 }, at);
   }
-  const isAttached = (at: number) => core.onClient(attachmentOf(at, 7), { type: 'greet' })[0]?.type === 'toClients';
+  const isAssigned = (at: number) => core.onClient(assignmentOf(at, 7), { type: 'greet' })[0]?.type === 'toClients';
   const lastBeat = (at: number) =>
     server.effects.findLast((effect) => effect.type === 'toBalancer' && effect.balancer === at);
-  return { server, core, beat, lastBeat, attached: () => [0, 1].filter(isAttached) };
+  return { server, core, beat, lastBeat, assigned: () => [0, 1].filter(isAssigned) };
 }
 
 test('each is told at once how many clients there are in all', () => {
   const { server, core, lastBeat } = withTwo();
   server.pass(10);
-  core.onBalancer({ type: 'attach', attachment: 8 }, 1);
+  core.onBalancer({ type: 'assign', assignment: 8 }, 1);
   server.pass(10);
   for (const at of [0, 1]) expect(lastBeat(at)).toMatchObject({ frame: { clients: 3 } });
 });
 
-test('one that restarts, or loses a client, ends only its own attachments', () => {
+test('one that restarts, or loses a client, ends only its own assignments', () => {
   const [restarted, left] = [withTwo(), withTwo()];
   restarted.beat(0, 'second');
-  left.core.onBalancer({ type: 'gone', attachment: 7 }, 1);
-  expect([restarted.attached(), left.attached()]).toEqual([[1], [0]]);
+  left.core.onBalancer({ type: 'gone', assignment: 7 }, 1);
+  expect([restarted.assigned(), left.assigned()]).toEqual([[1], [0]]);
 });
 
 test('the clients of a silent one are given up, and it is told if it returns', () => {
-  const { server, beat, lastBeat, attached } = withTwo();
+  const { server, beat, lastBeat, assigned } = withTwo();
   server.pass(11_000, 100);
-  expect(attached()).toEqual([0, 1]);
+  expect(assigned()).toEqual([0, 1]);
   beat(0);
   server.pass(10);
-  expect(attached()).toEqual([0]);
+  expect(assigned()).toEqual([0]);
   expect([0, 1].map(lastBeat)).toMatchObject([{ frame: { serving: true } }, { frame: { serving: false } }]);
-  expect(beat(1)).toEqual([{ type: 'toBalancer', frame: { type: 'detach', attachment: attachmentOf(1, 7) } }]);
+  expect(beat(1)).toEqual([{ type: 'toBalancer', frame: { type: 'unassign', assignment: assignmentOf(1, 7) } }]);
   expect(beat(1)).toEqual([]);
 });
 

@@ -1,28 +1,28 @@
 /**
- * To open a session, a client has to prove on this attachment that it owns the key. Checking many proofs is spread over
+ * To open a session, a client has to prove on this assignment that it owns the key. Checking many proofs is spread over
  * time.
  */
 import type { ServerMessage } from '../../../src/protocol/wire/client';
 import { openRequest, salt, sessionId } from '../../people';
 import { LIMITS, ServerHarness } from '../harness';
 
-const codes = (server: ServerHarness, attachment: number) =>
-  server.toldTo(attachment, 'refused').map(({ session, code }) => `${session} ${code}`);
-const welcomes = (server: ServerHarness, attachments: readonly number[]) =>
-  attachments.filter((attachment) => server.toldTo(attachment, 'welcome').length > 0).length;
+const codes = (server: ServerHarness, assignment: number) =>
+  server.toldTo(assignment, 'refused').map(({ session, code }) => `${session} ${code}`);
+const welcomes = (server: ServerHarness, assignments: readonly number[]) =>
+  assignments.filter((assignment) => server.toldTo(assignment, 'welcome').length > 0).length;
 
-function attached(...attachments: readonly number[]): ServerHarness {
+function assigned(...assignments: readonly number[]): ServerHarness {
   const server = new ServerHarness();
-  for (const attachment of attachments) server.attach(attachment);
+  for (const assignment of assignments) server.assign(assignment);
   return server;
 }
 
 test('a session belongs to its key, and cannot be opened with another key or without a signature', () => {
-  const server = attached(7, 8);
+  const server = assigned(7, 8);
   server.open(7, 1, 'alice');
   server.pass(10);
   const nonce = server.nonce(8);
-  const mallory = openRequest(2, nonce, { nick: 'alice', birth: server.core.birth, resume: true });
+  const mallory = openRequest(2, nonce, { nick: 'alice', logId: server.core.logId, resume: true });
   // She knows the other key, the salt and the id, but signs with her own key.
   server.request(8, { ...mallory, key: openRequest(1, nonce, { nick: '' }).key, salt: salt(1) });
   server.request(8, { ...openRequest(1, nonce, { nick: 'alice' }), signature: new Uint8Array(64) });
@@ -35,11 +35,11 @@ test('a session belongs to its key, and cannot be opened with another key or wit
   expect(server.toldTo(7, 'acks')).toHaveLength(1);
 });
 
-test('a signature for one attachment is not valid on another one', () => {
+test('a signature for one assignment is not valid on another one', () => {
   const nonces = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
   const server = new ServerHarness({}, () => nonces.shift() ?? new Uint8Array(32));
-  server.attach(7);
-  server.attach(8);
+  server.assign(7);
+  server.assign(8);
   const open = openRequest(1, server.nonce(7), { nick: 'alice' });
   server.nonce(8);
   server.request(8, open);
@@ -49,22 +49,22 @@ test('a signature for one attachment is not valid on another one', () => {
   expect(server.toldTo(7, 'welcome')).toHaveLength(1);
 });
 
-test('an attachment keeps its challenge, and cannot be opened before it has asked for one', () => {
+test('an assignment keeps its challenge, and cannot be opened before it has asked for one', () => {
   let made = 0;
   const server = new ServerHarness({}, (count) => {
     made += 1;
     return new Uint8Array(count).fill(made);
   });
-  server.attach(7);
+  server.assign(7);
   server.request(7, openRequest(1, new Uint8Array(32), { nick: 'alice' }));
   server.pass(10);
   expect(codes(server, 7)).toEqual([`${sessionId(1)} bad-proof`]);
   expect(server.nonce(7)).toEqual(server.nonce(7));
 });
 
-test('many openings are checked little by little, one for each attachment, in order of arrival', () => {
+test('many openings are checked little by little, one for each assignment, in order of arrival', () => {
   const many = Array.from({ length: 50 }, (_, at) => at + 1);
-  const server = attached(...many);
+  const server = assigned(...many);
   const requests = many.map((number) => openRequest(number, server.nonce(number), { nick: `n${number}` }));
   for (const [at, request] of requests.entries()) server.request(many[at] as number, request);
   // The first client asks again and again, and the others still do not have to wait.
@@ -79,14 +79,14 @@ test('many openings are checked little by little, one for each attachment, in or
 
 test('a client may send more before its welcome, and nothing is checked for a client that has left', () => {
   const many = Array.from({ length: 40 }, (_, at) => at + 1);
-  const server = attached(...many);
+  const server = assigned(...many);
   for (const number of many) {
     server.request(number, openRequest(number, server.nonce(number), { nick: `n${number}` }));
   }
   server.request(40, { type: 'read', after: 0 });
   server.gone(39);
   server.pass(200);
-  const told = (type: ServerMessage['type'], attachment: number) => server.toldTo(attachment, type).length;
+  const told = (type: ServerMessage['type'], assignment: number) => server.toldTo(assignment, type).length;
   expect([told('error', 40), told('welcome', 40), told('welcome', 39)]).toEqual([0, 1, 0]);
   expect(server.core.status().clients).toBe(39);
 });

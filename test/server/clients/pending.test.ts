@@ -22,8 +22,8 @@ function bytes(text: string, length = 1): Uint8Array {
 }
 
 /** What is proposed if there is room for this much. */
-function taken(pending: Pending, mostBytes = 1000, nowMs = 0): readonly string[] {
-  return pending.take(mostBytes, nowMs).map((group) => Buffer.from(group).toString().trim());
+function taken(pending: Pending, maxBytes = 1000, nowMs = 0): readonly string[] {
+  return pending.take(maxBytes, nowMs).map((group) => Buffer.from(group).toString().trim());
 }
 
 test('keeps groups until the log has them', () => {

@@ -6,7 +6,7 @@ import { VirtualCluster } from '../virtual';
 
 const NICKS = ['ann', 'neighbour', 'partner', 'watcher', 'stranger'];
 
-/** Each has their number as their attachment. Only the neighbour is in a room with Ann. */
+/** Each has their number as their assignment. Only the neighbour is in a room with Ann. */
 function withFive(): ServerHarness {
   const server = new ServerHarness();
   for (const [at, nick] of NICKS.entries()) server.enter(at + 1, at + 1, nick);
@@ -57,7 +57,7 @@ test('with silent clients a server writes nothing, and ticks seldom until one of
 
 test('whoever the log wrongly has as gone is put right', () => {
   const server = withFive();
-  server.propose(encodeEntry({ type: 'detach', session: sessionId(1), attachment: 'abcd-1' }));
+  server.propose(encodeEntry({ type: 'unassign', session: sessionId(1), assignment: 'abcd-1' }));
   server.pass(2 * LIMITS.server.touchMs);
   expect(server.toldTo(2, 'presence').map(({ people }) => people[0]?.online)).toEqual([false, true]);
 });
@@ -94,7 +94,7 @@ describe('in a cluster', () => {
     cluster.kill(other);
     if (how !== 'stays away') {
       await cluster.startServer(other);
-      cluster.attach(other, 9);
+      cluster.assign(other, 9);
     }
     await cluster.pass(15_000);
     expect(await here()).toBe(2);

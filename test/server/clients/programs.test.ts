@@ -19,7 +19,7 @@ function scene(type: 'add-bot' | 'add-hook'): ServerHarness {
     say('tulip before'),
     say('tulip elsewhere', 'garden'),
   ]);
-  server.attach(PROGRAM);
+  server.assign(PROGRAM);
   server.open(PROGRAM, PROGRAM, '', { code: 'token' });
   server.request(PROGRAM, { type: 'read', after: 0, watched: 'ann' });
   return server;
@@ -40,7 +40,7 @@ const questionsAbout = (room: string): readonly ClientRequest[] => [
 ];
 
 const toProgram = ({ told }: ServerHarness) =>
-  told.filter(({ attachments }) => attachments.includes(PROGRAM)).map(({ message }) => message);
+  told.filter(({ assignments }) => assignments.includes(PROGRAM)).map(({ message }) => message);
 const textsTo = (server: ServerHarness) =>
   toProgram(server).flatMap((message) =>
     message.type === 'page' || message.type === 'deliver' || message.type === 'found'

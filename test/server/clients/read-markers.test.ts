@@ -12,14 +12,14 @@ test('all sessions of a person, and nobody else, can ask how far that person has
     { type: 'read', room: 'lobby', index: 2 },
     { type: 'read', room: 'attic', index: 1 },
   ]);
-  expect(server.told.map(({ attachments, message }) => [attachments, message.type])).toEqual([
+  expect(server.told.map(({ assignments, message }) => [assignments, message.type])).toEqual([
     [[1], 'failed'],
     [[1], 'acks'],
   ]);
-  server.attach(3);
+  server.assign(3);
   server.request(3, openRequest(1, server.nonce(3), { nick: 'al', salt: salt(9) }));
   server.pass(100);
-  for (const attachment of [2, 3]) server.request(attachment, { type: 'query', id: 5, what: 'markers', name: '' });
+  for (const assignment of [2, 3]) server.request(assignment, { type: 'query', id: 5, what: 'markers', name: '' });
   expect(server.toldTo(3, 'answer')).toEqual([
     { type: 'answer', id: 5, what: 'markers', rows: [{ room: 'lobby', index: 2 }] },
   ]);

@@ -24,7 +24,7 @@ function answerTo(server: ServerHarness, request: ClientRequest) {
   server.told.splice(0);
   server.request(BOB, request);
   server.pass(100);
-  return server.told.find(({ attachments, message }) => attachments.includes(BOB) && message.type !== 'presence')
+  return server.told.find(({ assignments, message }) => assignments.includes(BOB) && message.type !== 'presence')
     ?.message;
 }
 
@@ -64,7 +64,7 @@ test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no a
   }
   expect(answerTo(server, question)).toBeUndefined();
   server.submit(ALICE, ALICE, 13, [KICK]);
-  // A search waits for the index, which reads one volume after the other.
+  // A search waits for the index, which reads one segment after the other.
   for (let step = 0; step < 20; step += 1) {
     server.pass(20);
     await server.work();

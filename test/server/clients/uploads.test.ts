@@ -1,9 +1,9 @@
-/** Pieces of files at a server. */
+/** Chunks of files at a server. */
 import { idOfSecret } from '../../../src/chat/attachments';
 import { LIMITS, ServerHarness, say } from '../harness';
 
-const PIECE = LIMITS.chat.filePieceBytes;
-const CONTENT = Buffer.from(Array.from({ length: 2 * PIECE + 10 }, (_, at) => at % 251));
+const CHUNK = LIMITS.chat.fileChunkBytes;
+const CONTENT = Buffer.from(Array.from({ length: 2 * CHUNK + 10 }, (_, at) => at % 251));
 const secretOf = (who: number) => String(who).repeat(32);
 
 function uploading(people: readonly number[], chat = LIMITS.chat): ServerHarness {
@@ -18,11 +18,11 @@ function uploading(people: readonly number[], chat = LIMITS.chat): ServerHarness
 }
 
 function send(server: ServerHarness, who: number, index: number): void {
-  const bytes = CONTENT.subarray(PIECE * (index - 1), PIECE * index);
-  server.request(who, { type: 'piece', id: index, file: idOfSecret(secretOf(who)), index, bytes });
+  const bytes = CONTENT.subarray(CHUNK * (index - 1), CHUNK * index);
+  server.request(who, { type: 'chunk', id: index, file: idOfSecret(secretOf(who)), index, bytes });
 }
 
-test('one piece is on its way at a time, so a post overtakes those that wait', () => {
+test('one chunk is on its way at a time, so a post overtakes those that wait', () => {
   const server = uploading([1, 2, 3, 4]);
   server.diskWorks = false;
   server.told.length = 0;
@@ -41,7 +41,7 @@ test('one piece is on its way at a time, so a post overtakes those that wait', (
 
 test('any part of a file can be read, without a session, once it is whole', () => {
   const server = uploading([1]);
-  server.attach(9);
+  server.assign(9);
   const read = (offset: number, length: number) =>
     server.request(9, { type: 'content', id: 1, file: idOfSecret(secretOf(1)), isPreview: false, offset, length });
   for (const index of [1, 2, 3]) {
@@ -52,9 +52,9 @@ test('any part of a file can be read, without a session, once it is whole', () =
   expect(server.toldTo(9, 'error').map(({ code }) => code)).toEqual(Array(3).fill('no-such-file'));
   for (const [offset, length] of [
     [0, 1e9],
-    [PIECE - 1, 2],
-    [PIECE, PIECE],
-    [2 * PIECE + 5, 99],
+    [CHUNK - 1, 2],
+    [CHUNK, CHUNK],
+    [2 * CHUNK + 5, 99],
     [1e12, 1],
     [7, 0],
   ] as const) {
@@ -77,32 +77,32 @@ test('a disk that is nearly full refuses a file before its first byte, and takes
 });
 
 test('while people post, uploads that go on and on are slowed, and those of somebody else are not', () => {
-  const pieces = 40;
-  const server = uploading([1, 2], { ...LIMITS.chat, fileBytes: pieces * PIECE });
-  const bytes = new Uint8Array(PIECE);
+  const chunks = 40;
+  const server = uploading([1, 2], { ...LIMITS.chat, fileBytes: chunks * CHUNK });
+  const bytes = new Uint8Array(CHUNK);
   const secrets = [...'abcdef'].map((letter) => letter.repeat(32));
   server.submit(
     1,
     1,
     3,
-    secrets.map((secret) => ({ type: 'upload', secret, room: '', bytes: pieces * PIECE, previewBytes: 0 })),
+    secrets.map((secret) => ({ type: 'upload', secret, room: '', bytes: chunks * CHUNK, previewBytes: 0 })),
   );
   const stored = (who: number) => server.toldTo(who, 'stored').length;
   let [sent, posts] = [0, 0];
-  /** @returns how many pieces were stored in that time */
+  /** @returns how many chunks were stored in that time */
   const sendFor = (ms: number, isTalking: boolean) => {
     const before = stored(1);
     for (let passed = 0; passed < ms; passed += 20) {
       if (isTalking && passed % 500 === 0) server.submit(2, 2, 3 + posts++, [say('hello')]);
-      const file = idOfSecret(secrets[Math.floor(sent / pieces)] as string);
-      if (sent === stored(1)) server.request(1, { type: 'piece', id: 1, file, index: 1 + (sent++ % pieces), bytes });
+      const file = idOfSecret(secrets[Math.floor(sent / chunks)] as string);
+      if (sent === stored(1)) server.request(1, { type: 'chunk', id: 1, file, index: 1 + (sent++ % chunks), bytes });
       server.pass(20);
       server.effects.length = 0;
     }
     return stored(1) - before;
   };
-  while (sendFor(1000, true) > 20) expect(sent).toBeLessThan(4 * pieces);
-  expect([sent > 2 * pieces, sendFor(1000, true)]).toEqual([true, 16]);
+  while (sendFor(1000, true) > 20) expect(sent).toBeLessThan(4 * chunks);
+  expect([sent > 2 * chunks, sendFor(1000, true)]).toEqual([true, 16]);
   send(server, 2, 1);
   server.pass(20);
   expect(stored(2)).toBe(1);

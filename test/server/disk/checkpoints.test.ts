@@ -1,4 +1,4 @@
-/** Snapshots and volumes follow from the log alone, however late a server writes them. */
+/** Snapshots and segments follow from the log alone, however late a server writes them. */
 
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../../src/chat/access';
@@ -46,10 +46,10 @@ class Server extends ServerHarness {
   }
 }
 
-/** No volume can be read, and no peer answers. */
-function damageVolumes(server: Server) {
+/** No segment can be read, and no peer answers. */
+function damageSegments(server: Server) {
   const parts = server.core as unknown as { readonly files: FileWork; readonly restoring: Restoring };
-  const asked = jest.spyOn(parts.restoring, 'mend').mockReturnValue(undefined);
+  const asked = jest.spyOn(parts.restoring, 'repair').mockReturnValue(undefined);
   const reading = jest.spyOn(server.storage, 'read').mockImplementation(async (file) => {
     throw new StorageError('damaged-file', 'it is damaged', { file });
   });
@@ -82,9 +82,9 @@ test('a server that writes its files late writes the same ones, though rooms hav
   );
 });
 
-test('a server that waits long for a damaged volume writes the same snapshots in the end, and no other ones before', async () => {
+test('a server that waits long for a damaged segment writes the same snapshots in the end, and no other ones before', async () => {
   const [whole, damaged] = [new Server(), new Server()];
-  const { parts, asked, reading } = damageVolumes(damaged);
+  const { parts, asked, reading } = damageSegments(damaged);
   const talk = async (times: number) => {
     for (let time = 0; time < times; time += 1) {
       for (const server of [whole, damaged]) {
@@ -99,7 +99,7 @@ test('a server that waits long for a damaged volume writes the same snapshots in
   expect(early).toBeLessThan(whole.snapshots.size);
   expect(asked).toHaveBeenCalled();
   reading.mockRestore();
-  for (const [{ name }] of asked.mock.calls) parts.files.onMended(name);
+  for (const [{ name }] of asked.mock.calls) parts.files.onRepaired(name);
   await talk(6);
   expect(damaged.snapshots.size).toBeGreaterThan(early);
   for (const [round, name] of damaged.snapshots) expect(name).toBe(whole.snapshots.get(round));
@@ -143,9 +143,9 @@ test('an overloaded server takes no clients, even while it still leads', () => {
   expect(server.core.figures()).toMatchObject({ isServing: false, status: { leader: 1 } });
 });
 
-test('posts do not wait for a damaged volume', async () => {
+test('posts do not wait for a damaged segment', async () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
-  const { asked } = damageVolumes(server);
+  const { asked } = damageSegments(server);
   for (let time = 0; time < 60; time += 1) {
     const { position } = server.core.status();
     for (let line = 0; line < 8; line += 1) server.post(say('x'.repeat(100)));

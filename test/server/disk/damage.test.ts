@@ -5,7 +5,7 @@ import { ServerHarness, say } from '../harness';
 const LINES = 400;
 const CLIENT = 1;
 
-/** A server with three volumes and more. */
+/** A server with three segments and more. */
 async function served() {
   const server = new ServerHarness({ snapshotBytes: 40_000, snapshotRounds: 100_000 });
   server.enter(1, CLIENT, 'alice');
@@ -14,20 +14,20 @@ async function served() {
     server.pass(20);
     await server.work();
   }
-  const volumes = (await server.disk.list('history')).map((name) => `history/${name}`);
-  expect(volumes.length).toBeGreaterThan(2);
+  const segments = (await server.disk.list('history')).map((name) => `history/${name}`);
+  expect(segments.length).toBeGreaterThan(2);
   const ask = async (before: number, limit: number) => {
     server.request(1, { type: 'history', id: before, room: 'lobby', before, limit });
     await server.work();
     const page = server.toldTo(1, 'history').find(({ id }) => id === before);
     return { lines: eventsOf(page?.runs ?? []).filter(({ kind }) => kind === 'message'), more: page?.more };
   };
-  return { server, volumes, ask };
+  return { server, segments, ask };
 }
 
-test.each([0, 1])('volume %d', async (number) => {
-  const { server, volumes, ask } = await served();
-  await server.disk.remove(volumes[number] as string);
+test.each([0, 1])('segment %d', async (number) => {
+  const { server, segments, ask } = await served();
+  await server.disk.remove(segments[number] as string);
   const all = await ask(0, LINES);
   const [first] = all.lines;
   expect(all.more).toBe(true);
@@ -39,11 +39,11 @@ test.each([0, 1])('volume %d', async (number) => {
     message: 'a file with these lines is damaged on server 1; ask who runs it to start synod verify',
   });
   const logs = server.effects.filter((effect) => effect.type === 'log' && effect.text.includes('damaged'));
-  expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(volumes[number] as string) })]);
+  expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(segments[number] as string) })]);
   if (number > 0) expect((await ask(11, 10)).lines.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   // Whoever was away in the meantime gets all that there is, and goes on.
   server.gone(1);
-  server.attach(2);
+  server.assign(2);
   server.open(2, CLIENT, 'alice', { resume: true, position: 1 });
   for (let after = 1, isLive = false; !isLive; ) {
     server.request(2, { type: 'read', after });

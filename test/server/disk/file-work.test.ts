@@ -61,7 +61,7 @@ test('a reading starts again from the beginning once its damaged file was replac
   // The third one takes its place.
   expect(asked).toHaveLength(4);
   for (const id of asked.slice(1)) files.onResult(id, NOTHING);
-  files.onMended('a file');
+  files.onRepaired('a file');
   for (let read = 4; read < asked.length; read += 1) files.onResult(asked[read] as number, NOTHING);
   expect(done).toEqual(['two', 'three', 'one']);
   expect(asked).toHaveLength(8);
@@ -75,7 +75,7 @@ test('work that must not wait gets no result if its file is damaged', () => {
     (result) => results.push(result),
   );
   files.onDamagedFile(asked[0] as number, DAMAGE);
-  files.onMended('a file');
+  files.onRepaired('a file');
   expect(results).toEqual([undefined]);
   expect(asked).toHaveLength(1);
 });
@@ -84,7 +84,7 @@ test('readings that waited for the same file start again a few at a time', () =>
   const { files, asked, done, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four']) start(name, 1);
   for (let read = 0; read < 4; read += 1) files.onDamagedFile(asked[read] as number, DAMAGE);
-  files.onMended('a file');
+  files.onRepaired('a file');
   expect(asked).toHaveLength(4 + 2);
   for (let read = 4; read < asked.length; read += 1) files.onResult(asked[read] as number, NOTHING);
   expect(done).toEqual(['one', 'two', 'three', 'four']);
@@ -98,7 +98,7 @@ test('nothing waits for a file that nobody has, until it is there after all', ()
   for (const id of asked.slice(1)) files.onDamagedFile(id, DAMAGE);
   expect(done).toEqual(['no two', 'no one']);
   expect(damaged).toEqual(['a file']);
-  files.onMended('a file');
+  files.onRepaired('a file');
   start('three', 1);
   files.onDamagedFile(asked.at(-1) as number, DAMAGE);
   expect(damaged).toEqual(['a file', 'a file']);
@@ -127,7 +127,7 @@ test("the server's own work that waits for a damaged file can begin again, while
   expect(asked).toHaveLength(3);
   files.onDamagedFile(asked[2] as number, DAMAGE);
   expect([results, done]).toEqual([[], []]);
-  files.onMended('a file');
+  files.onRepaired('a file');
   for (const id of asked.slice(3)) files.onResult(id, NOTHING);
   expect([results, done]).toEqual([[1], ['one']]);
 });

@@ -27,8 +27,8 @@ async function hasDeletedText(cluster: VirtualCluster, server: number): Promise<
 async function repaired() {
   let [own, isCutOff] = [0, false];
   const cluster = await VirtualCluster.start({
-    limits: { snapshotBytes: 4000, pieceBytes: 1000, erasePauseMs: 3000 },
-    loses: (_, to, { type }) => isCutOff && to === own && (type === 'FilePiece' || type === 'LatestSnapshot'),
+    limits: { snapshotBytes: 4000, transferChunkBytes: 1000, erasePauseMs: 3000 },
+    loses: (_, to, { type }) => isCutOff && to === own && (type === 'FileChunk' || type === 'LatestSnapshot'),
     taskMs: (server) => (server === own ? 10 : 0),
   });
   const leader = cluster.leader();
@@ -68,8 +68,8 @@ test('a server that is killed at any step of a repair, and starts alone, still u
     const names = (await cluster.disk(own).list('history')).filter((name) => !name.endsWith('.part'));
     return [lost, ...intact].map(startOf).filter((start) => names.map(startOf).includes(start));
   };
-  for (const putBack of copies) {
-    putBack();
+  for (const rollBack of copies) {
+    rollBack();
     const { missing } = await loadStored(await cluster.storage(own));
     expect(missing.filter(({ name }) => name !== `history/${lost}`)).toEqual([]);
     const before = await starts();
@@ -85,8 +85,8 @@ test.each(['missing', 'damaged'])('a segment stays while its replacement is %s, 
   const [old = ''] = intact;
   const names = await cluster.disk(peers[0] ?? 0).list('history');
   const replacement = names.find((name) => startOf(name) === startOf(old)) ?? '';
-  for (const putBack of copies) {
-    putBack();
+  for (const rollBack of copies) {
+    rollBack();
     const present = await cluster.disk(own).list('history');
     if (names.every((name) => present.includes(name))) break;
   }
@@ -112,7 +112,7 @@ test('a segment with one damaged chunk stays until a peer has sent a whole copy'
   let isCutOff = true;
   const cluster = await VirtualCluster.start({
     limits: { snapshotBytes: 4000 },
-    loses: (_from, _to, { type }) => isCutOff && type === 'FilePiece',
+    loses: (_from, _to, { type }) => isCutOff && type === 'FileChunk',
   });
   const own = cluster.leader();
   await cluster.enter(own, 1);
@@ -122,7 +122,7 @@ test('a segment with one damaged chunk stays until a peer has sent a whole copy'
   await (await cluster.disk(own).open(`history/${name}`, false)).write(20, [Buffer.from('damage')]);
   cluster.request(own, 1, { type: 'history', id: 1, room: 'lobby', before: 5, limit: 3 });
   await cluster.pass(500);
-  expect(cluster.sent.get('FetchPiece')).toBeGreaterThan(0);
+  expect(cluster.sent.get('FetchChunk')).toBeGreaterThan(0);
   expect(await cluster.disk(own).list('history')).toContain(name);
   isCutOff = false;
   await cluster.until('the page', () => cluster.told.some(({ message }) => message.type === 'history'));

@@ -1,6 +1,6 @@
 /** Files that come from peers: each from one peer, whatever the others say, and however slow or wrong they are. */
 import { createHash } from 'node:crypto';
-import type { FetchPiece, FileInfo, FilePiece } from '../../../src/protocol/wire/peer';
+import type { FetchChunk, FileInfo, FileChunk } from '../../../src/protocol/wire/peer';
 import { FileWork } from '../../../src/server/disk/file-work';
 import type { ServerEffect, ServerParts } from '../../../src/server/parts';
 import { Fetching, Sources } from '../../../src/server/peers/fetching';
@@ -9,7 +9,7 @@ import { LIMITS } from '../harness';
 import { storageOn } from '../storage';
 
 const TICK_MS = 10;
-const PIECE_BYTES = 100;
+const TRANSFER_CHUNK_BYTES = 100;
 const { questionTimeoutMs } = LIMITS.paxos;
 
 interface PeerFile extends FileInfo {
@@ -23,9 +23,9 @@ function fileOf(number: number, bytes: number): PeerFile {
 }
 
 /** How a peer answers; undefined: it is silent. */
-type Peer = (asked: FetchPiece, file: PeerFile) => Partial<FilePiece> | undefined;
+type Peer = (asked: FetchChunk, file: PeerFile) => Partial<FileChunk> | undefined;
 
-const honest: Peer = ({ offset }, { content }) => ({ bytes: content.slice(offset, offset + PIECE_BYTES) });
+const honest: Peer = ({ offset }, { content }) => ({ bytes: content.slice(offset, offset + TRANSFER_CHUNK_BYTES) });
 const without: Peer = () => ({});
 const silent: Peer = () => undefined;
 const lying: Peer = (asked, file) => honest(asked, { ...file, content: file.content.map((byte) => byte ^ 1) });
@@ -54,13 +54,13 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
   const perform = async (effect: ServerEffect) => {
     if (effect.type === 'files') work.onResult(effect.id, await carryOut(effect.task, storage));
     if (effect.type === 'log') logs.push(effect.text);
-    if (effect.type !== 'ask' || effect.message.type !== 'FetchPiece') return;
+    if (effect.type !== 'ask' || effect.message.type !== 'FetchChunk') return;
     const { name, offset } = effect.message;
     asked.push({ to: effect.to, name, offset });
     const file = files.find((one) => one.name === name) as PeerFile;
     const answer = peers[effect.to - 1]?.(effect.message, file);
-    const empty = { type: 'FilePiece', name, offset, bytes: new Uint8Array(0), waitMs: 0 } as const;
-    if (answer) fetching.onPiece(effect.to, { ...empty, ...answer });
+    const empty = { type: 'FileChunk', name, offset, bytes: new Uint8Array(0), waitMs: 0 } as const;
+    if (answer) fetching.onChunk(effect.to, { ...empty, ...answer });
   };
   const pass = async (ms: number) => {
     for (const end = nowMs + ms; nowMs < end; nowMs += TICK_MS) {
@@ -101,8 +101,8 @@ test.each([
 });
 
 test('the only copy of a file is fetched again if it got damaged on its way', async () => {
-  let pieces = 0;
-  const unlucky: Peer = (asked, file) => (++pieces === 2 ? lying : honest)(asked, file);
+  let chunks = 0;
+  const unlucky: Peer = (asked, file) => (++chunks === 2 ? lying : honest)(asked, file);
   const { fetched, gone, pass } = await setUp(FILES.slice(0, 1), [unlucky, without]);
   await pass(1000);
   expect([fetched, gone]).toEqual([[NAMES[0]], []]);
@@ -123,7 +123,7 @@ test('a file that no peer sends is given up, and for certain once all have said 
 });
 
 test('a large file arrives although a peer often does not answer in time', async () => {
-  const large = fileOf(7, 200 * PIECE_BYTES);
+  const large = fileOf(7, 200 * TRANSFER_CHUNK_BYTES);
   let questions = 0;
   const slow: Peer = (asked, file) => {
     questions += 1;
@@ -138,10 +138,10 @@ test('a late answer to an earlier question changes nothing', async () => {
   const [file] = FILES as [PeerFile];
   let fetching: Fetching | undefined;
   const repeating: Peer = (asked, one) => {
-    const earlier = Math.max(0, asked.offset - PIECE_BYTES);
-    const late = { type: 'FilePiece', name: one.name, offset: earlier, waitMs: 0 } as const;
-    if (earlier < asked.offset) fetching?.onPiece(1, { ...late, bytes: new Uint8Array(PIECE_BYTES) });
-    fetching?.onPiece(2, { ...late, offset: asked.offset, bytes: new Uint8Array(PIECE_BYTES) });
+    const earlier = Math.max(0, asked.offset - TRANSFER_CHUNK_BYTES);
+    const late = { type: 'FileChunk', name: one.name, offset: earlier, waitMs: 0 } as const;
+    if (earlier < asked.offset) fetching?.onChunk(1, { ...late, bytes: new Uint8Array(TRANSFER_CHUNK_BYTES) });
+    fetching?.onChunk(2, { ...late, offset: asked.offset, bytes: new Uint8Array(TRANSFER_CHUNK_BYTES) });
     return honest(asked, one);
   };
   const server = await setUp([file], [repeating, silent]);

@@ -1,16 +1,16 @@
 /** What peers that lack files get from a server, and when. */
 
-import type { FilePiece } from '../../../src/protocol/wire/peer';
+import type { FileChunk } from '../../../src/protocol/wire/peer';
 import type { ServerEffect } from '../../../src/server/parts';
 import { carryOut } from '../../../src/store/journal/work';
 import { LIMITS, ServerHarness, say } from '../harness';
 
-const PIECE_BYTES = 3000;
+const TRANSFER_CHUNK_BYTES = 3000;
 const { restoreCreditMs, restorePauseMs, restorePauseEvents } = LIMITS.server;
 
-/** A server with a file of history that has several pieces. */
+/** A server with a file of history that has several chunks. */
 async function setUp(limits: { readonly restoreShare?: number } = {}) {
-  const server = new ServerHarness({ pieceBytes: PIECE_BYTES, snapshotBytes: 20_000, ...limits });
+  const server = new ServerHarness({ transferChunkBytes: TRANSFER_CHUNK_BYTES, snapshotBytes: 20_000, ...limits });
   server.enter(7, 1, 'alice');
   let seq = 2;
   const post = (lines: number, text = 'x'.repeat(200)) => {
@@ -25,22 +25,22 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   const [file] = await server.storage.list('history');
   if (!file) throw new Error('there is no file');
   const ask = (question: number, offset = 0) =>
-    server.core.onPeer(2, server.core.birth, { type: 'FetchPiece', name: file.name, offset }, question);
+    server.core.onPeer(2, server.core.logId, { type: 'FetchChunk', name: file.name, offset }, question);
   /** Does what the server needs for its answer. @param readMs how long each reading takes */
-  const answered = async (effects: readonly ServerEffect[], readMs = 0): Promise<FilePiece> => {
+  const answered = async (effects: readonly ServerEffect[], readMs = 0): Promise<FileChunk> => {
     let [effect] = effects;
     while (effect?.type === 'files') {
       const result = await carryOut(effect.task, server.storage);
       server.nowMs += readMs;
       [effect] = server.core.onFiles(effect.id, result);
     }
-    if (effect?.type === 'reply' && effect.message.type === 'FilePiece') return effect.message;
-    throw new Error('no piece came');
+    if (effect?.type === 'reply' && effect.message.type === 'FileChunk') return effect.message;
+    throw new Error('no chunk came');
   };
   return { server, file, post, ask, answered };
 }
 
-test('a peer gets an answer at once, even if it has to wait for the piece, because other questions wait behind this one', async () => {
+test('a peer gets an answer at once, even if it has to wait for the chunk, because other questions wait behind this one', async () => {
   const { server, ask, answered } = await setUp();
   const reading = ask(1);
   expect(reading).toMatchObject([{ type: 'files' }]);
@@ -58,18 +58,18 @@ test('peers get only a share of the time of a server', async () => {
   const [readMs, restoreShare] = [10, 0.5];
   const { server, ask, answered } = await setUp({ restoreShare });
   const beganMs = server.nowMs;
-  let pieces = 0;
+  let chunks = 0;
   for (let asked = 1; asked <= 200; asked += 1) {
     const { bytes } = await answered(ask(asked), readMs);
-    if (bytes.length > 0) pieces += 1;
+    if (bytes.length > 0) chunks += 1;
     server.nowMs += 1;
   }
   const passedMs = server.nowMs - beganMs;
-  expect(readMs * pieces).toBeLessThanOrEqual(restoreShare * (passedMs + restoreCreditMs) + 3 * readMs);
-  expect(readMs * pieces).toBeGreaterThan((restoreShare * passedMs) / 2);
+  expect(readMs * chunks).toBeLessThanOrEqual(restoreShare * (passedMs + restoreCreditMs) + 3 * readMs);
+  expect(readMs * chunks).toBeGreaterThan((restoreShare * passedMs) / 2);
 });
 
-test('while people post, a peer gets smaller pieces and has to wait, but not if they post very much', async () => {
+test('while people post, a peer gets smaller chunks and has to wait, but not if they post very much', async () => {
   const { server, post, ask, answered } = await setUp();
   const given = async () => {
     const { bytes, waitMs } = await answered(ask(1));
@@ -78,17 +78,17 @@ test('while people post, a peer gets smaller pieces and has to wait, but not if 
   };
   // Lines from before the first question count too.
   await given();
-  expect(await given()).toEqual([PIECE_BYTES, 0]);
+  expect(await given()).toEqual([TRANSFER_CHUNK_BYTES, 0]);
   post(1);
-  expect(await given()).toEqual([PIECE_BYTES / 2, restorePauseMs]);
+  expect(await given()).toEqual([TRANSFER_CHUNK_BYTES / 2, restorePauseMs]);
   post(restorePauseEvents + 1, '');
-  expect(await given()).toEqual([PIECE_BYTES, 0]);
+  expect(await given()).toEqual([TRANSFER_CHUNK_BYTES, 0]);
 });
 
 test('a peer is not told to wait for a file that is not here, or ends too early', async () => {
   const { post, file, ask, answered, server } = await setUp();
-  const other = { type: 'FetchPiece', name: file.name.replace(/.$/, (digit) => (digit === '0' ? '1' : '0')) } as const;
-  const unknown = server.core.onPeer(2, server.core.birth, { ...other, offset: 0 }, 1);
+  const other = { type: 'FetchChunk', name: file.name.replace(/.$/, (digit) => (digit === '0' ? '1' : '0')) } as const;
+  const unknown = server.core.onPeer(2, server.core.logId, { ...other, offset: 0 }, 1);
   expect(await answered(unknown)).toMatchObject({ bytes: new Uint8Array(0), waitMs: 0 });
   post(1);
   const { bytes, waitMs } = await answered(ask(1, file.bytes));
@@ -97,7 +97,7 @@ test('a peer is not told to wait for a file that is not here, or ends too early'
 
 test('a file that is shorter than it should be counts as damaged at once, not only when somebody reads it', async () => {
   const { server, file, ask } = await setUp();
-  const whole = await server.storage.readPiece(file.name, 0, file.bytes);
+  const whole = await server.storage.readRange(file.name, 0, file.bytes);
   await server.disk.remove(file.name);
   await (await server.disk.open(file.name, true)).write(0, [whole.subarray(0, 1000)]);
   const [reading] = ask(1);

@@ -5,9 +5,9 @@ const ticketOf = (id: number) => ({ id, disk: `disk ${id}`, process: `process ${
 
 /** The members are 2, 3 and 4, and 2 leads. Server 1 was removed. */
 function reports(ids: readonly number[], others: Partial<MemberReport> = {}): MemberReport[] {
-  const common = { speaks: 14, version: 14, birth: 'a', generation: 1, members: [2, 3, 4], used: [1, 2, 3, 4] };
+  const common = { speaks: 14, version: 14, logId: 'a', generation: 1, members: [2, 3, 4], used: [1, 2, 3, 4] };
   return ids.map((id) => {
-    const own = { id, linked: [2, 3, 4, 5, 6], committed: 100, votes: true, leads: id === 2, ticket: ticketOf(id) };
+    const own = { id, connected: [2, 3, 4, 5, 6], committed: 100, votes: true, leads: id === 2, ticket: ticketOf(id) };
     return { ...common, ...own, ...others };
   });
 }
@@ -23,9 +23,9 @@ test.each([
   [{ committed: 50 }, 'is catching up'],
   [{ ticket: undefined }, 'is catching up'],
   [{ restored: 425 }, 'is getting the history: 42 %'],
-  [{ linked: [2] }, 'has no connection to server 3'],
-  [{ birth: 'b' }, FOREIGN_LOG],
-  [{ birth: 'b', committed: 900, generation: 0 }, FOREIGN_LOG],
+  [{ connected: [2] }, 'has no connection to server 3'],
+  [{ logId: 'b' }, FOREIGN_LOG],
+  [{ logId: 'b', committed: 900, generation: 0 }, FOREIGN_LOG],
 ])('it waits for a newcomer with %j', (lack, reason) => {
   const step = new ChangeOfMembers([5], [4]).next([...reports([2, 3]), ...reports([5], lack)]);
   expect(step).toEqual({ type: 'wait', reasons: [`server 5 ${reason}`] });

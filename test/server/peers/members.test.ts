@@ -12,7 +12,7 @@ function leader(version: number, generation?: number) {
   const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
   const parts = {
     options: { generation, speaks: NEXT_VERSION, limits: { server: { retryMs: 100 } } },
-    chat: { birth: 'a', cluster: { version } },
+    chat: { logId: 'a', cluster: { version } },
     view: () => ({ role: 'leader', generation: 0, committed: 5, peers: [{ id: 2 }, { id: 3 }] }),
     send,
     propose,
@@ -23,7 +23,7 @@ function leader(version: number, generation?: number) {
 test('a version is proposed once all members speak it on their present connection, and again after a while', () => {
   const { members, propose } = leader(OLDEST_VERSION);
   for (const peer of [2, 3]) members.onSpeaks(peer, NEXT_VERSION);
-  members.onLink(3, 'down');
+  members.onConnectionChange(3, 'down');
   members.tick(0);
   expect(propose).not.toHaveBeenCalled();
   members.onSpeaks(3, NEXT_VERSION + 1);

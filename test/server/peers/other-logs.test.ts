@@ -1,10 +1,10 @@
 /** Restores, and servers that are left over from an earlier log. */
 import { keepSnapshot } from '../../../src/backup/folder';
 import { restoreInto } from '../../../src/backup/restore';
-import { areOfOneLog, isBorn } from '../../../src/chat/log-id';
+import { areOfOneLog, hasLogId } from '../../../src/chat/log-id';
 import { ChatMachine } from '../../../src/chat/machine';
 import { History } from '../../../src/store/history/history';
-import { type Events, writeVolume } from '../../../src/store/history/segment';
+import { type Events, writeSegment } from '../../../src/store/history/segment';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
 import { finish } from '../../../src/store/journal/work';
 import { played, roundsOf } from '../rounds';
@@ -19,12 +19,12 @@ async function restore(cluster: VirtualCluster, ids: readonly number[], lines = 
     const rounds = roundsOf(lines);
     const [{ chat, runs }, files, history] = [played(rounds), memoryStorage(), new History([], 0)];
     history.append(runs);
-    const volumes = [(await finish(writeVolume(history.takeVolume() as Events), files)).info];
-    const file = await keepSnapshot(files, chat, volumes, rounds.length);
+    const segments = [(await finish(writeSegment(history.takeSegment() as Events), files)).info];
+    const file = await keepSnapshot(files, chat, segments, rounds.length);
     const snapshot = {
       chat,
       file,
-      volumes,
+      segments,
       round: rounds.length,
       position: chat.position,
       size: 0,
@@ -61,8 +61,8 @@ async function afterFirstRestore(servers = 3): Promise<VirtualCluster> {
 }
 
 const factsOf = (cluster: VirtualCluster, id: number) => {
-  const { birth, position } = cluster.core(id).status();
-  return { birth, position };
+  const { logId, position } = cluster.core(id).status();
+  return { logId, position };
 };
 
 test.each([1, 3])('server %i, left over from a restore of the same backup, gives way to the others', async (old) => {
@@ -74,7 +74,7 @@ test.each([1, 3])('server %i, left over from a restore of the same backup, gives
   await start(cluster, [one, other]);
   await talk(cluster, 3, 1);
   const second = factsOf(cluster, one);
-  expect(second.birth).not.toBe(first.birth);
+  expect(second.logId).not.toBe(first.logId);
   await cluster.startServer(old);
   await cluster.pass(3000);
   expect([...cluster.damaged.keys()]).toEqual([old]);
@@ -87,11 +87,11 @@ test('a restored server does not join a server of an earlier restore, but waits 
   await restore(cluster, [1, 2]);
   await cluster.startServer(1);
   await cluster.pass(5000);
-  expect([isBorn(cluster.core(1).birth), cluster.leader()]).toEqual([false, 0]);
+  expect([hasLogId(cluster.core(1).logId), cluster.leader()]).toEqual([false, 0]);
   await cluster.startServer(2);
   await cluster.until('the old one gives up', () => cluster.damaged.has(3));
   await talk(cluster, 3, 1);
-  expect(factsOf(cluster, 1).birth).not.toBe(first.birth);
+  expect(factsOf(cluster, 1).logId).not.toBe(first.logId);
 });
 
 test.each([0, 40])('a restored server that starts %i rounds late joins the others with its data', async (rounds) => {
@@ -111,7 +111,7 @@ test('servers that were given different backups begin no log together', async ()
   await restore(cluster, [2], 6);
   await start(cluster, cluster.ids);
   await cluster.pass(5000);
-  expect(cluster.ids.filter((id) => isBorn(cluster.core(id).birth))).toEqual([]);
+  expect(cluster.ids.filter((id) => hasLogId(cluster.core(id).logId))).toEqual([]);
 });
 
 test('a server without data takes nothing from a leftover one, and gets the log of the majority', async () => {
@@ -121,7 +121,7 @@ test('a server without data takes nothing from a leftover one, and gets the log 
   cluster.wipe(4);
   await cluster.startServer(4);
   await cluster.pass(5000);
-  expect(factsOf(cluster, 4)).toEqual({ birth: '', position: 0 });
+  expect(factsOf(cluster, 4)).toEqual({ logId: '', position: 0 });
   await start(cluster, [1, 2, 3]);
   await talk(cluster, 3, 1);
   await cluster.until('it follows', () => cluster.core(4).status().state === 'follower');
@@ -141,7 +141,7 @@ test('a server without data and a leftover one are no majority against the third
   await start(cluster, [3, 2]);
   await cluster.pass(5000);
   expect([cluster.damaged.size, cluster.leader(), factsOf(cluster, 1)]).toEqual([0, 0, second]);
-  expect(cluster.core(2).birth).not.toBe(cluster.core(3).birth);
+  expect(cluster.core(2).logId).not.toBe(cluster.core(3).logId);
 });
 
 test.each([
@@ -155,7 +155,7 @@ test.each([
   await start(cluster, cluster.ids);
   await talk(cluster, 2, lost);
   for (const id of cluster.ids) cluster.kill(id);
-  for (const putBack of copies) putBack();
+  for (const rollBack of copies) rollBack();
   await start(cluster, [1, 2]);
   await talk(cluster, 3, kept);
   const facts = factsOf(cluster, 1);
@@ -166,9 +166,9 @@ test.each([
   expect(cluster.leader()).not.toBe(0);
 });
 
-test('a state continues another only if they have the same birth, and the same epoch where both have events', () => {
-  const log = (birth: string, position: number, ...epochs: readonly [string, number][]) => {
-    const chat = Object.assign(new ChatMachine(), { birth, position });
+test('a state continues another only if they have the same log ID, and the same epoch where both have events', () => {
+  const log = (logId: string, position: number, ...epochs: readonly [string, number][]) => {
+    const chat = Object.assign(new ChatMachine(), { logId, position });
     for (const [id, from] of epochs) chat.epochs.begin({ id, from });
     return chat;
   };
@@ -189,10 +189,10 @@ test('a founder that missed the first round gets the log from the one other serv
   const loses = (_: number, to: number, { type }: { type: string }) => isDeaf && to === 3 && !/Recover/.test(type);
   const cluster = new VirtualCluster({ limits: LIMITS, loses });
   await start(cluster, cluster.ids);
-  await cluster.until('a birth', () => [1, 2].every((id) => isBorn(cluster.core(id).birth)));
+  await cluster.until('a log ID', () => [1, 2].every((id) => hasLogId(cluster.core(id).logId)));
   for (const id of cluster.ids) cluster.kill(id);
   isDeaf = false;
   await start(cluster, [2, 3]);
   await cluster.until('a leader', () => cluster.leader() !== 0);
-  expect(cluster.core(3).birth).toBe(cluster.core(2).birth);
+  expect(cluster.core(3).logId).toBe(cluster.core(2).logId);
 });

@@ -54,7 +54,7 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
       const { question } = codec.decodePeer(payload) as PeerEnvelope;
       numbers.push(question);
       const message = { type: 'NotLeader', serial: 0, leader: { counter: 0, server: 0 } } as const;
-      answer(codec.encodePeer({ from: as(id), birth: '', question: answerTo(question), wallMs: Date.now(), message }));
+      answer(codec.encodePeer({ from: as(id), logId: '', question: answerTo(question), wallMs: Date.now(), message }));
     });
   }
   const log = createLogger('test', 'warn', (line) => logged.push(line));
@@ -128,7 +128,7 @@ test('the vote of a server with another number of members is dropped and logged'
   const vote = (members: number) => {
     const [ballot, vector] = [{ counter: 1, server: 2 }, new Array<number>(members).fill(1)];
     const message = { type: 'Accepted', ballot, rounds: [], vector, votes: 0 } as const;
-    publisher.publish(codec.encodePeer({ from: 2, birth: '', question: 0, wallMs: 0, message }));
+    publisher.publish(codec.encodePeer({ from: 2, logId: '', question: 0, wallMs: 0, message }));
   };
   // Messages that are published before anybody subscribes reach nobody.
   await until('it is logged', () => {
@@ -173,7 +173,7 @@ test('an answer carries the number of its question, and a question from a strang
   const ask = (from: number, question: number) => {
     // Not a question that `synod backup` may ask.
     const message = { type: 'PreVote', ballot: { counter: 1, server: from }, committed: 0 } as const;
-    return requester.ask(codec.encodePeer({ from, birth: '', question, wallMs: 0, message }), PATIENCE_MS);
+    return requester.ask(codec.encodePeer({ from, logId: '', question, wallMs: 0, message }), PATIENCE_MS);
   };
   for (const number of [7, 9_000_000]) {
     expect(codec.decodePeer((await ask(2, number)) as Uint8Array)).toMatchObject({ from: 1, question: number });
@@ -189,7 +189,7 @@ test('a message that a server publishes in the name of another one is dropped', 
   const publisher = await others.bindPublisher('tcp://p:2');
   const message = { type: 'RequestValue', from: 0 } as const;
   await until('it is told', () => {
-    publisher.publish(codec.encodePeer({ from: 3, birth: '', question: 0, wallMs: 0, message }));
+    publisher.publish(codec.encodePeer({ from: 3, logId: '', question: 0, wallMs: 0, message }));
     return logged.length > 0;
   });
   expect(logged[0]).toMatch(/dropped a message from PUB of server 2: it says that it is server 3/);
@@ -197,7 +197,7 @@ test('a message that a server publishes in the name of another one is dropped', 
 
 test.each([
   ['of no kind', [Buffer.of(99), Buffer.alloc(0)]],
-  ['of three frames', [encodeToServer({ type: 'attach', attachment: 7 }), Buffer.alloc(0), Buffer.alloc(0)]],
+  ['of three frames', [encodeToServer({ type: 'assign', assignment: 7 }), Buffer.alloc(0), Buffer.alloc(0)]],
 ])('a message from the balancer %s is dropped', async (_, frames) => {
   const { logged, others } = await alone();
   const balancer = await others.bindRouter('tcp://b:2', {

@@ -13,7 +13,7 @@ const RESTORE_CREDIT_MS = server.restoreCreditMs;
 const LIMITS = {
   snapshotBytes: 4000,
   pageEvents: 50,
-  pieceBytes: 1000,
+  transferChunkBytes: 1000,
 };
 const LINES = 1000;
 
@@ -31,7 +31,7 @@ function followers(cluster: VirtualCluster): [number, number] {
   return [one, other];
 }
 
-test('all servers write the same volumes and snapshots, and cut the log before the last snapshot but one', async () => {
+test('all servers write the same segments and snapshots, and cut the log before the last snapshot but one', async () => {
   const { cluster } = await started();
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.pass(1000);
@@ -44,7 +44,7 @@ test('all servers write the same volumes and snapshots, and cut the log before t
     const [older] = await storage.list('snapshots');
     const { log, snapshot, missing } = await loadStored(storage);
     expect(missing).toEqual([]);
-    expect(snapshot?.volumes.at(-1)?.through).toBe(snapshot?.position);
+    expect(snapshot?.segments.at(-1)?.through).toBe(snapshot?.position);
     expect(Number(older?.name.match(/\d+/))).toBe(log?.first);
   }
 });
@@ -107,7 +107,7 @@ test.each([
   await cluster.say(server, 1, 102, LINES - 100);
   await cluster.startServer(away);
   await cluster.until('equal servers', () => cluster.equal());
-  expect(cluster.sent.get('FilePiece')).toBeGreaterThan(0);
+  expect(cluster.sent.get('FileChunk')).toBeGreaterThan(0);
   cluster.kill(other);
   await cluster.say(server, 1, LINES + 2, 50);
   await cluster.until('a vote', () => cluster.core(away).status().position >= LINES + 51);
@@ -115,14 +115,14 @@ test.each([
   await everyLineOf(cluster, away, 2, LINES + 50);
 });
 
-test('pieces that get lost are asked for again, also from another peer', async () => {
+test('chunks that get lost are asked for again, also from another peer', async () => {
   const random = seededRandom(7);
-  const lost = ['FindSnapshot', 'LatestSnapshot', 'FetchPiece', 'FilePiece'];
+  const lost = ['FindSnapshot', 'LatestSnapshot', 'FetchChunk', 'FileChunk'];
   let giver = 0;
   const { cluster } = await started({
     loses: (from, _, { type }) => {
       if (!lost.includes(type)) return false;
-      if (type === 'FilePiece') giver ||= from;
+      if (type === 'FileChunk') giver ||= from;
       // The peer that answered first finally falls silent.
       return from === giver ? random.next() < 0.9 : random.next() < 0.3;
     },
@@ -181,8 +181,8 @@ test('lines that a room no longer keeps are not read any more, and are deleted f
 test('a restoring server takes only a share of the time of others, and they go on as before', async () => {
   const readMs = 20;
   const { cluster, server } = await started({
-    taskMs: (_, task) => (task.call === 'readPiece' ? readMs : 0),
-    limits: { ...LIMITS, snapshotBytes: 4500, pieceBytes: 1000, restoreShare: 0.25 },
+    taskMs: (_, task) => (task.call === 'readRange' ? readMs : 0),
+    limits: { ...LIMITS, snapshotBytes: 4500, transferChunkBytes: 1000, restoreShare: 0.25 },
   });
   await cluster.until('equal servers', () => cluster.equal());
   const [away] = followers(cluster);
@@ -191,7 +191,7 @@ test('a restoring server takes only a share of the time of others, and they go o
   await cluster.startServer(away);
   await cluster.until('that it restores', () => cluster.core(away).status().state === 'restoring');
   const givers = cluster.ids.filter((id) => id !== away);
-  const before = new Map(givers.map((id) => [id, cluster.piecesRead.get(id) ?? 0]));
+  const before = new Map(givers.map((id) => [id, cluster.rangesRead.get(id) ?? 0]));
   const beganMs = cluster.nowMs;
   for (let seq = LINES + 2; cluster.core(away).status().state === 'restoring'; seq += 1) {
     const { position } = cluster.core(server).status();
@@ -200,7 +200,7 @@ test('a restoring server takes only a share of the time of others, and they go o
     expect(cluster.core(server).status().position).toBe(position + 1);
   }
   const tookMs = cluster.nowMs - beganMs;
-  const givenMs = givers.map((id) => readMs * ((cluster.piecesRead.get(id) ?? 0) - (before.get(id) ?? 0)));
+  const givenMs = givers.map((id) => readMs * ((cluster.rangesRead.get(id) ?? 0) - (before.get(id) ?? 0)));
   for (const ms of givenMs) {
     expect(ms).toBeGreaterThan(readMs);
     expect(ms).toBeLessThanOrEqual(0.25 * (tookMs + RESTORE_CREDIT_MS) + 4 * readMs);
@@ -220,7 +220,7 @@ test('a server that is slow to remove old files keeps those that it gets meanwhi
   await cluster.say(server, 1, LINES + 202, 1200);
   away = 0;
   await cluster.until('equal servers', () => cluster.equal());
-  expect(cluster.sent.get('FilePiece')).toBeGreaterThan(0);
+  expect(cluster.sent.get('FileChunk')).toBeGreaterThan(0);
   await cluster.pass(1000);
   cluster.kill(slow);
   const { snapshot, missing } = await loadStored(await cluster.storage(slow));
@@ -276,11 +276,11 @@ test('a reading that waits for a file ends if the server continues from a snapsh
   expect([...cluster.damaged]).toEqual([]);
 });
 
-test('a server takes a volume that the others wrote again, if its own is damaged and they no longer have that', async () => {
+test('a server takes a segment that the others wrote again, if its own is damaged and they no longer have that', async () => {
   let reader = 0;
   const { cluster, server } = await started({
     // Until then, the server gets no file.
-    loses: (_, to, { type }) => to === reader && (type === 'FilePiece' || type === 'LatestSnapshot'),
+    loses: (_, to, { type }) => to === reader && (type === 'FileChunk' || type === 'LatestSnapshot'),
   });
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.pass(1000);
@@ -307,7 +307,7 @@ test('a server takes a volume that the others wrote again, if its own is damaged
 test('a server writes no other snapshots than its peers while it waits for a damaged file, and has the right files in the end', async () => {
   let reader = 0;
   const { cluster, server } = await started({
-    loses: (_, to, { type }) => to === reader && (type === 'FilePiece' || type === 'LatestSnapshot'),
+    loses: (_, to, { type }) => to === reader && (type === 'FileChunk' || type === 'LatestSnapshot'),
   });
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.pass(1000);
@@ -352,8 +352,8 @@ test('a file that is missing is fetched again while clients read it, and all of 
   const clients = [2, 3, 4, 5, 6];
   for (const client of clients) await cluster.enter(reader, client);
   const before = await filesOf(cluster.disk(reader));
-  const volumes = (await cluster.disk(reader).list('history')).map((name) => `history/${name}`);
-  for (const name of volumes) await cluster.disk(reader).remove(name);
+  const segments = (await cluster.disk(reader).list('history')).map((name) => `history/${name}`);
+  for (const name of segments) await cluster.disk(reader).remove(name);
   for (const client of clients) {
     cluster.request(reader, client, { type: 'history', id: client, room: 'lobby', before: 50, limit: 10 });
   }
@@ -361,7 +361,7 @@ test('a file that is missing is fetched again while clients read it, and all of 
   await cluster.until('all pages', () => pages().length === clients.length);
   await everyLineOf(cluster, reader, 2, LINES);
   const after = await filesOf(cluster.disk(reader));
-  for (const name of volumes) expect([name, after.get(name)]).toEqual([name, before.get(name)]);
+  for (const name of segments) expect([name, after.get(name)]).toEqual([name, before.get(name)]);
 });
 
 test('servers have the same files, wherever they joined and however often they restarted', async () => {
@@ -393,10 +393,10 @@ test('servers have the same files, wherever they joined and however often they r
   for (const files of others) expect([...files.keys()]).toEqual([...(first?.keys() ?? [])]);
 });
 
-test('a server that is being restored gives back a volume whose only other copy is gone', async () => {
+test('a server that is being restored gives back a segment whose only other copy is gone', async () => {
   let [server, withheld] = [0, ''];
   const loses: VirtualOptions['loses'] = (_, to, message) =>
-    message.type === 'FilePiece' && message.name === withheld && to !== server;
+    message.type === 'FileChunk' && message.name === withheld && to !== server;
   const cluster = await VirtualCluster.start({ limits: LIMITS, loses });
   server = cluster.leader();
   const [restored, other] = followers(cluster);

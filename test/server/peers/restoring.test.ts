@@ -45,10 +45,10 @@ async function logOf(
     const { to, message } = effect;
     if (message.type === 'FindSnapshot') {
       restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 9, file: peers.file });
-    } else if (message.type === 'FetchPiece' && !peers.isSilent?.(to, message.name)) {
+    } else if (message.type === 'FetchChunk' && !peers.isSilent?.(to, message.name)) {
       const { name, offset } = message;
-      const bytes = name === peers.file.name ? await peers.files.readPiece(name, offset, 1000) : new Uint8Array(0);
-      restoring.onPiece(to, { type: 'FilePiece', name, offset, bytes, waitMs: 0 });
+      const bytes = name === peers.file.name ? await peers.files.readRange(name, offset, 1000) : new Uint8Array(0);
+      restoring.onChunk(to, { type: 'FileChunk', name, offset, bytes, waitMs: 0 });
     }
   };
   begin(restoring);
@@ -68,9 +68,9 @@ test('a snapshot that this server cannot open is asked for again only now and th
   expect(refusals.length).toBeLessThanOrEqual(6);
 });
 
-test('a volume that the peers have replaced is not given up while a silent one may have what their snapshot needs', async () => {
+test('a segment that the peers have replaced is not given up while a silent one may have what their snapshot needs', async () => {
   const { chat } = played(roundsOf(9));
-  const volumeAt = (after: number) => {
+  const segmentAt = (after: number) => {
     return {
       name: `history/${String(after).padStart(15, '0')}-${'f'.repeat(32)}`,
       bytes: 9,
@@ -78,13 +78,13 @@ test('a volume that the peers have replaced is not given up while a silent one m
       through: after + 2,
     };
   };
-  const [needed, replaced] = [volumeAt(0), volumeAt(2)];
+  const [needed, replaced] = [segmentAt(0), segmentAt(2)];
   const files = memoryStorage();
-  const head = { round: 9, position: chat.position, size: 0, volumes: [needed] };
+  const head = { round: 9, position: chat.position, size: 0, segments: [needed] };
   const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
   const isSilent = (peer: number, name: string) => peer === 2 && name === needed.name;
-  const mendBoth = (restoring: Restoring) => [replaced, needed].map((volume) => restoring.mend(volume));
+  const repairBoth = (restoring: Restoring) => [replaced, needed].map((segment) => restoring.repair(segment));
   const history = new History([needed, replaced], 4);
-  const logs = await logOf({ files, file, isSilent }, 100, mendBoth, { chat, history });
+  const logs = await logOf({ files, file, isSilent }, 100, repairBoth, { chat, history });
   expect(logs.filter((text) => !text.endsWith('gets it from another server'))).toEqual([]);
 });

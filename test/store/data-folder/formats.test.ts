@@ -11,7 +11,7 @@ import { examine } from '../../../src/store/data-folder/examine';
 import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { loadStored } from '../../../src/store/data-folder/stored';
 import { History } from '../../../src/store/history/history';
-import { type Events, type VolumeInfo, writeVolume } from '../../../src/store/history/segment';
+import { type Events, type SegmentInfo, writeSegment } from '../../../src/store/history/segment';
 import { FORMAT, LOCK, OLDEST_FORMAT } from '../../../src/store/journal/folder';
 import { openStorage } from '../../../src/store/journal/server-storage';
 import { finish } from '../../../src/store/journal/work';
@@ -27,7 +27,7 @@ const ofCluster = [
   encodeEntry({ type: 'version', version: 14 }),
   encodeEntry({ type: 'members', change: { generation: 1, tickets } }),
 ];
-const rounds = roundsOf(60).toSpliced(1, 0, encodeBatch({ time: 0, steady: 0 }, ofCluster));
+const rounds = roundsOf(60).toSpliced(1, 0, encodeBatch({ time: 0, monotonicTime: 0 }, ofCluster));
 
 const folder = mkdtempSync(path.join(os.tmpdir(), 'synod-formats-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -40,12 +40,12 @@ async function write(to: string): Promise<void> {
   const accepted = rounds.slice(20).map((value, at) => ({ round: 20 + at, ballot: BALLOT, value }));
   await storage.write([{ state: { ...STATE, members, committed: rounds.length }, accepted, cut: 20 }]);
   const history = new History([], 0);
-  const volumes: VolumeInfo[] = [];
+  const segments: SegmentInfo[] = [];
   for (const round of [20, 40]) {
     const { chat, runs } = played(rounds.slice(0, round));
-    history.append(runs.filter(({ position }) => position > (volumes.at(-1)?.through ?? 0)));
-    volumes.push((await finish(writeVolume(history.takeVolume() as Events), storage)).info);
-    const head = { round, position: chat.position, size: 0, volumes: [...volumes] };
+    history.append(runs.filter(({ position }) => position > (segments.at(-1)?.through ?? 0)));
+    segments.push((await finish(writeSegment(history.takeSegment() as Events), storage)).info);
+    const head = { round, position: chat.position, size: 0, segments: [...segments] };
     await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
   }
   await storage.close();

@@ -3,7 +3,7 @@
 import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { loadStored } from '../../../src/store/data-folder/stored';
 import { History } from '../../../src/store/history/history';
-import { writeVolume } from '../../../src/store/history/segment';
+import { writeSegment } from '../../../src/store/history/segment';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { finish } from '../../../src/store/journal/work';
 import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
@@ -22,9 +22,9 @@ async function storeWith(snapshots: readonly number[], { first = 0, committed = 
     const { chat, runs } = played(rounds.slice(0, round));
     const history = new History([], 0);
     history.append(runs);
-    const events = history.takeVolume();
-    const volumes = events ? [(await finish(writeVolume(events), storage)).info] : [];
-    const head = { round, position: chat.position, size: 0, volumes };
+    const events = history.takeSegment();
+    const segments = events ? [(await finish(writeSegment(events), storage)).info] : [];
+    const head = { round, position: chat.position, size: 0, segments };
     await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
   }
   await storage.close();
@@ -47,7 +47,7 @@ test('if the latest snapshot is gone, the one before counts', async () => {
   expect((await load()).snapshot?.round).toBe(5);
 });
 
-test('a volume of its own history that is missing does not stop a server, but it has to get it again', async () => {
+test('a segment of its own history that is missing does not stop a server, but it has to get it again', async () => {
   const { disk, load } = await storeWith([5], { first: 5 });
   const [name] = await disk.list('history');
   await remove(disk, 'history', 0);
@@ -56,20 +56,20 @@ test('a volume of its own history that is missing does not stop a server, but it
   expect(missing).toEqual([expect.objectContaining({ name: `history/${name}` })]);
 });
 
-test('a snapshot of a peer does not count before all of its volumes are there', async () => {
+test('a snapshot of a peer does not count before all of its segments are there', async () => {
   const { disk, load } = await storeWith([8], { committed: 3 });
   expect((await load()).snapshot?.round).toBe(8);
   await remove(disk, 'history', 0);
   expect((await load()).snapshot).toBeUndefined();
 });
 
-test('a snapshot that lacks volumes gives way to an older one that has them: the log has the rest', async () => {
+test('a snapshot that lacks segments gives way to an older one that has them: the log has the rest', async () => {
   const { disk, load } = await storeWith([5], { first: 5 });
   const [own] = await disk.list('history');
   const storage = await storageOn(disk);
   const { chat } = played(rounds.slice(0, 8));
-  const volumes = [{ name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 1, after: 0, through: chat.position }];
-  const head = { round: 8, position: chat.position, size: 0, volumes };
+  const segments = [{ name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 1, after: 0, through: chat.position }];
+  const head = { round: 8, position: chat.position, size: 0, segments };
   await storage.keep('snapshots', 8, snapshotChunks(head, chat.beginSnapshot()));
   expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [] });
   await disk.remove(`history/${own}`);
@@ -77,13 +77,13 @@ test('a snapshot that lacks volumes gives way to an older one that has them: the
   expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [{ name: `history/${own}` }] });
 });
 
-test('the only snapshot after an erasure counts, though it lacks a volume and the log on disk is not as far', async () => {
+test('the only snapshot after an erasure counts, though it lacks a segment and the log on disk is not as far', async () => {
   const { disk, load } = await storeWith([8], { first: 5, committed: 6 });
   await remove(disk, 'history', 0);
   expect(await load()).toMatchObject({ snapshot: { round: 8 }, missing: [expect.anything()] });
 });
 
-test('a snapshot that lacks volumes gives way to a log that has all rounds', async () => {
+test('a snapshot that lacks segments gives way to a log that has all rounds', async () => {
   const { disk, load } = await storeWith([5]);
   await remove(disk, 'history', 0);
   expect(await load()).toMatchObject({ snapshot: undefined, missing: [] });

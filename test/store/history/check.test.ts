@@ -1,6 +1,6 @@
 import { checkHistory, type RoomLines } from '../../../src/store/history/check';
 import { History } from '../../../src/store/history/history';
-import { type Events, writeVolume } from '../../../src/store/history/segment';
+import { type Events, writeSegment } from '../../../src/store/history/segment';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
 import { finish } from '../../../src/store/journal/work';
@@ -16,8 +16,8 @@ const room: RoomLines = { room: 'lobby', lines: LINES, lastPosition: LINES, last
 function check(floor: number, { missing = -1, lines = room } = {}) {
   const { history, store } = filled(events, { every: 50, late: 0 });
   forget(history, store, 'lobby', { position: floor, index: floor });
-  const volumes = history.volumes.filter((_, at) => at !== missing);
-  return store.run(checkHistory(volumes, [{ ...lines, floor: { position: floor, index: floor, time: 0 } }]));
+  const segments = history.segments.filter((_, at) => at !== missing);
+  return store.run(checkHistory(segments, [{ ...lines, floor: { position: floor, index: floor, time: 0 } }]));
 }
 
 const problemsOf = (...of: Parameters<typeof check>) => {
@@ -40,17 +40,17 @@ test('of what retention keeps nothing may be missing', () => {
   expect(problemsOf(LINES - 1, { missing: 0 })).toEqual([`lines ${LINES} to ${LINES} are missing`]);
 });
 
-test('a line that is another than it was is seen by the hash of its volume, though all checksums are right', async () => {
+test('a line that is another than it was is seen by the hash of its segment, though all checksums are right', async () => {
   const disk = new MemoryDisk();
   const storage = memoryStorage(disk);
-  const volumeOf = async (all: typeof events) => {
+  const segmentOf = async (all: typeof events) => {
     const history = new History([], 0);
     history.append(runsFrom(all));
-    return (await finish(writeVolume(history.takeVolume() as Events), storage)).info;
+    return (await finish(writeSegment(history.takeSegment() as Events), storage)).info;
   };
-  const right = await volumeOf(events);
+  const right = await segmentOf(events);
   expect(await finish(checkHistory([right], [room]), storage)).toMatchObject({ problems: [] });
-  const wrong = await volumeOf(events.map((one) => (one.index === 150 ? { ...one, text: 'y'.repeat(2000) } : one)));
+  const wrong = await segmentOf(events.map((one) => (one.index === 150 ? { ...one, text: 'y'.repeat(2000) } : one)));
   await disk.rename(wrong.name, right.name);
   expect(await finish(checkHistory([right], [room]), storage)).toMatchObject({
     damaged: [],

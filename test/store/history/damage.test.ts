@@ -1,11 +1,11 @@
-/** Whatever is damaged in the volumes: all that is left stays where it was, and nothing takes the place of what is lost. */
+/** Whatever is damaged in the segments: all that is left stays where it was, and nothing takes the place of what is lost. */
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf } from '../../../src/chat/events';
 import { checkHistory, type RoomLines } from '../../../src/store/history/check';
 import { readBlocks, withoutDamage } from '../../../src/store/history/damage';
 import { History } from '../../../src/store/history/history';
 import { isLine, readMissed, readPage } from '../../../src/store/history/reading';
-import { type Events, type VolumeInfo, writeVolume } from '../../../src/store/history/segment';
+import { type Events, type SegmentInfo, writeSegment } from '../../../src/store/history/segment';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
 import { finish, type Work } from '../../../src/store/journal/work';
@@ -14,10 +14,10 @@ import { eventsFrom, happenings, isTurn, runsFrom } from './events';
 const EVERYTHING = { before: Number.POSITIVE_INFINITY, limit: 1e6, floor: 0 };
 const PAGE = { events: 1e6, bytes: 1e9 };
 
-/** Where a bit is flipped: the volume, and the place in it, as shares of all. */
+/** Where a bit is flipped: the segment, and the place in it, as shares of all. */
 const flips = fc.array(fc.tuple(fc.nat(999), fc.nat(999)), { minLength: 1, maxLength: 4 });
 
-test('repaired volumes have every line that can be read, and one of its own kind for each other', async () => {
+test('repaired segments have every line that can be read, and one of its own kind for each other', async () => {
   await fc.assert(
     fc.asyncProperty(happenings, fc.integer({ min: 10, max: 300 }), flips, async (all, every, places) => {
       const disk = new MemoryDisk();
@@ -26,17 +26,17 @@ test('repaired volumes have every line that can be read, and one of its own kind
       const events = eventsFrom(all);
       const history = new History([], 0);
       const keep = async () => {
-        const taken = history.takeVolume();
-        if (taken) history.onKept(await run(writeVolume(taken)));
+        const taken = history.takeSegment();
+        if (taken) history.onKept(await run(writeSegment(taken)));
       };
       for (const one of runsFrom(events)) {
         history.append([one]);
         if (isTurn(one, every)) await keep();
       }
       await keep();
-      const { volumes } = history;
-      for (const [volume, place] of places) {
-        const { name, bytes } = volumes[Math.floor((volume * volumes.length) / 1000)] as VolumeInfo;
+      const { segments } = history;
+      for (const [segment, place] of places) {
+        const { name, bytes } = segments[Math.floor((segment * segments.length) / 1000)] as SegmentInfo;
         const file = await disk.open(name, false);
         const at = Math.floor((place * bytes) / 1000);
         await file.write(at, [Uint8Array.of((await file.read(at, 1)).readUInt8() ^ 1)]);
@@ -46,14 +46,14 @@ test('repaired volumes have every line that can be read, and one of its own kind
         const floor = { position: 0, index: 0, time: 0 };
         return { room, lines, lastPosition: position, lastTime: time, floor };
       });
-      const found = await run(checkHistory(volumes, rooms));
+      const found = await run(checkHistory(segments, rooms));
       expect(found.problems).toEqual([]);
       let { holes } = found;
-      const repaired: VolumeInfo[] = [];
-      for (const info of volumes) {
-        const rest = found.damaged.includes(info) ? await run(withoutDamage(info, holes)) : { volume: { info }, holes };
+      const repaired: SegmentInfo[] = [];
+      for (const info of segments) {
+        const rest = found.damaged.includes(info) ? await run(withoutDamage(info, holes)) : { segment: { info }, holes };
         holes = rest.holes;
-        if (rest.volume) repaired.push(rest.volume.info);
+        if (rest.segment) repaired.push(rest.segment.info);
       }
       expect(holes).toEqual([]);
       expect(await run(checkHistory(repaired, rooms))).toMatchObject({ problems: [], holes: [], damaged: [] });
@@ -88,7 +88,7 @@ test('a flipped bit costs one chunk, and not all that are read with it', async (
   // Each of these lines fills a block and a chunk.
   const events = eventsFrom(Array.from({ length: 100 }, () => ({ room: 0, kind: 0, text: 'x'.repeat(40_000) })));
   history.append(runsFrom(events));
-  const { info } = await finish(writeVolume(history.takeVolume() as Events), storage);
+  const { info } = await finish(writeSegment(history.takeSegment() as Events), storage);
   await (await disk.open(info.name, false)).write(100_000, [Buffer.from('y')]);
   const found: number[] = [];
   const isWhole = await finish(

@@ -9,7 +9,7 @@ import {
   readMissed,
   readPage,
 } from '../../../src/store/history/reading';
-import { type Events, writeVolume } from '../../../src/store/history/segment';
+import { type Events, writeSegment } from '../../../src/store/history/segment';
 import { eventsFrom, eventsIn, happenings, ROOMS, runsFrom } from './events';
 import { filled, Store } from './store';
 
@@ -127,19 +127,19 @@ test('what waits to be written stays readable, and is given away in order', () =
   const query = { room: 'lobby', before: 31, limit: 30, floor: 0 };
   const page = () => eventsIn(store.run(readPage(history, query))).events;
   history.append(runsFrom(events.slice(0, 10)));
-  const first = history.takeVolume() as Events;
-  expect(history.takeVolume()).toBeUndefined();
+  const first = history.takeSegment() as Events;
+  expect(history.takeSegment()).toBeUndefined();
   history.append(runsFrom(events.slice(10, 20)));
-  const second = history.takeVolume() as Events;
+  const second = history.takeSegment() as Events;
   history.append(runsFrom(events.slice(20)));
   expect(page()).toEqual(events);
-  const [one, other] = [store.run(writeVolume(first)), store.run(writeVolume(second))];
+  const [one, other] = [store.run(writeSegment(first)), store.run(writeSegment(second))];
   expect(() => history.onKept(other)).toThrow('out of turn');
   history.onKept(one);
   expect(page()).toEqual(events);
   history.onKept(other);
   expect(page()).toEqual(events);
-  expect(history.volumes.map(({ after, through }) => [after, through])).toEqual([
+  expect(history.segments.map(({ after, through }) => [after, through])).toEqual([
     [0, 10],
     [10, 20],
   ]);

@@ -48,7 +48,7 @@ test('of a room that has let go of everything the state says it', () => {
   const span = spanOf(events, 50);
   const { store, history } = filled(events, { every: 10, late: 0 });
   forget(history, store, ROOM, span.floor);
-  expect(history.volumes).toEqual([]);
+  expect(history.segments).toEqual([]);
   expect(store.run(positionOf(span, history, 50))).toBe(50);
   expect(store.run(positionOf(span, history, 49))).toBeUndefined();
   expect(store.run(firstLine(span, history, () => true))).toBe(51);

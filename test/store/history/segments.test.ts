@@ -1,4 +1,4 @@
-/** Volumes are the same on every server, whatever it went through, and retention takes nothing that is kept. */
+/** Segments are the same on every server, whatever it went through, and retention takes nothing that is kept. */
 import fc from 'fast-check';
 import type { Floor } from '../../../src/chat/erasure';
 import { type ChatEvent, runOf } from '../../../src/chat/events';
@@ -7,7 +7,7 @@ import { HistoryError } from '../../../src/store/history/bytes';
 import { checkHistory } from '../../../src/store/history/check';
 import { History } from '../../../src/store/history/history';
 import { lastLines, readMissed, readPage } from '../../../src/store/history/reading';
-import { hashOf, openVolume, Volume, writeVolume } from '../../../src/store/history/segment';
+import { hashOf, openSegment, Segment, writeSegment } from '../../../src/store/history/segment';
 import { eventsFrom, eventsIn, happenings, ROOMS, runsFrom } from './events';
 import { erase, filled, Store } from './store';
 
@@ -22,7 +22,7 @@ function floorsAt(events: readonly ChatEvent[], positions: readonly number[]): F
   return floors;
 }
 
-/** What a server does at a boundary, after it kept the volume. */
+/** What a server does at a boundary, after it kept the segment. */
 function prune(history: History, store: Store, floors: Floors, before: Floors): void {
   const moved = Array.from(floors, ([room, to]) => ({ room, from: before.get(room) ?? { position: 0, index: 0 }, to }));
   erase(history, store, { floors: moved });
@@ -36,7 +36,7 @@ const plan = fc.record({
   restart: fc.nat(20),
 });
 
-test('a server that starts again in between has the same volumes, and all that is kept is there', () => {
+test('a server that starts again in between has the same segments, and all that is kept is there', () => {
   fc.assert(
     fc.property(plan, ({ happenings: all, every, kept, restart }) => {
       const events = eventsFrom(all);
@@ -50,14 +50,14 @@ test('a server that starts again in between has the same volumes, and all that i
           events,
           kept.map((count) => after + every - count),
         );
-        if (boundary === restart) other = new History(other.volumes, after);
+        if (boundary === restart) other = new History(other.segments, after);
         for (const history of [one, other]) {
           history.append(runs);
-          const taken = history.takeVolume();
-          if (taken) history.onKept(store.run(writeVolume(taken)));
+          const taken = history.takeSegment();
+          if (taken) history.onKept(store.run(writeSegment(taken)));
           prune(history, store, floors, before);
         }
-        expect(other.volumes).toEqual(one.volumes);
+        expect(other.segments).toEqual(one.segments);
       }
       const rooms = ROOMS.filter((room) => events.some((event) => event.room === room)).map((room) => {
         const own = events.filter((event) => event.room === room);
@@ -73,16 +73,16 @@ test('a server that starts again in between has the same volumes, and all that i
         const times = { lastTime: 0, floor: { ...floor, time: 0 } };
         return { room, lines, lastPosition, ...times };
       });
-      expect(store.run(checkHistory(one.volumes, rooms)).problems).toEqual([]);
+      expect(store.run(checkHistory(one.segments, rooms)).problems).toEqual([]);
     }),
     { numRuns: 40 },
   );
 });
 
-test('a volume is written again without what is below a floor, and goes when all is', () => {
+test('a segment is written again without what is below a floor, and goes when all is', () => {
   const events = eventsFrom(Array.from({ length: 8000 }, (_, at) => ({ room: at % 2, kind: 0, text: 'x'.repeat(90) })));
   const { history, store } = filled(events, { every: 4000, late: 0 });
-  const sizes = () => history.volumes.map(({ bytes }) => Math.round(bytes / 50_000));
+  const sizes = () => history.segments.map(({ bytes }) => Math.round(bytes / 50_000));
   expect(sizes()).toEqual([8, 8]);
   let before: Floors = new Map();
   const upTo = (lobby: number, lob: number) => {
@@ -103,7 +103,7 @@ test('erasing reads about a megabyte at a time, so that it keeps up with a busy 
   const { history, store } = filled(events, { every: 1000, late: 0 });
   const readsBefore = store.reads;
   prune(history, store, floorsAt(events, [1000]), new Map());
-  expect(history.volumes).toEqual([]);
+  expect(history.segments).toEqual([]);
   expect(store.reads - readsBefore).toBeLessThan(7);
 });
 
@@ -149,7 +149,7 @@ test('rooms with the same hash do not get in each other’s way', () => {
 test('what a server wrote otherwise is refused as that, whatever it is', () => {
   const events = eventsFrom(Array.from({ length: 300 }, (_, at) => ({ room: at, kind: at % 5, text: `größer ${at}` })));
   const { history, store } = filled(events, { every: 300, late: 0 });
-  const [info] = history.volumes;
+  const [info] = history.segments;
   const chunks = store.files.get(info?.name as string) as readonly Uint8Array[];
   const change = fc.record({ chunk: fc.nat(chunks.length - 1), at: fc.nat(), byte: fc.nat(255), cut: fc.boolean() });
   fc.assert(
@@ -162,12 +162,12 @@ test('what a server wrote otherwise is refused as that, whatever it is', () => {
       }
       try {
         for (const chunk of changed.slice(0, -1)) for (const block of blocksIn(chunk)) runsOf(block);
-        expect(new Volume(info as Volume['info'], changed.at(-1) as Uint8Array).chunks).toBe(chunks.length - 1);
+        expect(new Segment(info as Segment['info'], changed.at(-1) as Uint8Array).chunks).toBe(chunks.length - 1);
       } catch (error) {
         if (!(error instanceof HistoryError)) throw error;
       }
     }),
     { numRuns: 2000 },
   );
-  expect(store.run(openVolume(info as Volume['info'])).chunks).toBe(chunks.length - 1);
+  expect(store.run(openSegment(info as Segment['info'])).chunks).toBe(chunks.length - 1);
 });

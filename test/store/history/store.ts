@@ -4,7 +4,7 @@ import { Erasure, type Floor, type StoredErasure } from '../../../src/chat/erasu
 import type { ChatEvent } from '../../../src/chat/events';
 import { rewrite } from '../../../src/store/history/erasing';
 import { History } from '../../../src/store/history/history';
-import { writeVolume } from '../../../src/store/history/segment';
+import { writeSegment } from '../../../src/store/history/segment';
 import { CHUNK_EXTRA_BYTES } from '../../../src/store/journal/storage';
 import type { FileTask, Work } from '../../../src/store/journal/work';
 import { isTurn, runsFrom } from './events';
@@ -67,7 +67,7 @@ function hashOf(chunks: readonly Uint8Array[]): string {
 export interface Filling {
   /** There is a boundary at every so many events … */
   readonly every: number;
-  /** … and a volume is durable so many boundaries later. */
+  /** … and a segment is durable so many boundaries later. */
   readonly late: number;
 }
 
@@ -78,8 +78,8 @@ export function filled(events: readonly ChatEvent[], { every, late }: Filling, s
   for (const run of runsFrom(events)) {
     history.append([run]);
     if (!isTurn(run, every)) continue;
-    const taken = history.takeVolume();
-    if (taken) waiting.push(() => history.onKept(store.run(writeVolume(taken))));
+    const taken = history.takeSegment();
+    if (taken) waiting.push(() => history.onKept(store.run(writeSegment(taken))));
     if (waiting.length > late) waiting.shift()?.();
   }
   return { history, store };
@@ -91,7 +91,7 @@ export function erase(history: History, store: Store, what: Partial<StoredErasur
     runs: [],
     erasure: new Erasure({ lines: [], floors: [], authors: [], files: [], hasCopies: false, ...what }),
   });
-  const through = history.volumes.at(-1)?.through ?? 0;
+  const through = history.segments.at(-1)?.through ?? 0;
   history.onRewritten(store.run(rewrite(history, history.owed, since, through)));
 }
 

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../../src/chat/events';
 import { editedLine, MAX_LATER, readPageWithLater } from '../../../src/store/history/reading';
-import { readVolume, writeVolume } from '../../../src/store/history/segment';
+import { readSegment, writeSegment } from '../../../src/store/history/segment';
 import { MAX_OF_AUTHOR } from '../../../src/store/history/targets';
 import { erase, filled, forget } from './store';
 
@@ -53,9 +53,9 @@ test('wherever they lie, and no others', () => {
 });
 
 test('an old page takes as many reads, however much was said and marked since', () => {
-  const reads = [2, 40].map((volumes) => {
+  const reads = [2, 40].map((segments) => {
     const room = new Room().say(200).mark(7);
-    for (let left = volumes; left > 0; left -= 1) room.say(200).mark(room.lines - 50);
+    for (let left = segments; left > 0; left -= 1) room.say(200).mark(room.lines - 50);
     const { history, store } = filled(room.mark(8).say(200).events, { every: 200, late: 0 });
     store.reads = 0;
     expect(store.run(readPageWithLater(history, pageOf(51, 50))).later).toHaveLength(2);
@@ -104,17 +104,17 @@ test('an index goes with the events that its room has deleted', () => {
   const room = new Room().say(5);
   for (let left = 95; left > 0; left -= 1) room.mark(2);
   const { history, store } = filled(room.events, { every: 100, late: 0 });
-  expect(history.volumes.flatMap((info) => store.run(readVolume(info)))).toHaveLength(2);
+  expect(history.segments.flatMap((info) => store.run(readSegment(info)))).toHaveLength(2);
   forget(history, store, 'lobby', { position: 100, index: 5 });
-  expect(history.volumes).toEqual([]);
+  expect(history.segments).toEqual([]);
 });
 
-test('indexes do not keep a volume whose room has deleted all of it', () => {
+test('indexes do not keep a segment whose room has deleted all of it', () => {
   const room = new Room().say(640);
   for (let line = 1; line < 640; line += 64) room.mark(line);
   const { history, store } = filled(room.events, { every: 650, late: 0 });
   forget(history, store, 'lobby', { position: 650, index: 640 });
-  expect(history.volumes).toEqual([]);
+  expect(history.segments).toEqual([]);
 });
 
 test('many of them do not push other events out of a page', () => {
@@ -149,7 +149,7 @@ test('a line comes with the indexes of its replies', () => {
   expect(eventsOf(later)).toMatchObject([{ kind: 'reply', target: 2, text: '', details: '{"line":301}' }]);
 });
 
-test('erasing leaves no byte of a line or its edits, and changes nothing else, however the volumes lie', () => {
+test('erasing leaves no byte of a line or its edits, and changes nothing else, however the segments lie', () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat()), { minLength: 1, maxLength: 12 });
   const gone = fc.record({ lines: fc.array(fc.nat(), { maxLength: 5 }), floor: fc.nat(), since: fc.nat(6) });
   fc.assert(
@@ -160,8 +160,8 @@ test('erasing leaves no byte of a line or its edits, and changes nothing else, h
         room.add({ kind: 'edit', target, text: `line ${target} again` });
       }
       const { history, store } = filled(room.events, { every, late: 0 });
-      const rest = history.takeVolume();
-      if (rest) history.onKept(store.run(writeVolume(rest)));
+      const rest = history.takeSegment();
+      if (rest) history.onKept(store.run(writeSegment(rest)));
       const lines = room.events.filter(({ kind }) => kind === 'message');
       const floor = how.floor % Math.ceil(lines.length / 2);
       const deleted = how.lines.map((at) => lines[at % lines.length] as ChatEvent);
@@ -175,8 +175,8 @@ test('erasing leaves no byte of a line or its edits, and changes nothing else, h
       const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
       erase(history, store, { floors, lines: deleted.map((line) => ({ ...line, by: 1 })) }, how.since * every);
       expect(read()).toEqual(expected);
-      expect(history.volumes.filter(({ after }) => after >= how.since * every).length).toBeLessThan(2);
-      const bytes = Buffer.concat(history.volumes.flatMap(({ name }) => store.files.get(name) ?? [])).toString(
+      expect(history.segments.filter(({ after }) => after >= how.since * every).length).toBeLessThan(2);
+      const bytes = Buffer.concat(history.segments.flatMap(({ name }) => store.files.get(name) ?? [])).toString(
         'latin1',
       );
       const left = new Set(Array.from(bytes.matchAll(/line (\d+) again/g), ([, index]) => Number(index)));

@@ -76,7 +76,7 @@ describe('a first start that was killed', () => {
       'before the journal is there',
       async (folder) => writeFileSync(path.join(folder, 'owner.json'), identity('creating')),
     ],
-    ['before the witness is there', (folder) => unfinished(folder, ['last-write'])],
+    ['before the last-write marker is there', (folder) => unfinished(folder, ['last-write'])],
     ['before the folder is ready', (folder) => unfinished(folder, [])],
   ];
 

@@ -43,7 +43,7 @@ beforeAll(async () => {
 /** What a server finds in a folder that something was done to. */
 async function outcome(damage: (files: VirtualFiles) => void): Promise<string> {
   const files = new VirtualFiles();
-  files.putBack(copies.at(-1) as FolderCopy);
+  files.rollBack(copies.at(-1) as FolderCopy);
   damage(files);
   try {
     const storage = await open(files);
@@ -69,7 +69,7 @@ async function expectNoHarm<Item>(items: readonly Item[], damage: (item: Item) =
 
 function paths(): readonly string[] {
   const files = new VirtualFiles();
-  files.putBack(copies.at(-1) as FolderCopy);
+  files.rollBack(copies.at(-1) as FolderCopy);
   return files.paths();
 }
 
@@ -118,7 +118,7 @@ test('a file that is missing, is there twice, or has the name of another one', a
   await expectNoHarm(paths(), (path) => (files) => files.remove(path));
 });
 
-test('a file that was put back to an older copy', async () => {
+test('a file that was rolled back to an older copy', async () => {
   const older = copies.flatMap(({ files }) => [...files]);
   await expectNoHarm(
     older,

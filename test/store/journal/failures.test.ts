@@ -70,7 +70,7 @@ test('a faulty storage fails when it is told to, is slow when it is told to, and
   storage.failWrites('EIO');
   await expect(storage.write([{ state: hardState(2) }])).rejects.toMatchObject({ code: 'failed' });
   expect(storage.written).toBe(1);
-  storage.mend();
+  storage.repair();
   const release = storage.hold();
   const done = storage.write([{ state: hardState(3) }]);
   await new Promise((resolve) => setImmediate(resolve));

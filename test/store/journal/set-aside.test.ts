@@ -61,7 +61,7 @@ test('journals that get damaged again and again do not fill the disk', async () 
   expect((await read(folder))?.accepted).toHaveLength(3);
 });
 
-test('a fresh volume has lost+found, and is new', async () => {
+test('a fresh segment has lost+found, and is new', async () => {
   const folder = folders.next();
   mkdirSync(path.join(folder, 'lost+found'), { recursive: true });
   expect(await read(folder)).toBeUndefined();

@@ -78,7 +78,7 @@ test.each<[string, Partial<StoredErasure>, (line: number) => boolean]>([
   expect([...inFiles].filter(isGone)).toEqual([]);
 });
 
-test('what is erased, and still in a volume, is not added', () => {
+test('what is erased, and still in a segment, is not added', () => {
   const lines = [{ room: 'lobby', ...floor(LINES + 1), by: 1 }];
   add(LINES + 1, LINES + 2, [{ ...new Erasure().stored, lines }]);
   expect([1, 2].map((more) => filesWith(folder, endOf(LINES + more)).length)).toEqual([0, 1]);

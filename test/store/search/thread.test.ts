@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { systemTimers, type Timers } from '../../../src/lib/machine';
 import { indexInThread } from '../../../src/store/search/thread';
 
-const PROGRESS = { birth: 'log', position: 7, epoch: 'first', erased: 3 };
+const PROGRESS = { logId: 'log', position: 7, epoch: 'first', erased: 3 };
 
 test('an idle thread ends, and tasks that come meanwhile find the same index in the next one', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-index-'));

@@ -2,7 +2,7 @@
  * The input line of a room: the draft, its undo steps, the lines entered before, and what keys do to them. Pure: takes a key
  * and returns a new state. The keys are those of Emacs, as in shells.
  */
-import { inertWithTabs } from '../../text/sanitize';
+import { sanitizeWithTabs } from '../../text/sanitize';
 import {
   changeWord,
   cutTo,
@@ -292,12 +292,12 @@ function keyTable<T>(rows: readonly (readonly [chords: readonly string[], what: 
   return new Map(rows.flatMap(([chords, what]) => chords.map((chord): [string, T] => [chord, what])));
 }
 
-/** The newest items, in the same order: at most `most` of them, with at most `mostUnits` units together. */
-function newest<T>(all: readonly T[], most: number, mostUnits: number, unitsOf: (item: T) => number): readonly T[] {
+/** The newest items, in the same order: at most `most` of them, with at most `maxUnits` units together. */
+function newest<T>(all: readonly T[], max: number, maxUnits: number, unitsOf: (item: T) => number): readonly T[] {
   let first = all.length;
-  for (let units = 0; first > Math.max(0, all.length - most); first -= 1) {
+  for (let units = 0; first > Math.max(0, all.length - max); first -= 1) {
     units += unitsOf(all[first - 1] as T);
-    if (units > mostUnits) break;
+    if (units > maxUnits) break;
   }
   return all.slice(first);
 }
@@ -369,7 +369,7 @@ const MAX_QUERY_UNITS = 256;
 
 /** Text from elsewhere, ready for the draft: without colours and other control characters. */
 export function cleanText(text: string): string {
-  return inertWithTabs(text.replace(/\r\n?/g, '\n'));
+  return sanitizeWithTabs(text.replace(/\r\n?/g, '\n'));
 }
 
 /** The draft that another program wrote to a file. Files end with a line break, messages do not. */

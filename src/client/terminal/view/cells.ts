@@ -4,13 +4,13 @@
  */
 import stringWidth from 'string-width';
 import { LINK_END, LINK_START } from '../../text/links';
-import { inert, inertLine } from '../../text/sanitize';
+import { sanitize, sanitizeLine } from '../../text/sanitize';
 
 /** The most marks on one letter that are kept. More would run over the lines above and below. */
 const MAX_MARKS = 4;
 const FLAG_LETTERS = 0x1f1e6;
 /** How many UTF-16 units the segmenter gets at once. It is slow with long texts. */
-const PIECE_UNITS = 64;
+const SLICE_UNITS = 64;
 /** Text in which each UTF-16 unit is a grapheme: Latin letters, punctuation, and the symbols that the window draws. */
 const NEVER_JOINED = /^[\n -\u02ff\u2010-\u2027\u2190-\u2bff]*$/;
 
@@ -22,14 +22,14 @@ export function graphemes(text: string): readonly string[] {
   // The segmenter is slow.
   if (NEVER_JOINED.test(text)) return text.split('');
   const all: string[] = [];
-  let length = PIECE_UNITS;
+  let length = SLICE_UNITS;
   for (let at = 0; at < text.length; ) {
     segmenter ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' });
     const end = at + length + (isInsideCharacter(text, at + length) ? 1 : 0);
     const found = [...segmenter.segment(text.slice(at, end))].map(({ segment }) => segment);
     // The last character may continue in the next piece.
     if (end < text.length) found.pop();
-    length = found.length === 0 ? length * 2 : PIECE_UNITS;
+    length = found.length === 0 ? length * 2 : SLICE_UNITS;
     for (const grapheme of found) {
       all.push(grapheme);
       at += grapheme.length;
@@ -45,12 +45,12 @@ function isInsideCharacter(text: string, at: number): boolean {
 
 /** Makes text of others ready to be shown: it cannot control the terminal, and all terminals agree on its width. */
 export function printable(text: string): string {
-  return normalizeWidth(inert(text));
+  return normalizeWidth(sanitize(text));
 }
 
 /** Like `printable`, but on one line: line breaks become a visible mark. */
 export function printableLine(text: string): string {
-  return normalizeWidth(inertLine(text));
+  return normalizeWidth(sanitizeLine(text));
 }
 
 /**
@@ -139,8 +139,8 @@ export function wrapContinued(text: string, width: number, margin: string): read
 
 function breakRows(text: string, width: number, margin: string, isContinued: boolean): readonly string[] {
   const rows: string[] = [];
-  const most = Math.max(4, width);
-  const before = cellsOf(margin) < most / 2 ? margin : margin.trimStart();
+  const max = Math.max(4, width);
+  const before = cellsOf(margin) < max / 2 ? margin : margin.trimStart();
   const beforeCells = cellsOf(before);
   let row = isContinued ? before : '';
   let cells = cellsOf(row);
@@ -152,16 +152,16 @@ function breakRows(text: string, width: number, margin: string, isContinued: boo
   };
   for (const word of text.split(/(?<=\s)/)) {
     const wide = cellsOf(word.trimEnd());
-    if (cells + wide > most && cells > beforeCells) endRow();
-    if (cells + wide <= most) {
+    if (cells + wide > max && cells > beforeCells) endRow();
+    if (cells + wide <= max) {
       row += word;
       cells += cellsOf(word);
       continue;
     }
     // A grapheme that is wider than a row is broken as well.
-    const fits = (grapheme: string) => cellsOf(grapheme) <= most - beforeCells;
+    const fits = (grapheme: string) => cellsOf(grapheme) <= max - beforeCells;
     for (const part of graphemes(word).flatMap((grapheme) => (fits(grapheme) ? [grapheme] : [...grapheme]))) {
-      if (cells + cellsOf(part) > most) endRow();
+      if (cells + cellsOf(part) > max) endRow();
       if (part === LINK_START || part === LINK_END) isInLink = part === LINK_START;
       row += part;
       cells += cellsOf(part);

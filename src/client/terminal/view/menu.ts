@@ -8,11 +8,11 @@ const MAX_ROWS = 8;
 /** The menu as rows, for the bottom of a pane. The chosen candidate is highlighted, and marks show where there are more. */
 export function menuRows(menu: Menu, width: number, height: number, glyphs: Glyphs): readonly string[] {
   const { candidates, at } = menu;
-  const most = Math.max(1, Math.min(MAX_ROWS, height - 1));
-  const first = Math.max(0, Math.min(at - Math.floor(most / 2), candidates.length - most));
-  return candidates.slice(first, first + most).map((candidate, index) => {
+  const max = Math.max(1, Math.min(MAX_ROWS, height - 1));
+  const first = Math.max(0, Math.min(at - Math.floor(max / 2), candidates.length - max));
+  return candidates.slice(first, first + max).map((candidate, index) => {
     const isMoreAbove = index === 0 && first > 0;
-    const isMoreBelow = index === most - 1 && first + most < candidates.length;
+    const isMoreBelow = index === max - 1 && first + max < candidates.length;
     const mark = moreMark(isMoreAbove, isMoreBelow, glyphs) || ' ';
     const note = candidate.note === '' ? '' : `  ${candidate.note}`;
     const row = truncate(`${mark}${printableLine(candidate.text)}${note}`, width);

@@ -69,7 +69,7 @@ export function openCluster(state: WindowState): WindowUpdated {
 
 export function askCluster(state: WindowState): WindowUpdated {
   const { overlay } = state;
-  if (overlay?.type !== 'cluster' || overlay.isAsked || state.chat.link.server === 0) return noEffects(state);
+  if (overlay?.type !== 'cluster' || overlay.isAsked || state.chat.connection.server === 0) return noEffects(state);
   return { model: { ...state, overlay: { ...overlay, isAsked: true } }, effects: [ask({ type: 'cluster' }, ID)] };
 }
 
@@ -224,12 +224,12 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
 }
 
 /** The latest report on the servers. Above it stands what is wrong with the connection to them. */
-function serverLines({ chat: { link, troubleSince, time }, servers }: WindowState, width: number): readonly string[] {
+function serverLines({ chat: { connection, troubleSince, time }, servers }: WindowState, width: number): readonly string[] {
   const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
-  const trouble = link.server === 0 ? [`no server serves you${since}: ${printableLine(link.reason)}`] : [];
-  const lines = servers ? clusterLines(servers.event, width) : link.server === 0 ? [] : ['asking the servers'];
+  const trouble = connection.server === 0 ? [`no server serves you${since}: ${printableLine(connection.reason)}`] : [];
+  const lines = servers ? clusterLines(servers.event, width) : connection.server === 0 ? [] : ['asking the servers'];
   if (trouble.length > 0) return [...trouble, ...(servers ? ['', 'the latest report:'] : []), ...lines];
-  if (link.state !== 'no-majority' || troubleSince === undefined) return lines;
+  if (connection.state !== 'no-majority' || troubleSince === undefined) return lines;
   const [margin = '', ...rest] = lines;
   return [`${margin}, since ${clockOf(troubleSince, 'seconds')}`, ...rest];
 }

@@ -27,7 +27,7 @@ import { clockOf, dayInWords, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, quotation, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
 import { badgesFor, isMention, isOwn, type Viewer } from '../../text/relevance';
-import { inert, inertLine, inertWithTabs } from '../../text/sanitize';
+import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
 import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap, wrapContinued } from './cells';
 import { withLinks } from './links';
@@ -112,15 +112,15 @@ export function bareLines({ lines, scrolled }: RoomModel, pane: Pane, { columns,
 function bareLine(line: Line, pane: Pane): readonly string[] {
   if (line.type === 'outage') return [];
   if (line.type === 'notice')
-    return inert(line.text)
+    return sanitize(line.text)
       .split('\n')
       .map((text) => `${SGR.dim}${text}${SGR.reset}`);
   if (isHidden(line, pane)) return [];
   const before = timestampOf(line, pane);
   if (line.type === 'presence') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
   const [start, end] = aroundNick(line);
-  const who = `${start}${inertLine(shownNick(line))}${botMark(line)}${end}`;
-  return `${SGR.bold}${before}${who}${SGR.reset} ${inertWithTabs(line.deleted || line.file ? shownText(line) : line.text)}`.split(
+  const who = `${start}${sanitizeLine(shownNick(line))}${botMark(line)}${end}`;
+  return `${SGR.bold}${before}${who}${SGR.reset} ${sanitizeWithTabs(line.deleted || line.file ? shownText(line) : line.text)}`.split(
     '\n',
   );
 }
@@ -165,15 +165,15 @@ function missingBelow({ lines }: RoomModel, below: number): number {
 }
 
 /** New notices, shown over the last rows of a scrolled pane: at the end of the room nobody would see them. */
-function noticeRows({ notices }: Scrolled, { continued }: Glyphs, width: number, most: number): readonly string[] {
+function noticeRows({ notices }: Scrolled, { continued }: Glyphs, width: number, max: number): readonly string[] {
   if (notices.length === 0) return [];
   const rows = notices.flatMap((text) => printable(text).split('\n'));
   const wrapped = rows.flatMap((row) => wrap(`-- ${row}`, width, ` ${continued} `));
   const rest = '-- scroll down for the rest';
-  const shown = wrapped.length > most - 1 ? [...wrapped.slice(0, Math.max(1, most - 2)), rest] : wrapped;
+  const shown = wrapped.length > max - 1 ? [...wrapped.slice(0, Math.max(1, max - 2)), rest] : wrapped;
   const rule = `${SGR.dim}${'-'.repeat(width)}${SGR.reset}`;
   const answer = shown.map((row) => truncate(row, width));
-  return (most > 2 ? [rule, ...answer] : answer).slice(0, most);
+  return (max > 2 ? [rule, ...answer] : answer).slice(0, max);
 }
 
 /** @param by how many rows; positive: up @returns undefined if the end of the room is visible */

@@ -16,7 +16,7 @@ import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { SGR } from './style';
 
-const HEADLINES: Readonly<Record<ChatModel['link']['state'], string>> = {
+const HEADLINES: Readonly<Record<ChatModel['connection']['state'], string>> = {
   online: '',
   connecting: 'NOT CONNECTED',
   waiting: 'NO SERVER',
@@ -31,13 +31,13 @@ const HINT = 'F1 help';
 export const BANNER_FROM_ROWS = 8;
 
 /** Whether something is wrong that the person must know. */
-export function isTroubled({ link, alarm, alarmHidden }: ChatModel): boolean {
-  return link.state !== 'online' || (alarm !== undefined && !alarmHidden);
+export function isTroubled({ connection, alarm, alarmHidden }: ChatModel): boolean {
+  return connection.state !== 'online' || (alarm !== undefined && !alarmHidden);
 }
 
 /** Whether the banner shows the alarm, and not a problem with the connection. */
-export function isAlarmShown({ link, alarm, alarmHidden }: ChatModel): boolean {
-  return link.state === 'online' && alarm !== undefined && !alarmHidden;
+export function isAlarmShown({ connection, alarm, alarmHidden }: ChatModel): boolean {
+  return connection.state === 'online' && alarm !== undefined && !alarmHidden;
 }
 
 /** Whether the window still connects for the first time. That takes a moment and is no alarm yet. */
@@ -56,18 +56,18 @@ export function bannerRow({ chat, size }: WindowState): string {
 
 /** Begins with what matters most, because the end may be cut off. @param posts how many are not confirmed, in words, or '' */
 function troubleText(chat: ChatModel, posts: string): string {
-  const { link, troubleSince, nextTry, time, alarm, connecting } = chat;
+  const { connection, troubleSince, nextTry, time, alarm, connecting } = chat;
   const waiting = posts === '' ? '' : ` (${posts})`;
   if (connecting && isConnecting(chat)) {
-    const progress = link.state === 'connecting' ? '' : `: ${printableLine(link.reason)}`;
+    const progress = connection.state === 'connecting' ? '' : `: ${printableLine(connection.reason)}`;
     return `${connecting.what}${waiting}${progress}`;
   }
-  if (link.state === 'online' && alarm) {
+  if (connection.state === 'online' && alarm) {
     return `LINES MISSING${waiting} (Esc hides this): ${printableLine(missingText(alarm))}`;
   }
   const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
   const next = nextTry === undefined ? '' : `, next try in ${formatDuration(nextTry - time)}`;
-  return `${HEADLINES[link.state]}${waiting}${since}${next}: ${printableLine(link.reason)}`;
+  return `${HEADLINES[connection.state]}${waiting}${since}${next}: ${printableLine(connection.reason)}`;
 }
 
 /**
@@ -76,7 +76,7 @@ function troubleText(chat: ChatModel, posts: string): string {
  */
 export function statusRow({ chat, size, quitWarned }: WindowState, where: string, hasBanner: boolean): string {
   const { columns } = size;
-  const { server } = chat.link;
+  const { server } = chat.connection;
   const unconfirmed = roomsOf(chat).reduce(
     (sum, { echoes }) => sum + echoes.filter(({ state }) => state !== 'committed').length,
     0,
@@ -104,7 +104,7 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
 
 /** Whether the window has every line of the log that is for this person, in few words; '' if the banner says it. */
 function completenessOf(chat: ChatModel): string {
-  if (chat.link.state !== 'online') return '';
+  if (chat.connection.state !== 'online') return '';
   const missing = roomsOf(chat).reduce((sum, room) => sum + missingIn(room), 0);
   if (missing === 0) return 'up to date';
   return `${counted(missing, 'line')} not loaded`;

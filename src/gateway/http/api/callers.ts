@@ -14,7 +14,7 @@ import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
-import type { ClusterLink } from '../../cluster-connection';
+import type { ClusterConnection } from '../../cluster-connection';
 import { LoginThrottle } from '../../login-throttle';
 import { remember } from '../../remember';
 import { FairBudget } from '../fairness';
@@ -59,7 +59,7 @@ export class Callers {
   private readonly refusedAtMs = new Map<string, number>();
   private readonly throttle = new LoginThrottle();
 
-  constructor(private readonly link: ClusterLink) {}
+  constructor(private readonly connection: ClusterConnection) {}
 
   /** Runs `work` as the owner of a token, and counts the request until that is done. @throws HttpError 401, 429 */
   async serve<Result>(token: string, request: PendingRequest, work: (caller: Caller) => Promise<Result>) {
@@ -86,13 +86,13 @@ export class Callers {
   }
 
   private open(secret: string, address: string): Caller {
-    const { link, throttle, bySecret, refusedAtMs } = this;
-    const nowMs = () => link.machine.clock.monotonicMs();
+    const { connection, throttle, bySecret, refusedAtMs } = this;
+    const nowMs = () => connection.machine.clock.monotonicMs();
     if (nowMs() - (refusedAtMs.get(secret) ?? Number.NEGATIVE_INFINITY) < REFUSED_MS) throw new HttpError(BAD_TOKEN);
     if (bySecret.size >= MAX_CALLERS) throw new HttpError(tooMany('this gateway serves too many tokens'));
     if (!throttle.mayTry(secret, address, nowMs())) throw new HttpError(tooMany('too many unknown tokens were tried'));
     const forget = () => bySecret.get(secret) === caller && bySecret.delete(secret);
-    const caller = new Caller(secret, link, this.budgets, throttle.knows(secret), forget);
+    const caller = new Caller(secret, connection, this.budgets, throttle.knows(secret), forget);
     bySecret.set(secret, caller);
     void caller.session.opened.then(({ type }) => type === 'welcome' && throttle.onOutcome(secret, address, true));
     void caller.session.ended.then(({ code }) => {
@@ -126,15 +126,15 @@ export class Caller {
   /** @param isValid whether the servers have accepted the token before @param onEnd it takes no more requests */
   constructor(
     private readonly secret: string,
-    private readonly link: ClusterLink,
+    private readonly connection: ClusterConnection,
     private readonly budgets: Budgets,
     public isValid: boolean,
     private readonly onEnd: () => void,
   ) {
     this.signer = signerOfKey(keyOfToken(secret));
     this.session = this.openSession({ onEvent: (event) => this.onEvent(event) });
-    this.idle = new Alarm(link.machine, () => {
-      const leftMs = this.requests.size > 0 ? IDLE_MS : this.usedMs + IDLE_MS - link.machine.clock.monotonicMs();
+    this.idle = new Alarm(connection.machine, () => {
+      const leftMs = this.requests.size > 0 ? IDLE_MS : this.usedMs + IDLE_MS - connection.machine.clock.monotonicMs();
       if (leftMs > 0) return this.idle.within(leftMs);
       onEnd();
       void this.session.close();
@@ -145,7 +145,7 @@ export class Caller {
   /** Opens one more session with this token. */
   openSession(hooks: SessionHooks): ChatSession {
     const who = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
-    return new ChatSession((own) => new Client({ ...this.link, ...who, ...own }), hooks);
+    return new ChatSession((own) => new Client({ ...this.connection, ...who, ...own }), hooks);
   }
 
   /** Sets how many bytes a request holds. A stranger's request may be aborted, now or later. @throws HttpError 429 */
@@ -166,7 +166,7 @@ export class Caller {
   release(request: PendingRequest): void {
     if (this.requests.has(request)) this.hold(request, 0);
     this.requests.delete(request);
-    this.usedMs = this.link.machine.clock.monotonicMs();
+    this.usedMs = this.connection.machine.clock.monotonicMs();
     // Without this, the sessions of invented tokens would pile up during an outage.
     if (!this.isValid && this.requests.size === 0) this.session.drop();
   }
@@ -189,7 +189,7 @@ export class Caller {
 
   /** Why a command cannot even be sent; undefined: it can. */
   refusalOf(command: Command): Problem | undefined {
-    return refusalOf(command, this.link.limits.textBytes);
+    return refusalOf(command, this.connection.limits.textBytes);
   }
 
   /** A keyed hash that stands for content in the log, so that nobody without the token can test a guess of that content. */

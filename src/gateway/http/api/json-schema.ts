@@ -8,7 +8,7 @@ export type Properties = Readonly<Record<string, Schema<unknown> | JsonSchema>>;
 /** What an `optional` holds; undefined: this is none. */
 function optionalIn({ holds }: Schema<unknown>): Schema<unknown> | undefined {
   const list = holds.kind === 'converted' ? holds.inner.holds : undefined;
-  return list?.kind === 'list' && list.most === 1 ? list.item : undefined;
+  return list?.kind === 'list' && list.max === 1 ? list.item : undefined;
 }
 
 export function isRequired(schema: Schema<unknown>): boolean {
@@ -25,9 +25,9 @@ function shapeOf(schema: Schema<unknown>): JsonSchema {
   const { holds } = schema;
   switch (holds.kind) {
     case 'count':
-      return { type: 'integer', format: 'int64', minimum: holds.least, maximum: holds.most };
+      return { type: 'integer', format: 'int64', minimum: holds.min, maximum: holds.max };
     case 'text':
-      return { type: 'string', pattern: holds.pattern?.source, maxLength: holds.most };
+      return { type: 'string', pattern: holds.pattern?.source, maxLength: holds.max };
     case 'flag':
       return { type: 'boolean' };
     case 'one of':

@@ -2,7 +2,7 @@
 import { Hono } from 'hono';
 import { pushTo } from '../../../lib/multimap';
 import { SchemaError } from '../../../lib/schema';
-import type { ClusterLink } from '../../cluster-connection';
+import type { ClusterConnection } from '../../cluster-connection';
 import { decodeText } from '../../webhooks/charset';
 import type { PendingRequest, Requests } from '../requests';
 import type { Bindings } from '../server';
@@ -24,8 +24,8 @@ interface Route {
 }
 
 /** @param url the address of the web app */
-export function apiRoutes(link: ClusterLink, requests: Requests, callers: Callers, url: string) {
-  const streams = new Streams(link.machine);
+export function apiRoutes(connection: ClusterConnection, requests: Requests, callers: Callers, url: string) {
+  const streams = new Streams(connection.machine);
   const routes = new Map<string, Route[]>([
     ['/api/events', [{ method: 'GET', serve: (request, caller) => streams.serve(request, caller) }]],
     ['/api/upload', [{ method: 'POST', serve: (request, caller) => upload(request, caller, url) }]],
@@ -39,7 +39,7 @@ export function apiRoutes(link: ClusterLink, requests: Requests, callers: Caller
       // Senders for Discord add a word after the token.
       const [, , token = ''] = req.path.split('/');
       const post = (request: PendingRequest) =>
-        callers.serve(token, request, (caller) => postWebhook(request, caller, link));
+        callers.serve(token, request, (caller) => postWebhook(request, caller, connection));
       return requests.run(env, post, webhookProblem);
     })
     .all('/api/openapi.json', ({ req }) => {

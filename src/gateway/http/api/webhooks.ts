@@ -7,7 +7,7 @@ import { safeName } from '../../../chat/attachments';
 import type { CommandOf, PlainCommand } from '../../../chat/commands';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
-import type { ClusterLink } from '../../cluster-connection';
+import type { ClusterConnection } from '../../cluster-connection';
 import { fitted, readForm, readWebhook } from '../../webhooks/parse';
 import { inMemory, storeFile } from '../files';
 import type { PendingRequest } from '../requests';
@@ -29,8 +29,8 @@ export function webhookProblem(why: Problem): Response {
 }
 
 /** A text that is longer than a message is cut. @throws HttpError, SchemaError */
-export async function postWebhook(request: PendingRequest, caller: Caller, link: ClusterLink): Promise<Response> {
-  const { textBytes } = link.limits;
+export async function postWebhook(request: PendingRequest, caller: Caller, connection: ClusterConnection): Promise<Response> {
+  const { textBytes } = connection.limits;
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
   const body = await readBody(request, caller);
@@ -48,7 +48,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller, link:
   };
   const stored: CommandOf<'share'>[] = [];
   try {
-    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored, link) : [say(text)];
+    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored, connection) : [say(text)];
     request.markSubmitted();
     const outcomes = await Promise.all(commands.map(post));
     const failed = outcomes.find((one) => one.type === 'error');
@@ -75,7 +75,7 @@ async function storeFiles(
   text: string,
   files: Form['files'],
   stored: CommandOf<'share'>[],
-  { limits, machine }: ClusterLink,
+  { limits, machine }: ClusterConnection,
 ): Promise<readonly PlainCommand[]> {
   const late = new AbortController();
   // Files without a text have nothing to fall back to, so they get the longer timeout of any upload.

@@ -18,7 +18,7 @@ export interface CommandEntry {
   /** How it is used, in a line, for HELP. */
   readonly help: string;
   /** How many parameters it needs, at least. */
-  readonly least?: number;
+  readonly min?: number;
   /** Whether a client may send it before it is in. */
   readonly early?: true;
   /** Whether it posts lines: then the next command need not wait for the outcome. */
@@ -61,12 +61,12 @@ export function listOf(text = ''): readonly string[] {
 }
 
 /** The targets in a list, with a reply for each that is one too many. */
-export function targetsIn(reply: Reply, text: string, most: number): readonly string[] {
+export function targetsIn(reply: Reply, text: string, max: number): readonly string[] {
   const all = listOf(text);
-  for (const target of all.slice(most)) {
-    reply.numeric(ERR.TOOMANYTARGETS, target, `Left out: one command can name ${most}`);
+  for (const target of all.slice(max)) {
+    reply.numeric(ERR.TOOMANYTARGETS, target, `Left out: one command can name ${max}`);
   }
-  return all.slice(0, most);
+  return all.slice(0, max);
 }
 
 /** The room that a client names, without the `#`; `@bob,carol` for `#bob+carol`; undefined: the name is no channel. */

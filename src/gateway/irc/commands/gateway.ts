@@ -108,7 +108,7 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
   const [people, rooms] = await Promise.all([session.query('people'), session.query('rooms')]);
   const rows = people ?? [];
   const total = rows.length;
-  const most = cache.mostPeople(total);
+  const max = cache.maxPeople(total);
   const hidden = rows.filter((row) => cache.profileOf(whoOf(row)).isInvisible).length;
   const newcomers = [...gateway.connections].filter(({ isIn }) => !isIn).length;
   reply.numeric(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
@@ -116,8 +116,8 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
   reply.numeric(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');
   reply.numeric(RPL.LUSERCHANNELS, String(rooms?.length ?? 0), 'rooms');
   reply.numeric(RPL.LUSERME, `I have ${total} clients and 1 servers`);
-  reply.numeric(RPL.LOCALUSERS, String(total), String(most), `Current local users ${total}, max ${most}`);
-  reply.numeric(RPL.GLOBALUSERS, String(total), String(most), `Current global users ${total}, max ${most}`);
+  reply.numeric(RPL.LOCALUSERS, String(total), String(max), `Current local users ${total}, max ${max}`);
+  reply.numeric(RPL.GLOBALUSERS, String(total), String(max), `Current global users ${total}, max ${max}`);
 }
 
 async function aboutServer(connection: Connection, { params: [target], reply }: Call): Promise<void> {

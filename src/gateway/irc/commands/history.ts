@@ -23,12 +23,12 @@ const MAX_TARGETS = 200;
 export const HISTORY_COMMANDS: Commands = {
   CHATHISTORY: {
     help: 'CHATHISTORY LATEST|BEFORE|AFTER|AROUND|BETWEEN|TARGETS …: lines from the past',
-    least: 1,
+    min: 1,
     run: chatHistory,
   },
   SEARCH: {
     help: 'SEARCH text=…;in=…;from=…;after=…;before=…;limit=…: the latest lines that match',
-    least: 1,
+    min: 1,
     run: search,
   },
   MARKREAD: { help: 'MARKREAD #room|nick [timestamp=…]: how far you have read', run: markRead },

@@ -20,11 +20,11 @@ const TOO_MANY = 'Too many tries from your address; try again in a minute';
 export const HOW_TO_LOG_IN = 'if you have a password, log in with SASL or with PASS name:password';
 
 export const LOGIN_COMMANDS: Commands = {
-  CAP: { help: 'CAP LS|LIST|REQ|END: agree on what both sides can do', early: true, least: 1, run: capabilities },
-  AUTHENTICATE: { help: 'AUTHENTICATE PLAIN: log in with a password', early: true, least: 1, run: authenticate },
-  PASS: { help: 'PASS [name:]password: log in', early: true, least: 1, run: pass },
+  CAP: { help: 'CAP LS|LIST|REQ|END: agree on what both sides can do', early: true, min: 1, run: capabilities },
+  AUTHENTICATE: { help: 'AUTHENTICATE PLAIN: log in with a password', early: true, min: 1, run: authenticate },
+  PASS: { help: 'PASS [name:]password: log in', early: true, min: 1, run: pass },
   NICK: { help: 'NICK name: say or change how you are called', early: true, run: nick },
-  USER: { help: 'USER name 0 * :real name', early: true, least: 4, run: user },
+  USER: { help: 'USER name 0 * :real name', early: true, min: 4, run: user },
   QUIT: {
     help: 'QUIT [:why]: leave; only guests leave their rooms with it',
     early: true,

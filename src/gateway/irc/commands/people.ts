@@ -18,20 +18,20 @@ const MAX_NICKS = 8;
 
 export const PEOPLE_COMMANDS: Commands = {
   WHO: { help: 'WHO #room|mask [%fields]: who is in a room, or has such a nick', run: who },
-  WHOIS: { help: 'WHOIS nick: who somebody is', least: 1, run: whois },
+  WHOIS: { help: 'WHOIS nick: who somebody is', min: 1, run: whois },
   WHOWAS: {
     help: 'WHOWAS nick: who had a nick; the chat does not tell',
-    least: 1,
+    min: 1,
     run: (_, { params: [nick = ''], reply }) => {
       reply.numeric(ERR.WASNOSUCHNICK, nick, 'Nobody keeps who had a nick');
       reply.numeric(RPL.ENDOFWHOWAS, nick, 'End of WHOWAS');
     },
   },
   AWAY: { help: 'AWAY [:text]: mark yourself away; without a text: back', run: away },
-  SETNAME: { help: 'SETNAME :name: change your real name', least: 1, run: setName },
-  MONITOR: { help: 'MONITOR +|-|C|L|S [nicks]: be told when people come and go', least: 1, run: monitor },
-  USERHOST: { help: 'USERHOST nicks: who is here, and away', least: 1, run: userHost },
-  ISON: { help: 'ISON nicks: which of them are here', least: 1, run: isOn },
+  SETNAME: { help: 'SETNAME :name: change your real name', min: 1, run: setName },
+  MONITOR: { help: 'MONITOR +|-|C|L|S [nicks]: be told when people come and go', min: 1, run: monitor },
+  USERHOST: { help: 'USERHOST nicks: who is here, and away', min: 1, run: userHost },
+  ISON: { help: 'ISON nicks: which of them are here', min: 1, run: isOn },
 };
 
 // ---- WHO ----------------------------------------------------------------------------------------------------------
@@ -142,8 +142,8 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
       connection.watchMonitored();
       await tellPresence(connection, taken, reply);
       if (named.length > left) {
-        const most = String(MAX_WATCHED);
-        reply.numeric(ERR.MONLISTFULL, most, named.slice(left).join(','), 'You monitor as many as allowed');
+        const max = String(MAX_WATCHED);
+        reply.numeric(ERR.MONLISTFULL, max, named.slice(left).join(','), 'You monitor as many as allowed');
       }
       return;
     }

@@ -36,15 +36,15 @@ const USER_MODES: Readonly<Record<string, Partial<Profile>>> = {
 
 export const ROOM_COMMANDS: Commands = {
   JOIN: { help: 'JOIN #room[,#room]: join rooms', run: join },
-  PART: { help: 'PART #room[,#room] [:why]: leave rooms', least: 1, run: part },
+  PART: { help: 'PART #room[,#room] [:why]: leave rooms', min: 1, run: part },
   NAMES: { help: 'NAMES [#room]: who is in a room', run: names },
-  TOPIC: { help: 'TOPIC #room [:text]: show or set the topic', least: 1, run: topic },
+  TOPIC: { help: 'TOPIC #room [:text]: show or set the topic', min: 1, run: topic },
   LIST: { help: 'LIST [mask|>n|<n]: all rooms, or those with such a name or so many people', run: list },
-  KICK: { help: 'KICK #room nick [:why]: remove somebody from a room that you run', least: 2, run: kick },
+  KICK: { help: 'KICK #room nick [:why]: remove somebody from a room that you run', min: 2, run: kick },
   INVITE: { help: 'INVITE nick #room: invite somebody into a room', run: invite },
   MODE: {
     help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for operators; operators, speakers. I: who is invited',
-    least: 1,
+    min: 1,
     run: (connection, call) => (roomIn(call.params[0] ?? '') ? roomMode : userMode)(connection, call),
   },
 };

@@ -48,16 +48,16 @@ export const TALK_COMMANDS: Commands = {
     posts: true,
     run: (...call) => talk(...call, 'notice'),
   },
-  TAGMSG: { help: 'TAGMSG room|nick: send only tags, such as a reaction', posts: true, least: 1, run: tagMessage },
+  TAGMSG: { help: 'TAGMSG room|nick: send only tags, such as a reaction', posts: true, min: 1, run: tagMessage },
   REDACT: {
     help: 'REDACT room|nick [msgid]: delete a line, and erase it from all servers; without a msgid, your last one',
-    least: 1,
+    min: 1,
     run: redact,
   },
   BATCH: {
     help: 'BATCH +id draft/multiline room|nick, then lines, then BATCH -id: one text of several lines',
     posts: true,
-    least: 1,
+    min: 1,
     run: batch,
   },
 };
