@@ -4,6 +4,7 @@
  */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { upgradeChunkRecord } from '../../src/lib/legacy-names';
 import { ROOT, VERSION } from '../../src/lib/version';
 import { LOCK } from '../../src/store/journal/folder';
 import { until } from '../protocol/transport/until';
@@ -38,6 +39,7 @@ const recordsOf = (text: string) =>
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line))
+    .map((record): typeof record => upgradeChunkRecord(record))
     .filter(({ room }) => room !== '!audit');
 
 async function exported(): Promise<string> {

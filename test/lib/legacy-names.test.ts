@@ -12,7 +12,7 @@ test('the log ID in a backup.json of 0.2.0 is read', () => {
 test('the chunks of files in an export of 0.2.0 are read', () => {
   const lines = readFileSync(path.join(__dirname, '../releases/0.2.0/export.jsonl'), 'utf8').split('\n');
   const chunks = [...readRecords('export.jsonl', lines)].filter(({ type }) => type === 'chunk');
-  expect(chunks).toMatchObject([{ chunkBytes: 65_536 }, { chunkBytes: 65_536 }]);
+  expect(chunks).toMatchObject([{ chunkBytes: 61_440 }, { chunkBytes: 61_440 }]);
 });
 
 test.each([
