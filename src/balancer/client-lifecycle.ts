@@ -44,13 +44,13 @@ export class ClientLifecycle {
     this.placement.assign(client);
   }
 
-  onPing(peer: PeerKey, client: Client | undefined, { attachment, token }: Ping): void {
+  onPing(peer: PeerKey, client: Client | undefined, { assignment, token }: Ping): void {
     const hasRead = this.flow.onToken(client?.account ?? this.flow.of(peer), token);
     // `onRead` may give a stalled client a new assignment. The ping names the old one, so it gets no reply in that case.
     const wasStalled = client?.stalled;
-    if (hasRead) for (const reader of client ? [client] : this.clients.onLink(peer)) this.onRead(reader);
+    if (hasRead) for (const reader of client ? [client] : this.clients.onConnection(peer)) this.onRead(reader);
     if (wasStalled) return;
-    if (client?.attachment === attachment) this.out.token(peer, 'pong');
+    if (client?.assignment === assignment) this.out.token(peer, 'pong');
     else this.out.answer(peer, { type: 'unknown' });
   }
 

@@ -28,7 +28,7 @@ export function connectionOf(peer: PeerKey): PeerKey {
   return isChannel(peer) ? peer.slice(CHANNEL_CHARS) : peer;
 }
 
-interface Link {
+interface GatewayConnection {
   readonly id: number;
   /** The sequence numbers of the last bundle received and the last bundle sent. */
   received: number;
@@ -36,8 +36,8 @@ interface Link {
   heardMs: number;
 }
 
-export class Links {
-  private readonly byConnection = new Map<PeerKey, Link>();
+export class GatewayConnections {
+  private readonly byConnection = new Map<PeerKey, GatewayConnection>();
   /** Outgoing messages per gateway connection, buffered until `take` makes bundles of them. */
   private readonly gathered = new Map<PeerKey, Parcel[]>();
 
@@ -46,11 +46,11 @@ export class Links {
   }
 
   /** Records an incoming bundle. @returns false unless it is the next in sequence of the connection's current stream */
-  accepts(connection: PeerKey, { link: id, number }: Bundle, nowMs: number): boolean {
-    const link = this.byConnection.get(connection);
-    if (link?.id !== id || number !== nextNumber(link.received)) return false;
-    link.received = number;
-    link.heardMs = nowMs;
+  accepts(connection: PeerKey, { connectionId: id, number }: Bundle, nowMs: number): boolean {
+    const gateway = this.byConnection.get(connection);
+    if (gateway?.id !== id || number !== nextNumber(gateway.received)) return false;
+    gateway.received = number;
+    gateway.heardMs = nowMs;
     return true;
   }
 
@@ -73,11 +73,11 @@ export class Links {
 
   take(): readonly { readonly peer: PeerKey; readonly bundle: Bundle }[] {
     const bundles = [...this.gathered].flatMap(([peer, all]) => {
-      const link = this.byConnection.get(peer);
-      if (!link) return [];
+      const gateway = this.byConnection.get(peer);
+      if (!gateway) return [];
       return inGroups(all, BUNDLE_BYTES).map((parcels) => {
-        link.sent = nextNumber(link.sent);
-        return { peer, bundle: { link: link.id, number: link.sent, parcels } };
+        gateway.sent = nextNumber(gateway.sent);
+        return { peer, bundle: { connectionId: gateway.id, number: gateway.sent, parcels } };
       });
     });
     this.gathered.clear();
@@ -97,6 +97,6 @@ export class Links {
 
   /** Extends the gateways' timeouts by `ms`, a time during which the balancer itself was paused and could not receive. */
   ignorePause(ms: number, nowMs: number): void {
-    for (const link of this.byConnection.values()) link.heardMs = Math.min(nowMs, link.heardMs + ms);
+    for (const gateway of this.byConnection.values()) gateway.heardMs = Math.min(nowMs, gateway.heardMs + ms);
   }
 }

@@ -43,7 +43,7 @@ export const DROPPED_BYTES = 2048;
 export const REST_MS = 2;
 export const LONGEST_REST_MS = 8;
 /** A gateway connection may have up to this many times `clientQueueBytes` unread, since it carries many clients. */
-export const LINK_QUEUES = 8;
+export const CONNECTION_QUEUES = 8;
 
 /** The maximum of unreturned flow-control tokens per client. Beyond it, the last token is sent again instead of a new one. */
 export const MAX_CHECKS = 64;

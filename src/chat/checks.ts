@@ -85,9 +85,9 @@ export function refuseRoom(application: Application, key: string, founder: Perso
     return { code: 'too-many-rooms', message };
   }
   // One user can create many anonymous users, so these get only half the capacity. Admins must always be able to reach people.
-  const most = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
-  if (roomsByKey.size >= most && !state.isAdmin(founder.key))
-    return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };
+  const max = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
+  if (roomsByKey.size >= max && !state.isAdmin(founder.key))
+    return { code: 'too-many-rooms', message: `the cluster is full: it has ${max} rooms and conversations; ${raise}` };
   return refuseTreeShare(application, founder.key, {
     name: 'rooms',
     code: 'too-many-rooms',

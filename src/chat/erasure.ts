@@ -40,10 +40,10 @@ export const LastErasure = record({
   /** The erasure covers everything that was deleted up to this position. */
   position: count,
   /** The time of the erasure, on the log's monotonic clock. */
-  steady: count,
+  monotonicTime: count,
 });
 export type LastErasure = Of<typeof LastErasure>;
-export const NEVER_ERASED: LastErasure = { round: 0, position: 0, steady: 0 };
+export const NEVER_ERASED: LastErasure = { round: 0, position: 0, monotonicTime: 0 };
 
 export class Erasure {
   /** The deleted messages, by room key and index. */

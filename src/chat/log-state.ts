@@ -20,13 +20,13 @@ export interface Edited {
 
 export abstract class LogState {
   /** The log ID; '' until the log has one. */
-  birth = '';
+  logId = '';
   /** The position of the last event. */
   position = 0;
   /** The wall-clock time of the last batch, in milliseconds since the epoch. */
   time = 0;
   /** The log's monotonic clock at the last batch, in milliseconds. */
-  steady = 0;
+  monotonicTime = 0;
   /** The last ID that `newNumber` gave out, for example to a person or file. */
   lastNumber = 0;
   limits: ChatLimits = FIRST_LIMITS;
@@ -73,10 +73,10 @@ export abstract class LogState {
 
   /** Returns and resets the deletions collected since the last erasure; undefined if there are none. @param round the next round */
   takeErasure(round: number): Erasure | undefined {
-    const { unerased, position, steady } = this;
+    const { unerased, position, monotonicTime } = this;
     if (unerased.isEmpty) return undefined;
     this.unerased = new Erasure();
-    this.lastErasure = { round, position, steady };
+    this.lastErasure = { round, position, monotonicTime };
     this.note('erasure');
     return unerased;
   }

@@ -178,8 +178,8 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
  * (forgetting.ts).
  * @param steady now, on the log's monotonic clock
  */
-export function isAbandoned({ lines, members, options, lastTime }: Room, steady: number): boolean {
-  return lines === 0 && members.length === 0 && !options.includes('auto-join') && lastTime < steady - ABANDONED_MS;
+export function isAbandoned({ lines, members, options, lastTime }: Room, monotonicTime: number): boolean {
+  return lines === 0 && members.length === 0 && !options.includes('auto-join') && lastTime < monotonicTime - ABANDONED_MS;
 }
 
 /** The case-folded names, current and former, that resolve to a room. */

@@ -32,10 +32,10 @@ const FORMATS = TABLES.map(({ format }) => format);
 
 /** The head of a snapshot: all of the state except the long lists. */
 export const ChatFacts = record({
-  birth: text,
+  logId: text,
   position: count,
   time: count,
-  steady: count,
+  monotonicTime: count,
   chain: text,
   limits: PresentLimits,
   /** The epochs, in the order in which they began. */

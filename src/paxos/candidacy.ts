@@ -159,7 +159,7 @@ export class PhaseOne {
 }
 
 /** The upper bound on a candidate's time limit, in election timeouts. */
-const MOST_TIMEOUTS = 64;
+const MAX_TIMEOUTS = 64;
 
 /**
  * The adaptive time limit for a candidate, whether this server or another. It is derived from earlier elections, because a
@@ -180,7 +180,7 @@ export class CandidateTime {
   onTimeout(): void {
     if (this.sinceMs === undefined) return;
     this.sinceMs = undefined;
-    this.timeouts = Math.min(2 * this.timeouts, MOST_TIMEOUTS);
+    this.timeouts = Math.min(2 * this.timeouts, MAX_TIMEOUTS);
   }
 
   /** Sets the time limit to the duration of the election that just succeeded, but at least one election timeout. */

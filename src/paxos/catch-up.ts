@@ -97,7 +97,7 @@ export class CatchUp {
   /** The request timeout: shorter for a disconnected peer, which is probably down. Values in a late reply are still used. */
   private patienceMs(peer: ServerId): number {
     const { peers, limits } = this.parts;
-    return peers.get(peer).linked ? limits.questionTimeoutMs : limits.heartbeatMs;
+    return peers.get(peer).connected ? limits.questionTimeoutMs : limits.heartbeatMs;
   }
 
   private onNoProgress(): void {

@@ -15,7 +15,7 @@ import type { ServerId } from './ballot';
 import type { Parts } from './parts';
 
 /** The leader counts as unreachable after this many request timeouts without a reply. */
-const MOST_TIMEOUTS = 2;
+const MAX_TIMEOUTS = 2;
 
 export class Forwarder {
   readonly backlog: Backlog;
@@ -59,7 +59,7 @@ export class Forwarder {
   /** Whether the leader answers what this server forwards. */
   get reachesLeader(): boolean {
     const { nowMs, limits } = this.parts;
-    return !this.out || nowMs - this.answeredMs < MOST_TIMEOUTS * limits.questionTimeoutMs;
+    return !this.out || nowMs - this.answeredMs < MAX_TIMEOUTS * limits.questionTimeoutMs;
   }
 
   /** Whether a reply is for the batch in flight, and comes from the server to which that batch was sent. */

@@ -77,7 +77,7 @@ export class Identity {
   }
 
   /** Rechecks this server's state on a new connection to a peer, which may have records of it that are newer than the disk. */
-  onLinkUp(peer: ServerId): void {
+  onConnectionUp(peer: ServerId): void {
     if (this.mayVote) this.questions.ask(peer);
     else this.onSign(peer);
   }
@@ -157,8 +157,8 @@ export class Identity {
     }
     const voters = answers.filter(({ standing }) => standing === 'voter');
     // A `recovering` server had an earlier incarnation, so it must not start as `new` even if no peer has a record of it.
-    const least = memory.standing === 'recovering' ? memory.firstIncarnation : 0;
-    const known = Math.max(least, this.parts.incarnationOf(me), ...answers.map((answer) => answer.known));
+    const min = memory.standing === 'recovering' ? memory.firstIncarnation : 0;
+    const known = Math.max(min, this.parts.incarnationOf(me), ...answers.map((answer) => answer.known));
     if (known > 0 && (all || voters.length >= membership.majority)) this.startAs(this.becoming, known + 1);
     else if (known === 0 && all) this.startAs('new', 1);
   }

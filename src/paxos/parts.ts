@@ -134,7 +134,7 @@ export interface Peer {
   /** When this leader sent the latest message that the peer has answered. Used by check-quorum. */
   answeredMs: number;
   /** False if the transport reported that the connection to the peer closed. */
-  linked: boolean;
+  connected: boolean;
 }
 
 export class Peers {
@@ -154,7 +154,7 @@ export class Peers {
     const known = this.peers.get(id);
     if (known) return known;
     const never = Number.NEGATIVE_INFINITY;
-    const peer = { id, committed: 0, clients: 0, voting: true, lastHeardMs: never, answeredMs: never, linked: true };
+    const peer = { id, committed: 0, clients: 0, voting: true, lastHeardMs: never, answeredMs: never, connected: true };
     this.peers.set(id, peer);
     return peer;
   }

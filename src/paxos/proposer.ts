@@ -18,9 +18,9 @@ export const NOP = new Uint8Array(0);
 
 /** An Accept is repeated after this many times the usual round trip. The wait doubles with each repeat. */
 const REPEAT_TRIPS = 2;
-const MOST_DOUBLINGS = 4;
+const MAX_DOUBLINGS = 4;
 /** The upper bound on the retransmission backoff, in election timeouts, so that progress resumes soon after a network fault. */
-const MOST_TIMEOUTS = 4;
+const MAX_TIMEOUTS = 4;
 /** The weight of the latest round trip in the average, as in TCP (RFC 6298). */
 const TRIP_SHARE = 1 / 8;
 
@@ -131,10 +131,10 @@ export class Proposer {
   tick(): void {
     const { memory, nowMs, limits } = this.parts;
     const patienceMs = Math.max(limits.retransmitMs, REPEAT_TRIPS * this.tripMs);
-    const mostMs = MOST_TIMEOUTS * limits.electionTimeoutMs;
+    const maxMs = MAX_TIMEOUTS * limits.electionTimeoutMs;
     for (let round = memory.committed; round < this.next; round += 1) {
       const flight = this.flight(round);
-      const lateMs = Math.min(mostMs, patienceMs * 2 ** Math.min(flight.repeats, MOST_DOUBLINGS));
+      const lateMs = Math.min(maxMs, patienceMs * 2 ** Math.min(flight.repeats, MAX_DOUBLINGS));
       const waitedMs = nowMs - flight.sentMs;
       const wasMissed = this.hasNewListener && (flight.repeats > 0 || waitedMs >= limits.heartbeatMs);
       if (waitedMs < lateMs && !wasMissed) continue;
@@ -154,7 +154,7 @@ export class Proposer {
     this.listening.add(peer);
   }
 
-  onLinkDown(peer: ServerId): void {
+  onConnectionDown(peer: ServerId): void {
     this.listening.delete(peer);
   }
 

@@ -13,7 +13,7 @@ export interface PeerView {
   /** False if the peer's last heartbeat reply said that it is not a voter. */
   readonly voting: boolean;
   /** False if the transport reported that the connection to the peer closed. */
-  readonly linked: boolean;
+  readonly connected: boolean;
   /** When the last message from the peer arrived, on the clock that you pass to `tick`; minus infinity if none has. */
   readonly lastHeardMs: number;
 }
@@ -60,8 +60,8 @@ export function viewOf(parts: Parts, election: Election, reachesLeader: boolean,
     first: memory.log.first,
     majority: election.majority && (role === 'leader' || reachesLeader),
     behind,
-    peers: [...peers.all()].map(({ id, committed: theirs, clients, voting, linked, lastHeardMs }) => {
-      return { id, committed: theirs, clients, voting, linked, lastHeardMs };
+    peers: [...peers.all()].map(({ id, committed: theirs, clients, voting, connected, lastHeardMs }) => {
+      return { id, committed: theirs, clients, voting, connected, lastHeardMs };
     }),
   };
 }

@@ -8,7 +8,7 @@ import type { ServerParts } from './parts';
 
 const LOOK_MS = 100;
 /** The maximum number of expirations proposed per scan. The rest wait for the next scan. */
-const MOST_AT_ONCE = 256;
+const MAX_AT_ONCE = 256;
 
 export class Leases {
   /** When to propose each claim's expiry. Any change of a claim creates a new object and restarts the timer, which only extends it. */
@@ -26,7 +26,7 @@ export class Leases {
     for (const { name: lock, claims } of locks.values()) {
       for (const claim of claims.filter(({ leaseMs }) => leaseMs > 0)) {
         const dueMs = this.dueMs.get(claim) ?? nowMs + claim.leaseMs;
-        const isOver = nowMs >= dueMs && entries.length < MOST_AT_ONCE;
+        const isOver = nowMs >= dueMs && entries.length < MAX_AT_ONCE;
         this.dueMs.set(claim, isOver ? nowMs + options.limits.server.retryMs : dueMs);
         if (isOver)
           entries.push(

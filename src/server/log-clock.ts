@@ -30,7 +30,7 @@ interface WrongClock {
 
 export class LogClock {
   private time = 0;
-  private steady = 0;
+  private monotonicTime = 0;
   /** When the two log times above were last set. This and all times below are on the local monotonic clock. */
   private atMs = 0;
   private compareDueMs = 0;
@@ -69,7 +69,7 @@ export class LogClock {
   /** The time for a batch that is made now. */
   get now(): LogTime {
     const passedMs = this.nowMs - this.atMs;
-    return { time: Math.floor(this.time + passedMs), steady: Math.floor(this.steady + passedMs) };
+    return { time: Math.floor(this.time + passedMs), monotonicTime: Math.floor(this.monotonicTime + passedMs) };
   }
 
   /** How far this server's clock is ahead of the median, milliseconds; negative if behind; 0 if within tolerance. */
@@ -87,14 +87,14 @@ export class LogClock {
   }
 
   /** Call after each applied batch. A follower adopts its timestamps. The leader keeps its own clock, which normally produced them. */
-  onApplied({ time, steady }: LogTime): void {
+  onApplied({ time, monotonicTime }: LogTime): void {
     // If an earlier leader's batch is ahead, skip forward. Otherwise the log's monotonic time would stall until this clock caught
     // up.
-    if (this.leads) this.steady += Math.max(0, steady - this.now.steady);
+    if (this.leads) this.monotonicTime += Math.max(0, monotonicTime - this.now.monotonicTime);
     if (this.leads) return;
     this.isFromLog = true;
     this.time = time;
-    this.steady = steady;
+    this.monotonicTime = monotonicTime;
     this.atMs = this.nowMs;
   }
 
@@ -132,7 +132,7 @@ export class LogClock {
     const time = median([...clocks.values()], expected);
     const isNew = this.time === 0;
     const jumpMs = !isNew && Math.abs(time - expected) >= JUMP_MS ? time - expected : 0;
-    this.steady = isNew ? time : this.steady + time - this.time - jumpMs;
+    this.monotonicTime = isNew ? time : this.monotonicTime + time - this.time - jumpMs;
     this.time = time;
     this.atMs = nowMs;
     this.countDowntime(jumpMs);
@@ -157,7 +157,7 @@ export class LogClock {
     this.downtimeMs = Math.max(0, this.isFromLog ? jumpMs : this.downtimeMs + Math.min(0, jumpMs));
     this.isFromLog = false;
     if (!this.leads || this.downtimeMs === 0 || this.nowMs - this.leadsSinceMs < CONFIRM_MS) return;
-    this.steady += this.downtimeMs;
+    this.monotonicTime += this.downtimeMs;
     this.downtimeMs = 0;
     this.downtimeAddedAtMs = this.nowMs;
   }

@@ -9,6 +9,7 @@ import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';
+import { upgradeChunkRecord } from '../../lib/legacy-names';
 import { PERSON_KEY } from '../../lib/signer';
 import { translatePersonOrRoom } from '../../lib/legacy-names';
 
@@ -105,12 +106,12 @@ export const ChatRecord = z.discriminatedUnion('type', [
     file: z.strictObject({ id: fileId, name, width: pixels, height: pixels }).optional(),
   }),
   z.strictObject({
-    type: z.literal('piece'),
+    type: z.literal('chunk'),
     ...happened,
     file: fileId,
     bytes: count.min(1),
     previewBytes: count.max(MAX_STRING_BYTES).default(0),
-    pieceBytes: count.min(1).max(MAX_STRING_BYTES),
+    chunkBytes: count.min(1).max(MAX_STRING_BYTES),
     data: z.base64(),
   }),
   z
@@ -162,6 +163,8 @@ export function parse<Value>(schema: z.ZodType<Value>, json: string, where: stri
   const { path, message } = result.error.issues[0] as z.core.$ZodIssue;
   throw badInput(path.length > 0 ? `${where}: ${showPath(path)}` : where, message);
 }
+
+const StoredRecord = z.preprocess(upgradeChunkRecord, ChatRecord);
 
 /** Reads JSON Lines. @throws ExitError */
 export function* readRecords(file: string, lines: Iterable<string>): Iterable<ChatRecord> {

@@ -73,7 +73,7 @@ const setRole = adminCommand(
     // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
     if (role === 'member' && found.role === 'admin') {
       endLinksOf(application, found.key);
-      detachInvitees(state, found);
+      disownInvitees(state, found);
     }
     const bots = ownedBy(state, found.key);
     const announceMuted = watchForMuting(
@@ -89,7 +89,7 @@ const setRole = adminCommand(
 );
 
 /** When an admin loses the role, makes each of their invitees the root of an invitation tree. Otherwise all would share one quota. */
-function detachInvitees(state: ChatState, admin: Person): void {
+function disownInvitees(state: ChatState, admin: Person): void {
   if (!state.isLegacy)
     for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
 }
@@ -212,7 +212,7 @@ function expel(
   setConsumers(state, person, []);
   if (state.isLegacy) endClaimsOf(application, new Set([person.key]));
   application.removeEverywhere(person, why, 'quit');
-  if (person.role === 'admin') detachInvitees(state, person);
+  if (person.role === 'admin') disownInvitees(state, person);
   state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);
   if (state.isLegacy || !isBot(person)) return;
@@ -300,14 +300,14 @@ export function auditedLines({ roomsByKey }: ChatState): number {
 
 /** Recovers an account like `recover`, and makes the person an admin. If nobody has the nick, the person is created first. */
 export function applyRescue(application: Application, rescue: Rescue, audited: number): void {
-  const { state, round, steady } = application;
+  const { state, round, monotonicTime } = application;
   if (audited !== auditedLines(state) || refuseRescue(state, rescue)) return;
   if (rescue.nick === HOST_ADMIN_NICK) return addHostToken(application, rescue.code);
   const author = withoutCommand('server-key');
   const found = findPerson(state, rescue.nick);
   const key = found?.key ?? madeUpKey('link', rescue.code.slice(0, 16), round, audited);
   if (!found)
-    state.addPerson({ ...newPerson(key, nickName(rescue.nick, state.limits) as string), until: steady + LINK_MS });
+    state.addPerson({ ...newPerson(key, nickName(rescue.nick, state.limits) as string), until: monotonicTime + LINK_MS });
   const person = state.editPerson(key);
   const done = recoverPerson(application, person, rescue.code, author);
   state.setRights(person, 'admin');
@@ -323,7 +323,7 @@ function recoverPerson(
   author: Author,
   by?: Person,
 ): string {
-  const { state, steady } = application;
+  const { state, monotonicTime } = application;
   const who = by?.nick ?? 'somebody with the key of a server';
   const { key, nick, state: before } = person;
   const message = `${who} has recovered the account of ${nick}, so this device no longer works; use the new link`;
@@ -331,7 +331,7 @@ function recoverPerson(
   lockOut(application, person, { code: 'device-removed', message });
   // Whoever found a lost device may have used up the lifetime limit of devices, so free half of it.
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
-  state.setCode(person, code, steady + LINK_MS, by?.key ?? '');
+  state.setCode(person, code, monotonicTime + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;
   if (before === 'invited') {
     // Change the inviter, so that the previous one cannot create another link to this account.
@@ -429,7 +429,7 @@ function accountRow(chat: ChatState, person: Person): AccountRow {
     ...{ name, person: number, role, state, online: chat.isOnline(key), muted: muted !== '' },
     inviter: inviter && chat.nickOf(inviter),
     lastUse: Math.max(0, ...devices.map(({ lastUse }) => lastUse)),
-    linkUntil: codeUntil > chat.steady ? chat.time + codeUntil - chat.steady : 0,
+    linkUntil: codeUntil > chat.monotonicTime ? chat.time + codeUntil - chat.monotonicTime : 0,
   };
 }
 

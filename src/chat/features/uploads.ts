@@ -47,7 +47,7 @@ export const NO_UPLOAD: Refusal = {
 // ---- State --------------------------------------------------------------------------------------------------------
 
 /** The minimum quota charged per file, so that the quotas also bound the number of files. */
-export const LEAST_BYTES = 128 * 1024;
+export const MIN_BYTES = 128 * 1024;
 
 export const StoredFile = record({
   id: FileId,
@@ -60,9 +60,9 @@ export const StoredFile = record({
   bytes: count,
   /** The size of the thumbnail, which is stored as one extra chunk after the content; 0 if there is none. */
   previewBytes: count,
-  pieceBytes: countFrom(1),
+  chunkBytes: countFrom(1),
   /** How many chunks have arrived. */
-  pieces: count,
+  chunks: count,
   type: text,
   /** All chunks of the file have log positions above this one. */
   after: count,
@@ -75,24 +75,24 @@ export const StoredFile = record({
 export type StoredFile = Of<typeof StoredFile>;
 
 /** How many chunks a file has, not counting its preview. */
-export function contentPieces({ bytes, pieceBytes }: Pick<StoredFile, 'bytes' | 'pieceBytes'>): number {
-  return Math.ceil(bytes / pieceBytes);
+export function contentChunks({ bytes, chunkBytes }: Pick<StoredFile, 'bytes' | 'chunkBytes'>): number {
+  return Math.ceil(bytes / chunkBytes);
 }
 
 /** The length of a chunk in bytes; 0 if the file has no such chunk. @param index starts at 1 */
-export function lengthOfPiece(file: Pick<StoredFile, 'bytes' | 'previewBytes' | 'pieceBytes'>, index: number): number {
-  const { bytes, previewBytes, pieceBytes } = file;
-  if (index > contentPieces(file)) return index === contentPieces(file) + 1 ? previewBytes : 0;
-  return Math.min(pieceBytes, bytes - (index - 1) * pieceBytes);
+export function lengthOfChunk(file: Pick<StoredFile, 'bytes' | 'previewBytes' | 'chunkBytes'>, index: number): number {
+  const { bytes, previewBytes, chunkBytes } = file;
+  if (index > contentChunks(file)) return index === contentChunks(file) + 1 ? previewBytes : 0;
+  return Math.min(chunkBytes, bytes - (index - 1) * chunkBytes);
 }
 
 export function isWhole(file: StoredFile): boolean {
-  return lengthOfPiece(file, file.pieces + 1) === 0;
+  return lengthOfChunk(file, file.chunks + 1) === 0;
 }
 
 /** The bytes that a file counts against a quota. */
 export function chargeOf({ bytes, previewBytes }: Pick<StoredFile, 'bytes' | 'previewBytes'>): number {
-  return Math.max(LEAST_BYTES, bytes + previewBytes);
+  return Math.max(MIN_BYTES, bytes + previewBytes);
 }
 
 /** The metadata of all files. Rows are immutable, so snapshots can share them. Lists are oldest first, also after a restore. */
@@ -148,7 +148,7 @@ export class Files implements Table<StoredFile>, Releasing {
   /** Adds a file, or replaces the one with its id. */
   set(file: StoredFile): void {
     this.put(file);
-    this.state.note(`file ${file.number} ${file.pieces} ${file.room} ${file.line}`);
+    this.state.note(`file ${file.number} ${file.chunks} ${file.room} ${file.line}`);
   }
 
   private put(file: StoredFile): void {
@@ -164,7 +164,7 @@ export class Files implements Table<StoredFile>, Releasing {
     for (const file of files) {
       this.byId.delete(file.id);
       this.unindex(file);
-      if (file.pieces > 0) this.state.unerased.addFile(file);
+      if (file.chunks > 0) this.state.unerased.addFile(file);
       this.state.note(`no file ${file.number}`);
     }
   }
@@ -193,17 +193,17 @@ export class Files implements Table<StoredFile>, Releasing {
     this.drop(this.inRoom(room));
   }
 
-  isSweepDue(steady: number): boolean {
-    return this.overdue(steady).length > 0;
+  isSweepDue(monotonicTime: number): boolean {
+    return this.overdue(monotonicTime).length > 0;
   }
 
-  onSweep(steady: number): void {
-    this.drop(this.overdue(steady));
+  onSweep(monotonicTime: number): void {
+    this.drop(this.overdue(monotonicTime));
   }
 
   /** The uploads that timed out without being posted. */
-  private overdue(steady: number): readonly StoredFile[] {
-    return this.inRoom('', ({ until }) => until < steady);
+  private overdue(monotonicTime: number): readonly StoredFile[] {
+    return this.inRoom('', ({ until }) => until < monotonicTime);
   }
 
   private unindex(file: StoredFile): void {
@@ -230,13 +230,13 @@ const upload = command(
     const id = idOfSecret(secret);
     // Be idempotent: this command emits no event, so a client that had to open a new session sends it again.
     if (state.table(Files).get(id)) return undefined;
-    const size = { bytes, previewBytes: previewBytes <= state.limits.filePieceBytes ? previewBytes : 0 };
+    const size = { bytes, previewBytes: previewBytes <= state.limits.fileChunkBytes ? previewBytes : 0 };
     const where = room === '' ? refuseMuted(state, person.key) : destinationOf(request, room);
     const refusal = typeof where === 'object' ? where : refuseSize(request, size);
     if (refusal) return refusal;
     if (!state.unerased.hasRoomForFile)
       return { code: 'list-full', message: 'too many deleted files wait to be erased; try again in a minute' };
-    beginFile(application, { id, ...size, pieceBytes: state.limits.filePieceBytes }, person);
+    beginFile(application, { id, ...size, chunkBytes: state.limits.fileChunkBytes }, person);
   },
 );
 
@@ -286,36 +286,36 @@ const share = command(
 export const uploads = feature({
   commands: [internal(upload), internal(cancelUpload), internal(share)],
   // The event kind under which the history stores a file chunk. It is never delivered to clients as an event.
-  events: [{ ...line('piece', 'written', {}), isBinary: true }],
+  events: [{ ...line('chunk', 'written', {}), isBinary: true }],
   tables: [Files],
 });
 
 /** Adds a file that has no chunks yet. @param sender undefined for an imported file whose sender has no account */
 export function beginFile(
-  { state, steady }: Application,
-  file: Pick<StoredFile, 'id' | 'bytes' | 'previewBytes' | 'pieceBytes'>,
+  { state, monotonicTime }: Application,
+  file: Pick<StoredFile, 'id' | 'bytes' | 'previewBytes' | 'chunkBytes'>,
   sender: Person | undefined,
 ): void {
   const whose = { number: state.newNumber(), author: sender?.number ?? 0, share: shareOf(sender) };
-  const empty = { pieces: 0, type: DOWNLOAD, after: state.position, room: '', line: 0, until: steady + UPLOAD_MS };
+  const empty = { chunks: 0, type: DOWNLOAD, after: state.position, room: '', line: 0, until: monotonicTime + UPLOAD_MS };
   state.table(Files).set({ ...file, ...whose, ...empty });
 }
 
 /** The log entry for one chunk of a file; `index` starts at 1. The proposing server has already checked the sender. */
-export const Piece = typed('piece', { file: FileId, number: count, index: count, bytes });
-export type Piece = Of<typeof Piece>;
+export const UploadedChunk = typed('chunk', { file: FileId, number: count, index: count, bytes });
+export type UploadedChunk = Of<typeof UploadedChunk>;
 
 /** Accepts only the next expected chunk of a file, so a duplicate or out-of-order chunk is ignored. */
-export function applyPiece(application: Application, { file: id, number, index, bytes }: Omit<Piece, 'type'>): void {
-  const { state, steady } = application;
+export function applyChunk(application: Application, { file: id, number, index, bytes }: Omit<UploadedChunk, 'type'>): void {
+  const { state, monotonicTime } = application;
   const file = state.table(Files).get(id);
   // The file may have been erased, and this late chunk has put its bytes into the log again, so another erasure is needed.
   if (file?.number !== number) state.unerased.hasCopies = true;
-  else if (index === file.pieces + 1 && bytes.length > 0 && bytes.length === lengthOfPiece(file, index)) {
+  else if (index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index)) {
     state
       .table(Files)
-      .set({ ...file, pieces: index, type: index === 1 ? typeOf(bytes) : file.type, until: steady + UPLOAD_MS });
-    application.addPiece(file, index, bytes);
+      .set({ ...file, chunks: index, type: index === 1 ? typeOf(bytes) : file.type, until: monotonicTime + UPLOAD_MS });
+    application.addChunk(file, index, bytes);
   }
 }
 

@@ -15,7 +15,7 @@ import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
 import type { Transfers } from '../session/transfers';
-import { inertLine } from '../text/sanitize';
+import { sanitizeLine } from '../text/sanitize';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
@@ -395,7 +395,7 @@ function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Pref
 }
 
 function complain(message: string): void {
-  writeError(`synod chat: ${inertLine(message)}\n`);
+  writeError(`synod chat: ${sanitizeLine(message)}\n`);
 }
 
 /** Yields to the event loop during a flood of cluster events, so that keyboard input is still handled. */

@@ -2,14 +2,14 @@
 import type { Dealer, EventType, Publisher, Reply, Request, Router, Socket, Subscriber } from 'zeromq';
 import { AddressSearch, addressOf, isName, type Name, partsOf } from './names';
 import { INSECURE, type OnRefusal, type RefusalReason, type SocketSecurity } from './security';
-import { type LinkState, type OnLink, TransportError } from './transport';
+import { type ConnectionState, type OnConnectionChange, TransportError } from './transport';
 
 // ---- Binding --------------------------------------------------------------------------------------------------------
 
 /** The delay before retrying a bind, while ZeroMQ has not released the port yet. */
 const REBIND_MS = 5;
 /** The maximum number of bind retries. After that, another process must have taken the port. */
-const MOST_REBINDS = 1000;
+const MAX_REBINDS = 1000;
 
 /**
  * A socket's binding to its address.
@@ -47,7 +47,7 @@ export class Binding {
     // `disconnect` unbinds synchronously. `unbind` would run on another thread, while this thread may be reading.
     this.socket.disconnect(this.endpoint);
     this.endpoint = undefined;
-    this.bindAgain(MOST_REBINDS);
+    this.bindAgain(MAX_REBINDS);
   }
 
   private bindAgain(tries: number): void {
@@ -83,7 +83,7 @@ export interface ConnectionOptions {
   readonly retryMs: number;
   readonly nameOf: (host: string) => Name;
   /** Called with 'down' if the host name has no address. */
-  readonly onLink: OnLink;
+  readonly onConnectionChange: OnConnectionChange;
 }
 
 /**
@@ -110,7 +110,7 @@ export class Connection {
     if (!parts || !isName(parts.host)) return;
     this.search = new AddressSearch(options.nameOf(parts.host), parts.port, {
       onAddress: (endpoint) => this.connectTo(endpoint),
-      onTrouble: (trouble) => socket.closed || options.onLink('down', trouble),
+      onTrouble: (trouble) => socket.closed || options.onConnectionChange('down', trouble),
     });
   }
 
@@ -128,7 +128,7 @@ export class Connection {
     if (type === 'handshake') {
       this.isUp = true;
       this.search?.stop();
-    } else if (LOST.includes(type) || LINK_LOST.includes(type)) {
+    } else if (LOST.includes(type) || CONNECTION_LOST.includes(type)) {
       if (!this.isUp && LOST.includes(type)) this.search?.onHandshakeFailed();
       this.isUp = false;
       this.search?.start();
@@ -204,7 +204,7 @@ function addressError(address: string, cause: unknown): TransportError {
 export type OnEvent = (type: EventType, code?: string) => void;
 
 /** Events after which the connection is gone. `connect:delay` also comes when ZeroMQ was told to disconnect. */
-const LINK_LOST: readonly EventType[] = ['disconnect', 'connect:delay'];
+const CONNECTION_LOST: readonly EventType[] = ['disconnect', 'connect:delay'];
 
 /**
  * Reads a socket's monitor events until ZeroMQ has released the socket, which happens after everything is sent.
@@ -224,17 +224,17 @@ export async function readMonitor(socket: Socket, onEvent: OnEvent): Promise<voi
  * Returns a monitor handler that reports when a connecting socket's connection opens, closes or is refused. Other failed attempts
  * are not reported.
  */
-export function linkEvents(socket: Socket, onLink: OnLink): OnEvent {
-  let known: LinkState = 'down';
+export function connectionEvents(socket: Socket, onConnectionChange: OnConnectionChange): OnEvent {
+  let known: ConnectionState = 'down';
   return (type, code) => {
     if (socket.closed) return;
     const refused = refusalOf(type, code, socket);
     // On an established connection, a handshake error means corrupted data, so it is not reported as a refusal.
-    if (refused && known === 'down') return onLink('down', refused);
-    const state = type === 'handshake' ? 'up' : refused || LINK_LOST.includes(type) ? 'down' : known;
+    if (refused && known === 'down') return onConnectionChange('down', refused);
+    const state = type === 'handshake' ? 'up' : refused || CONNECTION_LOST.includes(type) ? 'down' : known;
     if (state === known) return;
     known = state;
-    onLink(state);
+    onConnectionChange(state);
   };
 }
 

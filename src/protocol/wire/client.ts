@@ -18,9 +18,10 @@
 import { FileId } from '../../chat/attachments';
 import { Visit } from '../../chat/commands';
 import { Name, SessionId } from '../../chat/ids';
-import { BirthId } from '../../chat/log-id';
+import { LogId } from '../../chat/log-id';
 import { Answer, QueryKind } from '../../chat/queries';
 import { QUERY_FIELDS } from '../../chat/search-query';
+import { sessionCodeFromWire, sessionCodeToWire } from '../../lib/legacy-names';
 import {
   bytes,
   bytesOf,
@@ -92,7 +93,7 @@ export const ClientRequest = union(
     epoch: Name,
     settled: count,
     /** The ID of the log in which the client saw `position`, or '' if it has seen no log. */
-    birth: BirthId,
+    logId: LogId,
     resume: flag,
     visit: optional(Visit),
   }),
@@ -114,7 +115,7 @@ export const ClientRequest = union(
   /** The person has started or stopped typing in a room. Best effort: it has no response and is not stored. */
   typed('typing', { room: Name, on: flag }),
   /** Uploads one chunk of a file, by its 1-based index. Index 0 only queries the progress of the upload. */
-  typed('piece', { id: count, file: FileId, index: count, bytes }),
+  typed('chunk', { id: count, file: FileId, index: count, bytes }),
   /** Downloads up to `length` bytes of a file or its preview. No session is needed: knowing the file ID grants access. */
   typed('content', { id: count, file: FileId, isPreview: flag, offset: count, length: count }),
   /** The person has started or stopped using this device. No response. Their pushes are held back while they are active. */
@@ -205,7 +206,7 @@ export const ServerMessage = union(
     nick: text,
     /** The last position applied when the session was opened. */
     position: count,
-    birth: BirthId,
+    logId: LogId,
     /** The log's time, milliseconds since the epoch. */
     time: count,
     /** The sequence number of the session's last command in the log. */
@@ -220,7 +221,7 @@ export const ServerMessage = union(
     session: text,
     /** The nick from the refused `open`; the client may have sent another `open` since. '' if an open session has ended. */
     nick: text,
-    code: text,
+    code: converted(text, sessionCodeFromWire, sessionCodeToWire),
     message: text,
   }),
   typed('acks', { runs: listOf(AckRun) }),
@@ -277,7 +278,7 @@ export const ServerMessage = union(
   /** Another person has started or stopped typing in one of the recipient's rooms. `person` is the typist's number. */
   typed('typing', { room: text, nick: text, person: count, on: flag }),
   /** The response to an uploaded chunk: how many chunks the log has, and the sizes in which to split the file. */
-  typed('stored', { id: count, pieces: count, pieceBytes: countFrom(1), previewBytes: count }),
+  typed('stored', { id: count, chunks: count, chunkBytes: countFrom(1), previewBytes: count }),
   /** The response to `content`, possibly shorter than requested. `media` and `size` are the media type and the total length. */
   typed('content', { id: count, media: text, size: count, bytes }),
   PushesAnswer,

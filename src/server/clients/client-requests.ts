@@ -27,7 +27,7 @@ import {
   TOO_MANY_QUESTIONS,
   type WireRun,
 } from '../../protocol/wire/client';
-import type { Attachment } from '../../protocol/wire/frames';
+import type { Assignment } from '../../protocol/wire/frames';
 import type { History } from '../../store/history/history';
 import { firstLine, positionOf, type RoomSpan } from '../../store/history/places';
 import {
@@ -46,7 +46,7 @@ import type { PushRequests } from '../push/push-requests';
 import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
 import { readFound, searchedRooms } from '../search/results';
-import { type AttachedClient, address } from './assigned';
+import { type AssignedClient, address } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { readContent } from './downloads';
 import { LineChecks } from './message-checks';
@@ -57,7 +57,7 @@ import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'piece' | 'pushes'>;
+type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'chunk' | 'pushes'>;
 type Done = (bytes: number) => void;
 
 /** Upper bound on the encoded size of a run of events, excluding its texts. */
@@ -98,11 +98,11 @@ export class ClientRequests {
     this.checks = new LineChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
   }
 
-  onRequest(attachment: Attachment, request: ClientRequest | { readonly bad: string }): void {
-    const client = this.parts.clients.get(attachment);
+  onRequest(assignment: Assignment, request: ClientRequest | { readonly bad: string }): void {
+    const client = this.parts.clients.get(assignment);
     if (!client) {
       // The balancer routes a client here that this server has no record of. Ending the assignment makes the client reconnect.
-      this.parts.send({ type: 'toBalancer', frame: { type: 'detach', attachment } });
+      this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
       return;
     }
     if ('bad' in request) {
@@ -142,20 +142,20 @@ export class ClientRequests {
   }
 
   /** The cluster status query needs no session, because no session can be opened while there is no majority. */
-  private onClusterAsked(client: AttachedClient, request: RequestOf<'cluster'>): void {
-    const isTaken = this.parts.questions.ask(`attachment ${client.attachment}`, (done) => {
-      if (this.parts.clients.get(client.attachment) === client) this.onCluster(client, request);
+  private onClusterAsked(client: AssignedClient, request: RequestOf<'cluster'>): void {
+    const isTaken = this.parts.questions.ask(`assignment ${client.assignment}`, (done) => {
+      if (this.parts.clients.get(client.assignment) === client) this.onCluster(client, request);
       done(0);
     });
     if (!isTaken) this.tellTooMany(client, request.id);
   }
 
   private onOpened(
-    client: AttachedClient,
+    client: AssignedClient,
     request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
-    if (request.type !== 'read' && request.type !== 'piece' && this.parts.chat.isWebhook(client.person)) {
+    if (request.type !== 'read' && request.type !== 'chunk' && this.parts.chat.isWebhook(client.person)) {
       const id = 'id' in request ? request.id : 0;
       return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message: 'a webhook reads nothing' });
     }
@@ -168,18 +168,18 @@ export class ClientRequests {
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
     // Uploads and searches may wait for the log or the index, so they get their own queues and do not block the session's reads.
-    const line = request.type === 'piece' || request.type === 'search' ? `${request.type} ${session}` : session;
+    const line = request.type === 'chunk' || request.type === 'search' ? `${request.type} ${session}` : session;
     const isTaken = this.parts.questions.ask(line, start, payerFor(this.parts.chat, person));
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
   }
 
-  private tellTooMany(client: AttachedClient, id: number): void {
+  private tellTooMany(client: AssignedClient, id: number): void {
     const message = `${this.parts.options.limits.server.questionsOfClient} questions have no answer yet`;
     this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUESTIONS, message });
   }
 
   /** @param done must be called exactly once, with the size of the response in bytes, even if no response is sent */
-  private onQuestion(client: AttachedClient, request: Question, done: Done): void {
+  private onQuestion(client: AssignedClient, request: Question, done: Done): void {
     switch (request.type) {
       case 'read':
         return this.onRead(client, request, done);
@@ -191,8 +191,8 @@ export class ClientRequests {
         return this.onQuery(client, request, done);
       case 'why':
         return this.onWhy(client, request, done);
-      case 'piece':
-        return this.uploads.onPiece(client, request, done);
+      case 'chunk':
+        return this.uploads.onChunk(client, request, done);
       case 'place':
         return this.onPlace(client, request, done);
       case 'pushes':
@@ -202,7 +202,7 @@ export class ClientRequests {
     }
   }
 
-  private onSubmit(client: AttachedClient, request: RequestOf<'submit'>): void {
+  private onSubmit(client: AssignedClient, request: RequestOf<'submit'>): void {
     const group = decodeGroup(request.group);
     if ('bad' in group) {
       this.tell(client, { type: 'error', id: 0, seq: 0, code: 'bad-request', message: group.bad });
@@ -230,7 +230,7 @@ export class ClientRequests {
     this.checks.add(client, group, request.group);
   }
 
-  private onChecked(client: AttachedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {
+  private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {
     if (!this.isOpen(client, id)) return;
     const { chat, pending } = this.parts;
     const count = countOfAll(commands);
@@ -243,7 +243,7 @@ export class ClientRequests {
   }
 
   /** Sends one page of the events that the person missed. After the last page the client receives events live. */
-  private onRead(client: AttachedClient, { after, watched = '' }: RequestOf<'read'>, done: Done): void {
+  private onRead(client: AssignedClient, { after, watched = '' }: RequestOf<'read'>, done: Done): void {
     client.watched =
       watched === '' ? [] : watched.split(',', MAX_WATCHED).map((nick) => fold(nick.slice(0, MAX_NAME_UNITS)));
     const { person } = client;
@@ -267,7 +267,7 @@ export class ClientRequests {
    * @param answer sends the result to the client, and returns the approximate size of the response in bytes
    */
   private read<Result>(
-    client: AttachedClient,
+    client: AssignedClient,
     id: number,
     done: Done,
     reading: () => Work<Result>,
@@ -304,7 +304,7 @@ export class ClientRequests {
   }
 
   /** Sends a page of missed events. @returns the approximate size of the response in bytes */
-  private tellMissed(client: AttachedClient, after: number, missed: Missed): number {
+  private tellMissed(client: AssignedClient, after: number, missed: Missed): number {
     const { chat } = this.parts;
     const events = this.shown(missed.events.filter((event) => chat.keeps(event)).map(runOf));
     const runs = this.fitting(events);
@@ -324,7 +324,7 @@ export class ClientRequests {
     return bytesOf(runs);
   }
 
-  private onHistory(client: AttachedClient, request: RequestOf<'history'>, done: Done): void {
+  private onHistory(client: AssignedClient, request: RequestOf<'history'>, done: Done): void {
     const { id, room } = request;
     const query = this.pageOf(client, request);
     if (!query) return done(0);
@@ -345,7 +345,7 @@ export class ClientRequests {
     });
   }
 
-  private onSearch(client: AttachedClient, request: RequestOf<'search'>, done: Done): void {
+  private onSearch(client: AssignedClient, request: RequestOf<'search'>, done: Done): void {
     const { id, room: name, onlyJoined, ...query } = request;
     const { person, session } = client;
     const problem = refuseQuery(request);
@@ -373,7 +373,7 @@ export class ClientRequests {
   }
 
   private tellFound(
-    client: AttachedClient,
+    client: AssignedClient,
     { id, text, room }: RequestOf<'search'>,
     { places, before, indexed }: NonNullable<IndexResult['found']> & { readonly indexed: number },
     done: Done,
@@ -401,7 +401,7 @@ export class ClientRequests {
    * session, for anyone who has the file's URL, which only that message contains. All such downloads share one person's rate
    * limit.
    */
-  private onContent(client: AttachedClient, request: RequestOf<'content'>): void {
+  private onContent(client: AssignedClient, request: RequestOf<'content'>): void {
     const { id, isPreview } = request;
     const { questions, options } = this.parts;
     const error = (code: string, message: string): ServerMessage => ({ type: 'error', id, seq: 0, code, message });
@@ -421,10 +421,10 @@ export class ClientRequests {
     };
     const start = (done: Done) => this.read(client, id, done, reading, answer);
     const payer = payerFor(this.parts.chat, client.person || 'links');
-    if (!questions.ask(`content ${client.attachment}`, start, payer)) this.tellTooMany(client, id);
+    if (!questions.ask(`content ${client.assignment}`, start, payer)) this.tellTooMany(client, id);
   }
 
-  private onPlace(client: AttachedClient, request: RequestOf<'place'>, done: Done): void {
+  private onPlace(client: AssignedClient, request: RequestOf<'place'>, done: Done): void {
     const room = this.readable(client, request.id, request.room);
     if (room === undefined) return done(0);
     // Copy the room's bounds now, because the room may be gone by the time the read runs.
@@ -436,7 +436,7 @@ export class ClientRequests {
     });
   }
 
-  private onPushes(client: AttachedClient, request: RequestOf<'pushes'>, done: Done): void {
+  private onPushes(client: AssignedClient, request: RequestOf<'pushes'>, done: Done): void {
     const { id } = request;
     this.pushes.onAsked(client);
     const reading = () => this.pushes.read(client, request);
@@ -449,7 +449,7 @@ export class ClientRequests {
 
   /** Builds the page query for a history request. If the client may not read the room, sends it an error and returns undefined. */
   private pageOf(
-    client: AttachedClient,
+    client: AssignedClient,
     { id, room: name, before, limit }: RequestOf<'history'>,
   ): PageQuery | undefined {
     const { chat, options } = this.parts;
@@ -468,7 +468,7 @@ export class ClientRequests {
    * Resolves a room name to its key. If the client may not read the room, sends it an error and returns undefined. A read takes
    * time and may find messages posted after the reader left the room, so call this again before sending the result.
    */
-  private readable(client: AttachedClient, id: number, name: string): string | undefined {
+  private readable(client: AssignedClient, id: number, name: string): string | undefined {
     const { chat } = this.parts;
     const room = chat.resolveRoom(client.person, name);
     if (room !== undefined && mayRead(chat, client.person, room)) return room;
@@ -493,12 +493,12 @@ export class ClientRequests {
   }
 
   /** Whether the client is still assigned here with the same open session. Either may change during an asynchronous read. */
-  private isOpen(client: AttachedClient, session: SessionId): boolean {
-    const isHere = this.parts.clients.get(client.attachment) === client;
+  private isOpen(client: AssignedClient, session: SessionId): boolean {
+    const isHere = this.parts.clients.get(client.assignment) === client;
     return isHere && client.session === session && !client.opening;
   }
 
-  private onQuery(client: AttachedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
+  private onQuery(client: AssignedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
     const { chat: state, options } = this.parts;
     const device = state.sessions.get(client.session)?.device ?? '';
     const asking = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
@@ -510,7 +510,7 @@ export class ClientRequests {
   }
 
   /** Answers a `/why` query. Reads the event first, because only the event records its round and its room. */
-  private onWhy(client: AttachedClient, request: RequestOf<'why'>, done: Done): void {
+  private onWhy(client: AssignedClient, request: RequestOf<'why'>, done: Done): void {
     const { id } = request;
     const room = this.readable(client, id, request.room);
     if (room === undefined) return done(0);
@@ -523,7 +523,7 @@ export class ClientRequests {
     });
   }
 
-  private onCluster(client: AttachedClient, { id }: RequestOf<'cluster'>): void {
+  private onCluster(client: AssignedClient, { id }: RequestOf<'cluster'>): void {
     const { options, view } = this.parts;
     const { role, ballot } = view();
     const servers = serverSummaries(this.parts);
@@ -531,7 +531,7 @@ export class ClientRequests {
     this.tell(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
   }
 
-  private tellNotOpen(client: AttachedClient, request: ClientRequest): void {
+  private tellNotOpen(client: AssignedClient, request: ClientRequest): void {
     if (this.openings.isOpening(client)) return; // The client sent this before its `welcome`, and will resend it.
     const id = 'id' in request ? request.id : 0;
     this.tell(client, {
@@ -543,7 +543,7 @@ export class ClientRequests {
     });
   }
 
-  private tell(client: AttachedClient, message: ServerMessage): void {
+  private tell(client: AssignedClient, message: ServerMessage): void {
     this.parts.send({ type: 'toClients', to: [address(client)], message });
   }
 

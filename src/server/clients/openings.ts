@@ -8,15 +8,15 @@ import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
-import type { Attachment } from '../../protocol/wire/frames';
+import type { Assignment } from '../../protocol/wire/frames';
 import { hashOfCode, isProof, NONCE_BYTES, sessionOf } from '../../protocol/wire/proof';
 import type { ServerParts } from '../parts';
-import { type AttachedClient, address } from './assigned';
+import { type AssignedClient, address } from './assigned';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 
 /** Caps a burst of signature checks at this many milliseconds' worth of `opensPerSecond`, so that other work is not starved. */
-const MOST_AT_ONCE_MS = 20;
+const MAX_AT_ONCE_MS = 20;
 
 /** Rate limit for open attempts per assignment. The burst is for clients that try several nicks because none was chosen. */
 const OPENS_PER_SECOND = 1;
@@ -28,40 +28,40 @@ export class Openings {
   private left = 0;
   private refilledMs = Number.NEGATIVE_INFINITY;
   /** Open requests that wait for verification: the latest one of each assignment. */
-  private readonly waiting = new Map<Attachment, OpenRequest>();
+  private readonly waiting = new Map<Assignment, OpenRequest>();
 
   constructor(private readonly parts: ServerParts) {}
 
-  onGreet(client: AttachedClient): void {
+  onGreet(client: AssignedClient): void {
     const nonce = client.nonce ?? this.parts.options.randomBytes(NONCE_BYTES);
     client.nonce = nonce;
     this.tell(client, { type: 'challenge', nonce });
   }
 
-  onOpen(client: AttachedClient, request: OpenRequest): void {
+  onOpen(client: AssignedClient, request: OpenRequest): void {
     const now = this.parts.options.clock.monotonicMs();
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
     // Over the rate limit: drop the request. The client retries.
     if (!client.opens.take(1, now)) return;
     if (this.left >= 1) this.open(client, request);
-    else this.waiting.set(client.attachment, request);
+    else this.waiting.set(client.assignment, request);
   }
 
   /** Whether the client has requested a session and is still waiting for the response. */
-  isOpening({ attachment, opening }: AttachedClient): boolean {
-    return opening !== undefined || this.waiting.has(attachment);
+  isOpening({ assignment, opening }: AssignedClient): boolean {
+    return opening !== undefined || this.waiting.has(assignment);
   }
 
   tick(): void {
     const { options } = this.parts;
     const now = options.clock.monotonicMs();
     const perMs = options.limits.server.opensPerSecond / 1000;
-    this.left = Math.min(this.left + (now - this.refilledMs) * perMs, MOST_AT_ONCE_MS * perMs);
+    this.left = Math.min(this.left + (now - this.refilledMs) * perMs, MAX_AT_ONCE_MS * perMs);
     this.refilledMs = now;
-    for (const [attachment, request] of this.waiting) {
+    for (const [assignment, request] of this.waiting) {
       if (this.left < 1) break;
-      this.waiting.delete(attachment);
-      const client = this.parts.clients.get(attachment);
+      this.waiting.delete(assignment);
+      const client = this.parts.clients.get(assignment);
       if (client) this.open(client, request);
     }
   }
@@ -87,7 +87,7 @@ export class Openings {
     this.parts.propose(again);
   }
 
-  private open(client: AttachedClient, request: OpenRequest): void {
+  private open(client: AssignedClient, request: OpenRequest): void {
     const { options, clients } = this.parts;
     const session = sessionOf(request.key, request.salt);
     const refusal = this.refuse(client, request, session);
@@ -96,8 +96,8 @@ export class Openings {
     if (client.opening) return;
     const previous = clients.bind(client, session);
     if (previous) {
-      clients.detach(previous.attachment);
-      this.parts.send({ type: 'toBalancer', frame: { type: 'detach', attachment: previous.attachment } });
+      clients.unassign(previous.assignment);
+      this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment: previous.assignment } });
     }
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
@@ -112,7 +112,7 @@ export class Openings {
       named,
       anonymous,
       server: options.id,
-      attachment: client.openId,
+      assignment: client.openId,
       resume,
       position,
       epoch,
@@ -125,8 +125,8 @@ export class Openings {
 
   /** Why this session cannot be opened; undefined if it can. */
   private refuse(
-    { nonce }: AttachedClient,
-    { key, signature, birth }: OpenRequest,
+    { nonce }: AssignedClient,
+    { key, signature, logId }: OpenRequest,
     session: string,
   ): { readonly code: string; readonly message: string } | undefined {
     const { chat, options } = this.parts;
@@ -135,12 +135,12 @@ export class Openings {
     if (!nonce || !isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session })) {
       return { code: 'bad-proof', message: 'the signature does not match the key and this connection' };
     }
-    if (birth === '' || birth === chat.birth) return undefined;
-    const message = `this cluster has another log than the one that you read before (birth ${chat.birth}, not ${birth})`;
-    return { code: 'other-birth', message };
+    if (logId === '' || logId === chat.logId) return undefined;
+    const message = `this cluster has another log than the one that you read before (log ID ${chat.logId}, not ${logId})`;
+    return { code: 'other-log', message };
   }
 
-  private tell(client: AttachedClient, message: ServerMessage): void {
+  private tell(client: AssignedClient, message: ServerMessage): void {
     this.parts.send({ type: 'toClients', to: [address(client)], message });
   }
 }

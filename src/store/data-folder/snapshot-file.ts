@@ -10,7 +10,7 @@ import { type ChatImage, SnapshotReader, type SnapshotWalk } from '../../chat/sn
 import { count, fromRow, listOf, type Of, record, SchemaError, toRow } from '../../lib/schema';
 import { type Bad, pack, unpack } from '../../protocol/wire/msgpack';
 import { History } from '../history/history';
-import { VolumeInfo } from '../history/segment';
+import { SegmentInfo } from '../history/segment';
 import { CHUNK_EXTRA_BYTES, type KeptFile } from '../journal/storage';
 import { call, type Work } from '../journal/work';
 
@@ -29,7 +29,7 @@ const Head = record({
   /** The total size of all rounds below `round` (see checkpoints.ts). */
   size: count,
   /** All segments, ordered by position. Together they hold every retained event. */
-  volumes: listOf(VolumeInfo, ANY_SIZE),
+  segments: listOf(SegmentInfo, ANY_SIZE),
   /** The segment after this position is not full, so the next checkpoint extends it. */
   since: count,
   /** Erasures that are still pending because they need a damaged segment. Usually empty. */
@@ -48,8 +48,8 @@ export interface Snapshot extends Omit<Head, 'chunks'> {
 type NewHead = Omit<Head, 'chunks' | 'since' | 'owed'> & Partial<Pick<Head, 'since' | 'owed'>>;
 
 /** The history that a snapshot lists, or an empty history if there is no snapshot. */
-export function historyOf(snapshot: Pick<Head, 'volumes' | 'position' | 'owed'> | undefined): History {
-  return new History(snapshot?.volumes ?? [], snapshot?.position ?? 0, snapshot?.owed);
+export function historyOf(snapshot: Pick<Head, 'segments' | 'position' | 'owed'> | undefined): History {
+  return new History(snapshot?.segments ?? [], snapshot?.position ?? 0, snapshot?.owed);
 }
 
 /** Generates the chunks of a snapshot file lazily, as the file is written. */

@@ -6,7 +6,7 @@ import type { Floor } from '../../chat/erasure';
 import { call, type Work } from '../journal/work';
 import { type Block, runsOf } from './block';
 import { type Hole, type Moment, readBlocks } from './damage';
-import type { VolumeInfo } from './segment';
+import type { SegmentInfo } from './segment';
 
 const NO_FLOOR = { position: 0, index: 0, time: 0 };
 
@@ -17,7 +17,7 @@ export interface HistoryCheck {
   readonly events: number;
   /** How many of these events are placeholders for messages lost to earlier damage. */
   readonly lost: number;
-  readonly damaged: readonly VolumeInfo[];
+  readonly damaged: readonly SegmentInfo[];
   /** The ranges of missing messages. */
   readonly holes: readonly Hole[];
   /** Any other problems, as one line of text each. */
@@ -42,8 +42,8 @@ interface Reached extends Moment {
 }
 
 /** @param volumes the segments that a snapshot lists @param rooms the rooms as of the same snapshot */
-export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly RoomLines[]): Work<HistoryCheck> {
-  const [holes, problems, damaged]: [Hole[], string[], VolumeInfo[]] = [[], [], []];
+export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly RoomLines[]): Work<HistoryCheck> {
+  const [holes, problems, damaged]: [Hole[], string[], SegmentInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
   const reached = new Map<string, Reached>();
   let [blocks, bytes, events, lost] = [0, 0, 0, 0];
@@ -72,7 +72,7 @@ export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly Ro
     }
     reached.set(room, { lines: block.lines, position: last, time: runs.at(-1)?.time ?? 0 });
   };
-  for (const info of volumes) {
+  for (const info of segments) {
     if (!(yield* readBlocks(info, onBlock))) damaged.push(info);
     // If the checksums are right but the hash is wrong, there is no way to tell which messages can be trusted.
     else if (!(yield* call('hasItsHash', info.name))) {

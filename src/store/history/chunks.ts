@@ -5,7 +5,7 @@ import type { History } from './history';
 import { lineAt } from './reading';
 
 /** @param file the file's number @param index 1-based @returns undefined if the chunk was erased or lost to disk damage */
-export function* readPiece(history: History, file: number, index: number): Work<Uint8Array | undefined> {
+export function* readFileChunk(history: History, file: number, index: number): Work<Uint8Array | undefined> {
   const run = yield* lineAt(history, keyOfFile(file), index);
-  return run?.kind === 'piece' ? run.texts.bytes : undefined;
+  return run?.kind === 'chunk' ? run.texts.bytes : undefined;
 }

@@ -26,9 +26,9 @@ export interface DiskFile {
   /** Returns fewer than `length` bytes only at the end of the file. */
   read(offset: number, length: number): Promise<Buffer>;
   /** Writes the buffers back to back at `offset`. Until `sync`, a crash may lose any part of the data, in any order. */
-  write(offset: number, pieces: readonly Uint8Array[]): Promise<void>;
+  write(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
   /** Like `write`, but these buffers are durable when it resolves. Earlier writes may still be unsynced. */
-  writeDurably(offset: number, pieces: readonly Uint8Array[]): Promise<void>;
+  writeDurably(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
   /** Makes all earlier writes to this file durable. */
   sync(): Promise<void>;
   close(): Promise<void>;

@@ -22,7 +22,7 @@ import type { DurableWrite, StoredState } from '../../paxos/effects';
 import { type AcceptedValue, CrashVector, Spoken, Standing } from '../../paxos/messages';
 import type { Disk, DiskFile } from './disk';
 import { failure } from './failures';
-import { Witness } from './last-write-marker';
+import { LastWriteMarker } from './last-write-marker';
 import type { StorageError, StorageIdentity } from './storage';
 
 export const JOURNAL = 'journal';
@@ -35,7 +35,7 @@ const CHECKED_FROM = 8;
 /** A new file is extended with zeros in steps of this size, so that most frames overwrite blocks, which syncs faster. */
 const STEP = Buffer.alloc(256 * 1024);
 /** The maximum number of unused files kept for recycling. Any others are deleted. */
-const MOST_FREE = 4;
+const MAX_FREE = 4;
 
 const Facts = record({
   state: record({
@@ -89,7 +89,7 @@ export class Journal {
   /** Files that are no longer needed and can be recycled. */
   private free: Part[] = [];
   private highestName = 0;
-  private witness: Witness | undefined;
+  private lastWriteMarker: LastWriteMarker | undefined;
   /** Rounds uncommitted at the last `rewrite`. They may hold erased text, so replacing one triggers another rewrite. */
   private doubtful = new Set<number>();
 
@@ -101,7 +101,7 @@ export class Journal {
   /** Creates an empty journal, deleting any existing one. @throws system errors */
   static async create(disk: Disk): Promise<void> {
     for (const name of await disk.list(JOURNAL)) await disk.remove(`${JOURNAL}/${name}`);
-    await (await Witness.create(disk)).close();
+    await (await LastWriteMarker.create(disk)).close();
     // The last-write marker's directory entry must be durable before the folder is marked "ready".
     await disk.syncFolder('');
   }
@@ -113,14 +113,14 @@ export class Journal {
 
   /** @throws StorageError `corrupt`, and system errors */
   async load(): Promise<StoredState | undefined> {
-    const witness = await Witness.open(this.disk);
-    if (!witness) throw this.damage('the number of the last write is missing or damaged');
-    this.witness = witness;
+    const lastWriteMarker = await LastWriteMarker.open(this.disk);
+    if (!lastWriteMarker) throw this.damage('the number of the last write is missing or damaged');
+    this.lastWriteMarker = lastWriteMarker;
     const found = await this.readAll();
     const newest = found.findLast(({ last }) => last);
     const last = newest?.last;
-    const lost = witness.number - (last?.number ?? 0);
-    if (lost > 0) throw this.damage(`the last ${lost} writes of ${witness.number} are missing`);
+    const lost = lastWriteMarker.number - (last?.number ?? 0);
+    if (lost > 0) throw this.damage(`the last ${lost} writes of ${lastWriteMarker.number} are missing`);
     const facts = newest && factsOf(newest);
     const needed = found.filter(({ part }) => facts && part.first >= facts.oldest);
     this.free = found.filter((one) => !needed.includes(one)).map(({ part }) => part);
@@ -134,7 +134,7 @@ export class Journal {
     this.file = await this.disk.open(`${JOURNAL}/${newest.part.name}`, false);
     // Write the last frame again before relying on it: the previous process may have died, or its disk failed, mid-sync.
     await this.file.writeDurably(last.at, [newest.bytes.subarray(last.at, last.end)]);
-    witness.note(this.number);
+    lastWriteMarker.note(this.number);
     return storedIn(needed, facts);
   }
 
@@ -145,7 +145,7 @@ export class Journal {
   async loadRest(): Promise<StoredState | undefined> {
     const found = await this.readAll();
     const newest = found.findLast(({ last }) => last);
-    this.number = Math.max(this.witness?.number ?? 0, newest?.last?.number ?? 0);
+    this.number = Math.max(this.lastWriteMarker?.number ?? 0, newest?.last?.number ?? 0);
     return newest && storedIn(found, factsOf(newest));
   }
 
@@ -165,21 +165,21 @@ export class Journal {
     const part = isFull ? await this.nextPart(number) : current;
     const needed = this.parts.findIndex((one) => one === part || one.highest >= first);
     const facts = { state, members, first, oldest: (this.parts[needed] as Part).first };
-    const pieces = frameOf(part, number, facts, values);
-    const end = part.end + lengthOf(pieces);
+    const buffers = frameOf(part, number, facts, values);
+    const end = part.end + lengthOf(buffers);
     if (end > part.size) {
       part.size = Math.max(end, Math.min(end + STEP.length, this.options.journalFileBytes));
-      pieces.push(STEP.subarray(0, part.size - end));
+      buffers.push(STEP.subarray(0, part.size - end));
     }
-    await (this.file as DiskFile).writeDurably(part.end, pieces);
+    await (this.file as DiskFile).writeDurably(part.end, buffers);
     part.end = end;
     part.highest = Math.max(part.highest, highestOf(accepted));
     [this.facts, this.number] = [facts, number];
     this.free.push(...this.parts.splice(0, needed));
-    this.witness ??= await Witness.create(this.disk);
-    this.witness.note(number);
+    this.lastWriteMarker ??= await LastWriteMarker.create(this.disk);
+    this.lastWriteMarker.note(number);
     // Sync the marker after starting a new file, so that losing that file is detected even after a power failure.
-    if (isFull) await this.witness.sync();
+    if (isFull) await this.lastWriteMarker.sync();
     if (this.doubtful.size > 0 && accepted.some(({ round }) => this.doubtful.has(round))) await this.rewrite();
   }
 
@@ -208,7 +208,7 @@ export class Journal {
 
   async close(): Promise<void> {
     await this.file?.close();
-    await this.witness?.close();
+    await this.lastWriteMarker?.close();
   }
 
   /** Switches to the next journal file, recycling an unused one if possible. */
@@ -219,7 +219,7 @@ export class Journal {
     const isLarge = ({ size }: Part) => size > 2 * this.options.journalFileBytes;
     const old = this.free.find((part) => !isLarge(part));
     const others = this.free.filter((part) => part !== old);
-    this.free = others.filter((part) => !isLarge(part)).slice(-MOST_FREE);
+    this.free = others.filter((part) => !isLarge(part)).slice(-MAX_FREE);
     for (const part of others) if (!this.free.includes(part)) await this.disk.remove(`${JOURNAL}/${part.name}`);
     if (old) await this.disk.rename(`${JOURNAL}/${old.name}`, path);
     const file = await this.disk.open(path, !old);
@@ -293,8 +293,8 @@ interface FoundPart {
   readonly isTorn: boolean;
 }
 
-function lengthOf(pieces: readonly Uint8Array[]): number {
-  return pieces.reduce((sum, piece) => sum + piece.length, 0);
+function lengthOf(buffers: readonly Uint8Array[]): number {
+  return buffers.reduce((sum, buffer) => sum + buffer.length, 0);
 }
 
 function highestOf(values: readonly AcceptedValue[]): number {
@@ -321,7 +321,7 @@ function frameOf({ seed, sum }: Part, number: number, facts: Facts, values: read
   // Skip empty values: Node's `crc32` discards the running checksum when given an empty array with no backing memory.
   const checked = [head.subarray(CHECKED_FROM), row, ...values.filter(({ length }) => length > 0)];
   head.writeUInt32BE(
-    checked.reduce((crc, piece) => crc32(piece, crc), sum),
+    checked.reduce((crc, buffer) => crc32(buffer, crc), sum),
     4,
   );
   return [head, row, ...values];

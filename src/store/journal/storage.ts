@@ -83,11 +83,11 @@ export interface Storage {
   /** The last chunk of a file. @throws StorageError `damaged-file` */
   readLast(name: string): Promise<Uint8Array>;
   /** Reads a raw byte range, to send to a peer. Shorter at the end of the file. @throws StorageError `damaged-file` */
-  readPiece(name: string, offset: number, length: number): Promise<Uint8Array>;
+  readRange(name: string, offset: number, length: number): Promise<Uint8Array>;
   /** Reads all of a file, and compares it with the hash in its name. False if the file is missing or unreadable. */
   hasItsHash(name: string): Promise<boolean>;
   /** Stores a byte range of a file that a peer is sending. Ranges may arrive in any order. */
-  receive(name: string, offset: number, piece: Uint8Array): Promise<void>;
+  receive(name: string, offset: number, range: Uint8Array): Promise<void>;
   /**
    * Verifies the hash of a fully received file, or of one that already exists, and makes it durable under its final name.
    * @returns false if the content does not match the name; the received data is then deleted. An existing damaged file is kept

@@ -5,7 +5,7 @@ import type { Query } from '../../chat/search-query';
 /** How much of the log the search index covers. */
 export interface Progress {
   /** The ID of the log that the index was built from, or '' if there is none. */
-  readonly birth: string;
+  readonly logId: string;
   /** The index has all events up to this position. `epoch` is the epoch that the position belongs to. */
   readonly position: number;
   readonly epoch: string;
@@ -13,7 +13,7 @@ export interface Progress {
   readonly erased: number;
 }
 
-export const NO_PROGRESS: Progress = { birth: '', position: 0, epoch: '', erased: 0 };
+export const NO_PROGRESS: Progress = { logId: '', position: 0, epoch: '', erased: 0 };
 
 /** A search for the latest matching messages below the position `before`. */
 export interface Find extends Omit<Query, 'room' | 'onlyJoined'> {

@@ -1,11 +1,11 @@
 /** Pure text formatting for the dialogs. */
 
-import { inertLine } from '../../client/text/sanitize';
+import { sanitizeLine } from '../../client/text/sanitize';
 import { sentence } from '../sentence';
 
 /** Formats a server's error message as a sanitized sentence. */
 export function refusalWords(message: string): string {
-  return inertLine(sentence(message));
+  return sanitizeLine(sentence(message));
 }
 
 const UNITS = [
@@ -30,7 +30,7 @@ export function lastUseWords({ online, lastUse }: { online: boolean; lastUse: nu
 
 /** Joins short facts with ` · `, skipping falsy ones, and sanitizes the result. */
 export function facts(...all: readonly (string | false | undefined)[]): string {
-  return inertLine(all.filter(Boolean).join(' · '));
+  return sanitizeLine(all.filter(Boolean).join(' · '));
 }
 
 export function presenceWords({ online, away, bot }: { online: boolean; away: string; bot: boolean }): string {

@@ -2,7 +2,7 @@
  * The line editor for a room's input: its draft, undo stack and input history. Pure: takes a key and returns a new state. The key
  * bindings are those of Emacs, as in shells.
  */
-import { inertWithTabs } from '../../text/sanitize';
+import { sanitizeWithTabs } from '../../text/sanitize';
 import {
   changeWord,
   cutTo,
@@ -293,11 +293,11 @@ function keyTable<T>(rows: readonly (readonly [chords: readonly string[], what: 
 }
 
 /** Keeps the last items of a list, in order, within a limit on their number and a limit on their total size. */
-function newest<T>(all: readonly T[], most: number, mostUnits: number, unitsOf: (item: T) => number): readonly T[] {
+function newest<T>(all: readonly T[], max: number, maxUnits: number, unitsOf: (item: T) => number): readonly T[] {
   let first = all.length;
-  for (let units = 0; first > Math.max(0, all.length - most); first -= 1) {
+  for (let units = 0; first > Math.max(0, all.length - max); first -= 1) {
     units += unitsOf(all[first - 1] as T);
-    if (units > mostUnits) break;
+    if (units > maxUnits) break;
   }
   return all.slice(first);
 }
@@ -368,7 +368,7 @@ const MAX_QUERY_UNITS = 256;
 
 /** Sanitizes pasted or externally edited text: normalizes line breaks, and removes colours and control characters except tabs. */
 export function cleanText(text: string): string {
-  return inertWithTabs(text.replace(/\r\n?/g, '\n'));
+  return sanitizeWithTabs(text.replace(/\r\n?/g, '\n'));
 }
 
 /** Converts a file from the external editor to a draft, dropping the line break at the end of the file. */
