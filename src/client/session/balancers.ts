@@ -1,7 +1,7 @@
 /**
- * Makes several balancers look like one connection (ADR 24). A client talks to one of them, chosen by chance. While that one is gone,
- * is silent or has no server, the client asks all of them how they are, and goes to the first that does better. To the owner this looks
- * like a connection that closes and opens again.
+ * Client-side failover between balancers (ADR 24). The client uses one, chosen at random. While that one is down, silent or
+ * without a server, the client probes all of them and switches to the first that is in a better state. The owner sees a single
+ * connection that closes and reopens.
  */
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { randomInt } from '../../lib/prng';
@@ -9,14 +9,14 @@ import type { RefusalReason } from '../../protocol/transport/security';
 import type { ClientTransport, Dealer, Frames, LinkState, OnLink } from '../../protocol/transport/transport';
 import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 
-/** Silence is counted in ticks, so that a pause of this process does not count. There are none while nothing is awaited. */
+/** Silence is measured in ticks, so that a pause of this process does not count. The timer stops while no reply is expected. */
 const TICK_MS = 250;
-/** Posts may go unanswered because of the servers. So after this silence the balancer is asked something that it answers itself. */
+/** Ticks of silence before the current balancer is probed. It answers a probe itself, which rules out slow servers as the cause. */
 const ASK_AFTER_TICKS = 2;
-/** After this silence the others are asked. It doubles with each move, because the client's own network may be what is slow. */
+/** Ticks of silence before the other balancers are probed. Doubles with each failover, as the client's own network may be slow. */
 const PATIENCE_TICKS = 4;
 const MOST_PATIENCE_TICKS = 16;
-/** After this long with one balancer, patience is as short as at first. */
+/** After this long on one balancer, the silence timeout is reset to its initial value. */
 const SETTLED_MS = 60_000;
 const ASK_EVERY_TICKS = 4;
 
@@ -24,17 +24,17 @@ const NO_PAYLOAD = new Uint8Array(0);
 const INFO_REQUEST = [encodeClient({ type: 'info-request' }), NO_PAYLOAD];
 
 export interface Balancers {
-  /** Their addresses for clients; at least one. */
+  /** The balancers' addresses for clients; at least one. */
   readonly endpoints: readonly string[];
-  /** '' accepts any cluster. */
+  /** The expected cluster name; '' accepts any cluster. */
   readonly cluster: string;
   readonly transport: ClientTransport;
   readonly machine: Machine;
-  /** The client uses this, and has no connection of its own. */
+  /** If set, the client uses this shared connection instead of opening its own. */
   readonly sharedLink?: SharedLink;
 }
 
-/** A connection that many clients of one process share. It notices a silent balancer for all of them. */
+/** A connection shared by many clients in one process. It detects a silent balancer on behalf of all of them. */
 export interface SharedLink {
   open(onFrames: OnFrames, onLink: OnLink): Dealer;
 }
@@ -62,21 +62,21 @@ interface Connection {
 
 class Failover implements Dealer {
   private current: Connection;
-  /** Open only while the client looks for a better balancer, because each connection costs a balancer memory. */
+  /** Connections to the other balancers. Open only during a failover, because each connection costs a balancer memory. */
   private others: readonly Connection[] = [];
-  /** What the current balancer last said about its servers; `unheard`: nothing on this connection. */
+  /** Whether the current balancer last reported having a server; `unheard` if it has not reported on this connection. */
   private standing: 'unheard' | 'serves' | 'no-server' = 'unheard';
-  /** What the owner knows of the connection. */
+  /** The connection state last reported to the owner. */
   private told: LinkState | 'nothing' = 'nothing';
-  /** The owner's first hello, until a connection opens. */
+  /** The owner's first hello, buffered until a connection opens. */
   private hello: Frames | undefined;
-  /** When the client last went to another balancer, and the ticks since then. */
+  /** When the client last switched balancers, and the ticks since then. */
   private movedMs = 0;
   private ticks = 0;
-  /** Since the first message that nothing has followed; undefined if there is none. */
+  /** Ticks since the oldest send after which nothing has been received; undefined if no reply is awaited. */
   private silentTicks: number | undefined;
   private patienceTicks = PATIENCE_TICKS;
-  /** While the owner does not read, silence means nothing. */
+  /** False while the owner applies backpressure. Silence is not counted during that time. */
   private isReading = true;
   private isClosed = false;
   private readonly alarm: Alarm;
@@ -157,7 +157,7 @@ class Failover implements Dealer {
         sendIfUp(connection, [encodeClient({ type: 'ping', attachment: 0, token: frame.token }), NO_PAYLOAD]);
       return undefined;
     }
-    // It was still in the socket when the connection closed. The owner has given up that attachment.
+    // Drop a frame that was still buffered when the connection closed. The owner has already abandoned that assignment.
     if (!connection.isUp) return undefined;
     this.silentTicks = undefined;
     if (frame?.type === 'attached') this.standing = 'serves';
@@ -172,7 +172,7 @@ class Failover implements Dealer {
     });
   }
 
-  /** Another balancer has answered. Even one without a server is better than one that says nothing: it tells why the client waits. */
+  /** Switches to a probed balancer if it is better. One without a server beats a silent one, as it can report why clients wait. */
   private onOffer(next: Connection, info: BalancerInfo): void {
     const { cluster } = this.balancers;
     const isBetter = info.phase === 'serving' || !this.current.isUp || this.isSilent;
@@ -213,7 +213,7 @@ function standingOf({ phase }: BalancerInfo): 'serves' | 'no-server' {
   return phase === 'serving' ? 'serves' : 'no-server';
 }
 
-/** Otherwise messages would pile up for a balancer that may stay away for days. */
+/** Drops frames while the connection is down. Otherwise they would pile up for a balancer that may be away for days. */
 function sendIfUp({ dealer, isUp }: Connection, frames: Frames): void {
   if (isUp) dealer.send(frames);
 }

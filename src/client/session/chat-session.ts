@@ -1,4 +1,4 @@
-/** A client with promises: each command and question gives one of its outcome. The library, the gateways and the commands use it. */
+/** A promise-based wrapper of `Client`: commands and queries resolve with their outcome. Used by the library, gateways and CLI. */
 
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
@@ -25,26 +25,26 @@ type OnOwnLine = (line: MessageEvent, ack: AckEvent) => void;
 const ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session has ended' };
 
 export class ChatSession {
-  /** The session is open, or why it cannot be. */
+  /** Resolves when the session is open, or with the error that prevents it from opening. */
   readonly opened: Promise<WelcomeEvent | ErrorEvent>;
-  /** The session has ended, and why. */
+  /** Resolves with the reason when the session has ended. */
   readonly ended: Promise<ErrorEvent>;
-  /** The last `markRead` has its outcome. */
+  /** Resolves when the latest `markRead` has an outcome. */
   marked: Promise<void> = Promise.resolve();
   private readonly client: Client;
   private readonly requests = new Requests(() => this.client);
-  /** Who wants to know own lines when they are read from the log: first by the id of the post, then by position. */
+  /** Callbacks waiting for an own message to be read back from the log: keyed by post ID until the ack, then by position. */
   private readonly posted = new Map<string, OnOwnLine>();
   private readonly awaited = new Map<number, (line: MessageEvent) => void>();
-  /** Who wants to know the steps of an upload, by its id. */
+  /** Progress callbacks, by upload ID. */
   private readonly uploading = new Map<string, (step: UploadEvent) => void>();
   private sessionId = '';
   private onOpened: (how: WelcomeEvent | ErrorEvent) => void = () => {};
   private onEnded: (why: ErrorEvent) => void = () => {};
-  /** The last error that no command or question caused. */
+  /** The last error that did not belong to a command or query. */
   problem: ErrorEvent = ENDED;
 
-  /** @param hooks `onEvent` gets everything that is not an outcome, and no own lines that `say` posted */
+  /** @param hooks its `onEvent` receives all events except outcomes and the own messages posted with `say` */
   constructor(
     connect: (hooks: SessionHooks) => Client,
     private readonly hooks: SessionHooks,
@@ -67,12 +67,12 @@ export class ChatSession {
     return this.client.nick;
   }
 
-  /** The number of the person; 0 until the session is open. */
+  /** The user's numeric ID; 0 until the session is open. */
   get person(): number {
     return this.client.person;
   }
 
-  /** The log's time, as far as the session has read it. */
+  /** The timestamp of the log at the position that the session has read up to. */
   get time(): number {
     return this.client.time;
   }
@@ -82,7 +82,7 @@ export class ChatSession {
     return this.client.unconfirmed;
   }
 
-  /** Why a balancer does not let the client in; '' if none has said so. */
+  /** Why a balancer refuses this client's connection; '' if none has refused it. */
   get refusal(): string {
     return this.client.refusal;
   }
@@ -102,12 +102,11 @@ export class ChatSession {
     this.client.watch(nicks);
   }
 
-  /** Posts a command. */
   post(command: Command): Promise<AckEvent | ErrorEvent> {
     return this.requests.post(command);
   }
 
-  /** Posts a line, and resolves when it was read from the log. @param onLine gets it in its place between the lines of others */
+  /** Posts a message; resolves once it is read back from the log. @param onLine receives it in log order with other messages */
   say(command: Command, onLine: OnOwnLine): Promise<AckEvent | ErrorEvent> {
     return this.requests.withId((id) => {
       this.posted.set(id, onLine);
@@ -115,7 +114,7 @@ export class ChatSession {
     });
   }
 
-  /** Sends a file. @param onStep gets its progress @param signal cancels it */
+  /** Uploads a file. @param onStep receives progress events @param signal cancels the upload */
   upload(file: FileToSend, onStep: (step: UploadEvent) => void, signal?: AbortSignal): Promise<AckEvent | ErrorEvent> {
     let cancel = () => {};
     const outcome = this.requests.withId<AckEvent | ErrorEvent>((id) => {
@@ -133,12 +132,12 @@ export class ChatSession {
     return this.client.transfers.download(id, 0, bytes);
   }
 
-  /** Lets a new device in. @param room for the link */
+  /** Creates an invitation with which a new device can log in. @param room the room to name in the invitation link */
   invite(invitation: Invitation, room?: string): Promise<InvitedEvent | ErrorEvent> {
     return this.requests.invite(invitation, room);
   }
 
-  /** @param name the room or person that is asked about @returns undefined: there is none, or no answer */
+  /** @param name the room or person to query @returns undefined if it does not exist or the query fails */
   async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[] | undefined> {
     const answer = await this.requests.withId((id) => this.client.ask({ type: 'query', what, name }, { id, line: 0 }));
     const rows = answer.type === 'answer' ? answer.rows : answer.type === 'markers' ? answer.markers : undefined;
@@ -149,30 +148,30 @@ export class ChatSession {
     return this.requests.ask(question);
   }
 
-  /** Says that the person writes in a room, or has stopped. */
+  /** Starts or stops the user's typing indicator in a room. */
   typing(room: string, on: boolean): void {
     this.client.typing(room, on);
   }
 
-  /** Says that the person has touched their device. */
+  /** Reports user activity on this device. */
   active(): void {
     this.client.active();
   }
 
-  /** Notes how far the person has read, and does not wait for the outcome. */
+  /** Posts a read marker without waiting for its outcome. */
   markRead(room: string, index: number): void {
     this.marked = this.post({ type: 'read', room, index }).then(() => {});
   }
 
-  /** Ends the session. @param text what a guest says to their rooms */
+  /** Ends the session. @param text an anonymous user's parting message to their rooms */
   async close(text = ''): Promise<void> {
-    // Without a server, it would wait for ever to open a session that nobody wants.
+    // If the session is not open yet, a normal close would wait for a server, possibly for ever, only to open and close it.
     if (this.sessionId === '') this.drop();
     else this.client.close(text);
     await this.ended;
   }
 
-  /** Ends without telling the servers. They notice it, and a guest may come back for a minute. */
+  /** Ends the session without telling the servers. They detect the disconnect; an anonymous user has a minute to return. */
   drop(): void {
     this.client.giveUp();
   }

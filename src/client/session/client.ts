@@ -1,4 +1,4 @@
-/** A client's session on a socket and a clock, as the window, the line modes, the library and the benchmarks use it. */
+/** Runs a `ClientSession` on a real socket and clock. Used by the chat UIs, the library and the benchmarks. */
 
 import { urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
@@ -32,11 +32,11 @@ export interface ConnectOptions
   /** A connection that this client shares with others. */
   readonly sharedLink?: SharedLink;
   readonly onEvent: (event: ClientEvent) => void;
-  /** What all links to the cluster have (config/keys/invitation-link.ts). Without it, an invitation is only a code, and a file has no `url`. */
+  /** The cluster's base link (config/keys/invitation-link.ts). Without it, invitations are bare codes and files have no `url`. */
   readonly wayIn?: () => string;
   /** Saves the session for the next process. Without it, posts that have no outcome are lost when this process ends. */
   readonly outbox?: Outbox;
-  /** If it returns a promise, nothing more is read from the cluster until the promise resolves. */
+  /** Backpressure: if this returns a promise, nothing more is read from the cluster until the promise resolves. */
   readonly ready?: (() => Promise<void> | undefined) | undefined;
 }
 
@@ -49,12 +49,12 @@ export class Client {
   private isDisposed = false;
   private codec: ClientCodec;
   private flushing = false;
-  /** What to tell once the log has a code, by the id of its command. */
+  /** The `invited` events to emit once their commands are acknowledged, by command ID. */
   private readonly invitations = new Map<string, InvitedEvent>();
   private invited = 0;
   /** Why the last attempt to save the session failed; '' if it did not. */
   private saveError = '';
-  /** False while nothing is read from the cluster. */
+  /** False while reading from the cluster is paused by backpressure. */
   private listening = true;
 
   constructor(private readonly options: ConnectOptions) {
@@ -84,7 +84,7 @@ export class Client {
       (frames) => this.onFrames(frames),
       (state, refused) => this.perform(this.session.onSocket(state, this.now(), refused)),
     );
-    // Not at once: the caller must have the client before its first event.
+    // Start asynchronously, so that the constructor returns before the first event is emitted.
     machine.timers.soon(() => this.perform(this.session.start(this.now())));
   }
 
@@ -92,12 +92,12 @@ export class Client {
     return this.session.nick;
   }
 
-  /** The number of the person; 0 before the first welcome. */
+  /** The user's numeric ID; 0 before the first welcome. */
   get person(): number {
     return this.session.person;
   }
 
-  /** The log's time, as far as this client has read it. */
+  /** The timestamp of the log at the position that this client has read up to. */
   get time(): number {
     return this.session.time;
   }
@@ -117,12 +117,12 @@ export class Client {
     return this.session.nextTryMs(this.now());
   }
 
-  /** Commands without an outcome. */
+  /** How many commands have no outcome yet. */
   get unconfirmed(): number {
     return this.session.unconfirmed;
   }
 
-  /** Posts without an outcome, including those that were given up. */
+  /** How many posted messages have no outcome, including those abandoned when the session ended. */
   get unconfirmedLines(): number {
     return this.session.unconfirmedLines;
   }
@@ -132,22 +132,22 @@ export class Client {
     return this.saveError === '' ? (this.options.outbox?.file ?? '') : '';
   }
 
-  /** Questions without an answer, including those for the earlier lines of a joined room. */
+  /** How many queries are unanswered, including those that fetch the history of a joined room. */
   get unanswered(): number {
     return this.session.unanswered;
   }
 
-  /** How far the log was read. */
+  /** The position up to which the log has been read. */
   get position(): number {
     return this.session.position;
   }
 
-  /** The names of the person's rooms at that position. */
+  /** The names of the user's rooms, as of the position read so far. */
   get rooms(): readonly string[] {
     return this.session.roomNames;
   }
 
-  /** Sends commands that are posted in one turn of the event loop together. @param line the line of the input, for errors */
+  /** Posts a command. Commands from the same turn of the event loop are batched. @param line the input line number, for errors */
   post(command: Command, id = '', line = 0): void {
     this.perform(this.session.post(command, id, this.now(), line));
     if (this.flushing) return;
@@ -158,7 +158,7 @@ export class Client {
     });
   }
 
-  /** Lets a new device in. The code that it needs comes as an event, as soon as it counts. @param room for the link */
+  /** Creates an invitation for a new device, and emits `invited` once it is committed. @param room the room to name in the link */
   invite(invitation: Invitation, origin = NO_ORIGIN, room?: string): void {
     const { machine, wayIn } = this.options;
     const { type: what } = invitation;
@@ -170,12 +170,12 @@ export class Client {
     this.post({ ...invitation, code: hashOfCode(code) }, id, origin.line);
   }
 
-  /** Takes back a post that was never sent, or an upload. */
+  /** Cancels an upload, or a post that has not been sent yet. */
   cancel(id: string): void {
     if (!this.transfers.cancel(id)) this.perform(this.session.cancel(id, this.now()));
   }
 
-  /** The person has read a room up to this index. Their other clients will know it. */
+  /** Marks a room as read up to this index. The marker is synced to the user's other clients. */
   markRead(room: string, index: number): void {
     this.session.markRead(room, index);
     this.wake();
@@ -186,7 +186,7 @@ export class Client {
     this.perform(this.session.watch(nicks, this.now()));
   }
 
-  /** Says that the person writes in a room, or has stopped. */
+  /** Starts or stops the user's typing indicator in a room. */
   typing(room: string, on: boolean): void {
     this.perform(this.session.typing(room, on, this.now()));
   }
@@ -201,14 +201,14 @@ export class Client {
     this.perform(this.session.askQuietly(this.now(), ...asked));
   }
 
-  /** Asks the server. The answer comes as an event. */
+  /** Sends a query. The answer is emitted as an event. */
   ask(question: Question, origin = NO_ORIGIN): void {
     this.perform(this.session.ask(question, this.now(), origin));
   }
 
   /**
-   * Ends the session after all commands posted before, and then emits `ended`. The person stays in their rooms, unless they are a guest.
-   * @param text what a guest says to their rooms
+   * Ends the session once all earlier commands have an outcome, then emits `ended`. Only an anonymous user leaves their rooms.
+   * @param text an anonymous user's parting message to their rooms
    */
   close(text = ''): void {
     this.perform(this.session.close(this.now(), text));
@@ -243,7 +243,7 @@ export class Client {
   private receive(frames: Frames): void {
     const [route, payload] = frames;
     const frame = route && frames.length === 2 ? decodeToClient(route) : undefined;
-    if (!frame) return; // Not of this protocol. If something is missing now, it is asked for again.
+    if (!frame) return; // Ignore a malformed frame. If real data was lost with it, the session requests that data again.
     if (frame.type === 'attached') this.codec = codecOf(frame.cluster);
     const message = frame.type === 'data' && payload ? messageOf(payload, this.codec) : undefined;
     if (message && 'bad' in message) return;
@@ -264,7 +264,7 @@ export class Client {
     if (!this.transfers.take(event)) this.options.onEvent(this.withUrls(this.asInvited(event)));
   }
 
-  /** The session does not know where the page is. */
+  /** Adds download URLs to the files in an event. The session cannot, because it does not have the web app's address. */
   private withUrls<Event extends ClientEvent>(event: Event): Event {
     const { wayIn } = this.options;
     if (wayIn && event.type === 'message' && event.file)
@@ -276,7 +276,7 @@ export class Client {
     this.dealer.send([encodeClient(frame), request ? this.codec.encodeRequest(request) : NO_PAYLOAD]);
   }
 
-  /** The session knows only the hash of a code. */
+  /** Replaces the ack of an invitation with its `invited` event. The session cannot, because it only sees the code's hash. */
   private asInvited(event: ClientEvent): ClientEvent {
     if (this.invitations.size === 0 || (event.type !== 'ack' && event.type !== 'error')) return event;
     const invited = this.invitations.get(event.id ?? '');

@@ -1,5 +1,5 @@
 /**
- * The connection to a server: finds the balancer, which attaches the client to a server, and notices when either is gone. The
+ * The connection to a server: contacts the balancer, which assigns the client to a server, and detects when either is gone. The
  * session decides what is sent.
  */
 import type { Random } from '../../lib/prng';
@@ -32,18 +32,18 @@ export class Link {
   private serverId = 0;
   private name: string;
   private hasMajority = true;
-  /** The number of the last payload on this attachment, and when it came. */
+  /** The number of the last payload in the current assignment, and when it arrived. */
   private lastPayload = 0;
   private payloadMs = 0;
   /** When the client first sent something that the balancer has not answered yet; undefined: everything was answered. */
   private unansweredMs: number | undefined;
-  /** The last server. The next hello names it. */
+  /** The server last assigned, which the next hello reports to the balancer. */
   private previous = 0;
   private heardMs = 0;
   /** When this process was last seen running. */
   private awakeMs = 0;
   private pingedMs = 0;
-  /** The last token received. The next ping returns it, to show how much this client has read. */
+  /** The last token received from the balancer. The next ping echoes it, to show how far this client has read. */
   private token: Token = 0;
   private helloMs = 0;
   /** The state that the socket's monitor reports. While it is `down`, a hello would only wait in the socket's queue. */
@@ -58,7 +58,7 @@ export class Link {
     private readonly limits: ClientLimits,
     random: Random,
     private readonly out: EffectQueue,
-    /** Whether the connection itself notices a silent balancer. Then there are no pings. */
+    /** Whether the transport itself detects a silent balancer. If so, no pings are sent. */
     private readonly transportHasHeartbeat = false,
   ) {
     this.name = cluster;
@@ -70,7 +70,7 @@ export class Link {
     return this.serverId;
   }
 
-  /** The cluster's name, even if the client did not ask for a certain one. */
+  /** The cluster's name. If the client did not specify one, it is the name that the balancer reported. */
   get clusterName(): string {
     return this.name;
   }
@@ -90,16 +90,13 @@ export class Link {
     return this.payloadMs;
   }
 
-  /**
-   * When the balancer went away, as far as this client can tell: when it first left something unanswered, or when this process
-   * was suspended, or else now.
-   */
+  /** Estimates when the balancer was lost: the time of the first unanswered send, or when this process was suspended, or else now. */
   goneSinceMs(nowMs: number): number {
     this.onAwake(nowMs);
     return this.unansweredMs ?? nowMs;
   }
 
-  /** The balancer may have gone while this process was suspended, so it counts as silent since then. */
+  /** Detects that this process was suspended. The balancer may have failed meanwhile, so its silence counts from the suspension. */
   private onAwake(nowMs: number): void {
     if (!this.transportHasHeartbeat && nowMs - this.awakeMs > STOPPED_MS) this.unansweredMs ??= this.awakeMs;
     this.awakeMs = nowMs;
@@ -109,7 +106,7 @@ export class Link {
     return this.phase === 'attached' && attachment === this.attachment;
   }
 
-  /** A payload with this number has arrived from the server. */
+  /** Records the arrival of a payload from the server, and classifies it by its number. */
   onPayload(number: number, nowMs: number): PayloadOrder {
     this.payloadMs = nowMs;
     const ahead = (number - this.lastPayload) | 0;
@@ -124,7 +121,7 @@ export class Link {
     this.hello(nowMs);
   }
 
-  /** The balancer is there: it has sent something, or its silence means nothing. */
+  /** Resets the silence timeout, because the balancer sent something or the client is not reading. */
   onHeard(nowMs: number): void {
     this.heardMs = nowMs;
     this.awakeMs = nowMs;
@@ -149,7 +146,7 @@ export class Link {
     }
   }
 
-  /** @returns whether the attachment is new */
+  /** @returns whether this is a new assignment rather than a duplicate of the current one */
   onAttached({ attachment, server, reason, cluster }: FrameOf<'attached'>): boolean {
     if (this.isOf(attachment)) return false;
     if (this.cluster === '') this.name = cluster;
@@ -167,13 +164,13 @@ export class Link {
     return true;
   }
 
-  /** The server says whether a majority of the servers follows a leader. */
+  /** Records the server's report of whether a majority of the servers follows a leader. */
   onMajority(hasMajority: boolean, reason: string): void {
     this.hasMajority = hasMajority;
     if (!hasMajority) this.out.emitStatus('no-majority', this.serverId, reason);
   }
 
-  /** Reports that the client has caught up. Without a majority of the servers it is not online all the same. */
+  /** Emits the status `online` once the client has caught up, unless the cluster has no majority. */
   emitOnline(): void {
     if (this.hasMajority) this.out.emitStatus('online', this.serverId, `served by server ${this.serverId}`);
   }
@@ -183,13 +180,13 @@ export class Link {
     this.out.emitStatus('waiting', this.serverId, reason);
   }
 
-  /** Reports that the server accepts posts more slowly than they come. */
+  /** Reports that the server is rate-limiting this client's posts. */
   emitSlowed(perSecond: number): void {
     const reason = `each client may post ${perSecond} lines a second; yours are waiting`;
     if (this.hasMajority) this.out.emitStatus('slowed', this.serverId, reason);
   }
 
-  /** There is no server for this client now. */
+  /** Handles the balancer's notice that no server is available for this client yet. */
   onWait({ reason, connected, needed }: FrameOf<'wait'>): void {
     this.detach('waiting');
     this.helloAgain.disarm();
@@ -198,16 +195,16 @@ export class Link {
       this.out.emitStatus('waiting', 0, `${connected} of ${needed} servers connected${more}`, connected);
       return;
     }
-    // Of 2f + 1 servers, f + 1 are needed.
+    // Derive the cluster size, 2f + 1, from the majority that is needed, f + 1.
     const missing = connected < needed ? `${needed} needed` : 'no leader yet';
     const count = `${connected} of ${2 * needed - 1} servers connected, ${missing}`;
     if (reason === 'no-majority') this.out.emitStatus('no-majority', 0, `${count}; what you post waits`, connected);
     else this.out.emitStatus('waiting', 0, `no server can take clients yet (${count})`, connected);
   }
 
-  /** The balancer does not know this client's attachment. @returns whether there was one */
+  /** The balancer does not know this client's assignment, so request a new one. @returns false if that is already under way */
   onUnknown(nowMs: number): boolean {
-    // A hello is on its way, so this frame answers an older message.
+    // A hello is already in flight, so this frame is a stale reply to an earlier one.
     if (this.phase === 'connecting') return false;
     this.detach('connecting');
     this.hello(nowMs);
@@ -215,16 +212,16 @@ export class Link {
   }
 
   /**
-   * The socket's connection has opened or closed.
-   * @param refused why the balancer refused it
-   * @returns whether the attachment is lost
+   * Called when the socket connects or disconnects.
+   * @param refused why the balancer refused the connection
+   * @returns whether the assignment is lost
    */
   onSocket(state: LinkState, nowMs: number, refused?: RefusalReason): boolean {
     const before = this.socket;
     this.socket = state;
     if (state === 'up') {
       this.refusalText = '';
-      // The first hello waits in the socket until it connects. After a break, the balancer no longer knows the client.
+      // Only a reconnect needs a new hello, as the balancer has forgotten the client. The first hello is queued in the socket.
       if (before === 'down' && this.phase === 'connecting') this.hello(nowMs);
       return false;
     }
@@ -236,14 +233,14 @@ export class Link {
     return true;
   }
 
-  /** How long `tick` has nothing to do while the client is attached, milliseconds. */
+  /** Milliseconds until `tick` next has work to do, while the client is assigned to a server. */
   restMs(nowMs: number): number {
     if (this.transportHasHeartbeat) return Number.POSITIVE_INFINITY;
     const dueMs = Math.min(this.pingedMs + this.limits.pingMs, this.heardMs + this.limits.silenceMs);
     return Math.min(Math.ceil(dueMs - nowMs), STOPPED_MS / 2);
   }
 
-  /** @returns whether the attachment is lost */
+  /** Sends pings and retries the hello when they are due. @returns whether the assignment is lost */
   tick(nowMs: number): boolean {
     this.onAwake(nowMs);
     if (this.phase === 'connecting') {
@@ -278,7 +275,7 @@ export class Link {
     this.out.send({ type: 'bye', attachment: this.attachment });
   }
 
-  /** Repeats the hello, but not while the socket is down: it would queue all of them and send them at once. */
+  /** Retries the hello, but not while the socket is down: the socket would queue the retries and send them all at once. */
   private onNoAnswer(nowMs: number): void {
     this.emitNoAnswer();
     // The socket's monitor may be wrong, so after a while the hello is repeated anyway.

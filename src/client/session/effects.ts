@@ -1,14 +1,14 @@
-/** What a session wants done: frames to send, events to report, the state to save. */
+/** The side effects that a session returns to its owner: frames to send, events to emit and state to save. */
 import type { ClientRequest } from '../../protocol/wire/client';
 import type { ClientFrame } from '../../protocol/wire/frames';
 import { type ClientEvent, idOf, type LinkState, NO_ORIGIN } from './events';
 import type { SavedSession } from './saved-session';
 
-/** `client.ts` carries these out in order. */
+/** `client.ts` performs these effects in order. */
 export type SessionEffect =
   /** A routing frame, with the request that is its payload. */
   | { readonly type: 'send'; readonly frame: ClientFrame; readonly request?: ClientRequest }
-  /** The same, once the request is signed. */
+  /** Like `send`, but the frame is sent once the request has been signed asynchronously. */
   | { readonly type: 'send-signed'; readonly frame: ClientFrame; readonly request: Promise<ClientRequest> }
   | { readonly type: 'event'; readonly event: ClientEvent }
   /** Saves the session before the effects after it are carried out. undefined: there is nothing left to resume. */
@@ -33,13 +33,13 @@ export class EffectQueue {
     this.effects.push({ type: 'event', event });
   }
 
-  /** @param origin where the command or question that failed came from */
+  /** @param origin the source of the command or query that failed */
   emitError(code: string, message: string, origin = NO_ORIGIN): void {
     const { line } = origin;
     this.emit({ type: 'error', code, message, ...idOf(origin), ...(line !== 0 && { line }) });
   }
 
-  /** Emits the state of the link if it has changed. */
+  /** Emits a `status` event if the connection's state has changed. */
   emitStatus(state: LinkState, server: number, reason: string, connected?: number): void {
     const last = this.lastStatus;
     if (last && last.state === state && last.server === server && last.reason === reason) return;

@@ -1,18 +1,18 @@
-/** After this client has deleted something, asks until the servers have erased it from their files, and says how many have. */
+/** After this client deletes something, polls until the servers have erased it from disk, and reports how many have. */
 import type { ServerGlance } from '../../protocol/wire/client';
 import type { ErasedEvent } from './events';
 
 const ASK_MS = 1000;
-/** After this time it says how far they are, even if one that runs has not finished. */
+/** After this timeout the progress is reported even if a running server has not finished erasing. */
 const PATIENCE_MS = 90_000;
 
 export class Erasures {
-  /** The last own deletion, until its erasure was reported. */
+  /** This client's latest deletion; undefined once its erasure has been reported. */
   private awaited: { readonly position: number; readonly sinceMs: number } | undefined;
   private isAsking = false;
   private askAtMs = 0;
 
-  /** @param ask gets the state of all servers; none if there is no answer */
+  /** @param ask fetches the state of all servers; passes an empty list if the query fails */
   constructor(
     private readonly ask: (onServers: (servers: readonly ServerGlance[]) => void) => void,
     private readonly emit: (event: ErasedEvent) => void,
@@ -26,7 +26,7 @@ export class Erasures {
     this.awaited = { position, sinceMs: nowMs };
   }
 
-  /** The log was replaced. */
+  /** Stops waiting for the erasure. Called when the log was replaced. */
   forget(): void {
     this.awaited = undefined;
   }

@@ -1,6 +1,6 @@
 /**
- * The events of a client. `--json` prints them as they are, so their fields are a contract: docs/BOTS.md has them all. Times
- * are milliseconds since the epoch.
+ * The events that a client emits. `--json` prints them unchanged, so their fields are a public contract, documented in
+ * docs/BOTS.md. Times are milliseconds since the epoch.
  */
 
 import type { Attachment } from '../../chat/attachments';
@@ -16,89 +16,89 @@ export interface WelcomeEvent {
   readonly session: string;
   readonly server: number;
   readonly nick: string;
-  /** The number of the person: the `author` of what they do. */
+  /** The user's numeric ID, which appears as `author` in their events. */
   readonly person: number;
   readonly position: number;
-  /** The rooms that the person is in, and conversations with lines that they have not read. */
+  /** The rooms that the user is in, and direct conversations with unread messages. */
   readonly rooms: readonly string[];
 }
 
-/** Where a command or a question came from. It comes back in the event with its outcome. */
+/** Identifies the source of a command or query. It is echoed in the event that reports the outcome. */
 export interface Origin {
-  /** '' for none. */
+  /** The caller's ID for the request; '' for none. */
   readonly id: string;
-  /** The line of the input, from 1; 0 for none. */
+  /** The input line number, from 1; 0 for none. */
   readonly line: number;
 }
 
 export const NO_ORIGIN: Origin = { id: '', line: 0 };
 
-/** The field `id` of an event; nothing if there is no id. */
+/** The `id` field to spread into an event; an empty object if the request has no ID. */
 export function idOf({ id }: Origin = NO_ORIGIN): { readonly id?: string } {
   return id === '' ? {} : { id };
 }
 
-/** Somebody posted a line. One from the history comes with what later events have made of it. */
+/** A posted message. In a message from the history, later edits, deletions and reactions are already applied. */
 export interface MessageEvent extends LineMarks {
   readonly type: 'message';
-  /** The line's place in the log, which orders everything that happens in the cluster. */
+  /** The message's position in the log, which orders everything that happens in the cluster. */
   readonly position: number;
-  /** For a conversation, `@` and the nicks of the others: `@bob,carol`. */
+  /** The room's name. For a direct conversation, `@` and the nicks of the other people: `@bob,carol`. */
   readonly room: string;
-  /** Counts the room's lines without a gap. */
+  /** The message's number within its room. Indexes have no gaps. */
   readonly index: number;
   readonly round: number;
   readonly nick: string;
-  /** For a line from the history: what its author is called now, if that differs. */
+  /** For a message from the history: the author's current nick, if it has changed. */
   readonly nickNow?: string;
-  /** The number of the person, which stays when the nick changes. Missing if the line was imported without a person. */
+  /** The author's numeric ID, stable across nick changes. Missing if the message was imported without an account. */
   readonly author?: number | undefined;
   readonly text: string;
   readonly time: number;
   readonly session: string;
   readonly seq: number;
-  /** The index of the line that it answers. */
+  /** The index of the message that this one replies to. */
   readonly target?: number;
-  /** The file that was sent with it. If its sender wrote nothing, `text` is its name. */
+  /** The attached file. If the sender wrote no text, `text` is the file's name. */
   readonly file?: Attachment | undefined;
-  /** A bot or a hook has posted it. */
+  /** Posted by a bot or a webhook. */
   readonly bot?: boolean;
   /** Posted with `/me`. */
   readonly action?: true;
-  /** Posted with `/notice`: no bot answers it. */
+  /** Posted with `/notice`, to which bots do not reply. */
   readonly notice?: true;
-  /** The room into which the line invites. Its text says so in words. */
+  /** For an invitation: the room that the recipient is invited to. `text` says the same in readable form. */
   readonly invitation?: string;
-  /** The tags with which an IRC client posted it, as that wrote them. */
+  /** The IRCv3 message tags, exactly as the IRC client sent them. */
   readonly tags?: string;
-  /** Names a conversation for all of its people, whatever they are called. */
+  /** The ID of a direct conversation. It is the same for all participants and stable across nick changes. */
   readonly conversation?: number;
   /** Posted before this client joined the room. */
   readonly earlier?: true;
 }
 
-/** An own post or command is in the log. */
+/** A post or other command of this client was committed to the log. */
 export interface AckEvent {
   readonly type: 'ack';
-  /** '' for none. */
+  /** The caller's ID for the command; '' for none. */
   readonly id: string;
   readonly seq: number;
   readonly position: number;
   readonly round: number;
-  /** How often the command was sent again; missing: never. */
+  /** How often the command was resent; missing if never. */
   readonly resends?: number;
-  /** Milliseconds since the command was posted; missing: an earlier process posted it. */
+  /** Milliseconds from posting to this acknowledgement; missing if an earlier process posted the command. */
   readonly afterMs?: number;
 }
 
-/** Posts were sent. Only windows use this event. */
+/** Posts were sent to a server. Only the interactive clients use this event. */
 export interface SentEvent {
   readonly type: 'sent';
-  /** `again`: how often each was sent before. */
+  /** `again`: how many times the post had been sent before. */
   readonly posts: readonly { readonly id: string; readonly again: number }[];
 }
 
-/** Posts without an outcome that an earlier window left, in their order. Only windows use this event. */
+/** Pending posts restored from an earlier process, in order. Only the interactive clients use this event. */
 export interface RestoredEvent {
   readonly type: 'restored';
   readonly posts: readonly RestoredPost[];
@@ -111,7 +111,7 @@ export interface RestoredPost {
   readonly sent: boolean;
 }
 
-/** A post that was never sent was taken back. Only windows use this event. */
+/** A post was cancelled before it was sent. Only the interactive clients use this event. */
 export interface CancelledEvent {
   readonly type: 'cancelled';
   readonly id: string;
@@ -130,37 +130,34 @@ export interface StatusEvent {
 }
 
 /**
- * Why a session was without a server: the server failed (`lost`), was stopped (`left`), had another history than the others
- * (`differed`) or could not serve; the client read too slowly; its connection to the balancer broke; or it was moved.
+ * Why a session had no server: the server failed (`lost`), was stopped (`left`), had diverged from the others (`differed`) or
+ * could not serve; the client read too slowly; its connection to the balancer broke; or it was moved to another server.
  */
 export type OutageReason = 'lost' | 'left' | 'differed' | 'cannot-serve' | 'too-slow' | 'connection' | 'moved';
 
-/** An outage is over: the session has a server again, and everything that was on its way has an outcome. */
+/** An outage is over: the session has a server again, and every command that was in flight has an outcome. */
 export interface OutageEvent {
   readonly type: 'seam';
   readonly reason: OutageReason;
   /** The servers before and after the outage. */
   readonly from: number;
   readonly to: number;
-  /** Milliseconds from the last sign of the old server until the client had read everything that it missed. */
+  /** Milliseconds from the last sign of life of the old server until the client had caught up. */
   readonly afterMs: number;
-  /** Lines of the client's rooms that were not delivered, and own lines whose outcome nobody knows. */
+  /** How many messages in the client's rooms were not delivered, plus own messages whose outcome is unknown. */
   readonly lost: number;
-  /** Own lines that were sent again. */
+  /** How many own messages were resent. */
   readonly resent: number;
-  /** Own lines that are in the log twice. */
+  /** How many own messages are in the log twice. */
   readonly doubled: number;
 }
 
-/** Whether somebody is here. Such events are not in the log, and their `room` is ''. */
+/** A person's presence. Presence events are not stored in the log, and their `room` is ''. */
 export type Presence = 'online' | 'offline' | 'away';
 
 type Named<One> = One extends { readonly kind: infer Kind } ? { readonly event: Kind } & Omit<One, 'kind'> : never;
 
-/**
- * Something else happened in a room, with the details that its feature describes (chat/features). Or somebody came, went, or marked
- * themselves away.
- */
+/** A room event other than a message, with the details defined by its feature (chat/features), or a change of presence. */
 export type RoomEvent = RoomEventBase & (Named<DetailedOther> | { readonly event: Presence });
 
 interface RoomEventBase {
@@ -168,20 +165,20 @@ interface RoomEventBase {
   readonly position: number;
   readonly room: string;
   readonly nick: string;
-  /** The number of the person who did it: for a kick, that of the operator. Missing if it is not known. */
+  /** The numeric ID of the person who acted: for a kick, the moderator. Missing if unknown. */
   readonly author?: number | undefined;
   /** The new nick, the topic, or a reason. */
   readonly text: string;
   readonly time: number;
   readonly session: string;
   readonly index: number;
-  /** The index of the line that it is about. */
+  /** The index of the message that the event refers to. */
   readonly target?: number;
-  /** As in a message. */
+  /** The ID of a direct conversation, as in `MessageEvent`. */
   readonly conversation?: number;
-  /** The nick before, if somebody comes, goes or is away with another one than before. */
+  /** In a change of presence: the person's previous nick, if it has changed too. */
   readonly before?: string;
-  /** The client enters a room that the person was in already. */
+  /** Marks a synthetic join: this client opened a room of which the user was already a member. */
   readonly again?: true;
 }
 
@@ -189,98 +186,98 @@ export interface ErrorEvent {
   readonly type: 'error';
   readonly code: string;
   readonly message: string;
-  /** The id of the post or question that failed. */
+  /** The ID of the command or query that failed. */
   readonly id?: string;
-  /** The line of the input, from 1. */
+  /** The input line number, from 1. */
   readonly line?: number;
 }
 
-/** Error code: nobody knows whether the post is in the log. */
+/** Error code: it is unknown whether the post is in the log. */
 export const UNCONFIRMED = 'unconfirmed';
-/** Error code: the command was not posted or done, and will not be. */
+/** Error code: the command was not applied, and never will be. */
 export const NOT_POSTED = 'not-posted';
 /** Error code: another client has used the session, so its sequence numbers are no longer valid. */
 export const SESSION_SHARED = 'session-shared';
-/** Error code: the cluster was set up anew. */
+/** Error code: the cluster was recreated, so it has a different log ID. */
 export const OTHER_BIRTH = 'other-birth';
 /** Error code: all servers were restored from an older copy of the log. */
 export const LOG_PUT_BACK = 'log-put-back';
 /** After these errors the client starts a new session. */
 export const SESSION_GONE: readonly string[] = ['session-gone', OTHER_BIRTH, LOG_PUT_BACK];
 
-/** Whether the error means that the new session is in another log. */
+/** Whether the error means that the log was replaced or rolled back, so that old positions are invalid. */
 export function isOtherLog(code: string): boolean {
   return code === OTHER_BIRTH || code === LOG_PUT_BACK;
 }
 
-/** Earlier lines of a room. */
+/** A page of a room's history. */
 export interface HistoryEvent {
   readonly type: 'history';
   readonly room: string;
   readonly lines: readonly (MessageEvent | RoomEvent)[];
-  /** Whether the room has even earlier lines. */
+  /** Whether the room has older messages than these. */
   readonly more: boolean;
-  /** The id of the question. */
+  /** The ID of the query. */
   readonly id?: string;
 }
 
-/** A line that a search has found. `matches`: where its text has the words, each from one offset up to another, in UTF-16 units. */
+/** A search result. `matches`: the [start, end) ranges of the search terms in its text, in UTF-16 units. */
 export type FoundLine = MessageEvent & { readonly matches: readonly Range[] };
 
-/** What a search has found. */
+/** The results of a search. */
 export interface FoundEvent {
   readonly type: 'found';
-  /** '' for all that the person may read. */
+  /** The room that was searched; '' for all rooms that the user may read. */
   readonly room: string;
-  /** As it was typed. */
+  /** The search text as typed. */
   readonly text: string;
-  /** Newest first. */
+  /** The matching messages, newest first. */
   readonly lines: readonly FoundLine[];
-  /** Lines before this position were not searched; 0: all were. */
+  /** Messages before this position were not searched; 0 if all were. */
   readonly before: number;
-  /** Only while the server builds its index: the oldest so many percent of the log were searched. */
+  /** Set only while the server builds its index: the percentage of the log, oldest first, that was searched. */
   readonly indexed?: number;
-  /** The id of the question. */
+  /** The ID of the query. */
   readonly id?: string;
 }
 
-/** How far a file is sent. Line modes do not use this event. */
+/** The progress of an upload. The line-oriented terminal modes do not use this event. */
 export interface UploadEvent {
   readonly type: 'upload';
-  /** The id of the upload, which its outcome has too; and that of the file. */
+  /** `id` identifies the upload and is repeated in its `ack` or `error`. `file` is the ID of the file. */
   readonly id: string;
   readonly file: string;
   readonly name: string;
-  /** Bytes that a majority has, of so many. */
+  /** `sent`: bytes stored on a majority of the servers. `bytes`: the file's size. */
   readonly sent: number;
   readonly bytes: number;
-  /** Its outcome follows. */
+  /** Marks the last progress event. The `ack` or `error` follows. */
   readonly isOver?: true;
 }
 
-/** A line with all that it answers and all that answers it, in their order. */
+/** A thread: a message and all messages connected to it by replies, oldest first. */
 export interface ThreadEvent {
   readonly type: 'thread';
   readonly room: string;
   readonly lines: readonly MessageEvent[];
-  /** Whether the thread has more lines than these. */
+  /** Whether the thread has more messages than these. */
   readonly more: boolean;
-  /** The id of the question. */
+  /** The ID of the query. */
   readonly id?: string;
 }
 
-/** What waits for the person, apart from rooms that they have muted. */
+/** The user's inbox: unread direct conversations and recent mentions, excluding muted rooms. */
 export interface InboxEvent {
   readonly type: 'inbox';
-  /** Conversations with lines that they have not read. */
+  /** Direct conversations with unread messages. */
   readonly conversations: readonly { readonly room: string; readonly unread: number }[];
-  /** The latest lines of their rooms that mention them, oldest first. */
+  /** The latest messages in the user's rooms that mention the user, oldest first. */
   readonly lines: readonly (MessageEvent & { readonly unread?: true })[];
-  /** The id of the question. */
+  /** The ID of the query. */
   readonly id?: string;
 }
 
-/** Somebody else writes in a room, or has stopped. Without another such event it is over after `TYPING_MS`. */
+/** Another person started or stopped typing in a room. The indicator expires after `TYPING_MS` unless it is refreshed. */
 export interface TypingEvent {
   readonly type: 'typing';
   readonly room: string;
@@ -289,27 +286,27 @@ export interface TypingEvent {
   readonly on: boolean;
 }
 
-/** How far it is with all that this client has deleted, up to the command at `position`. */
+/** Reports how many servers have erased from disk what this client deleted, up to the command at `position`. */
 export interface ErasedEvent {
   readonly type: 'erased';
   readonly position: number;
-  /** How many servers have it in none of their files any more, and how many there are. */
+  /** `erased`: how many servers no longer have the data in any file. `servers`: how many servers there are. */
   readonly erased: number;
   readonly servers: number;
 }
 
-/** The rows that its feature describes for each `what` (chat/features). */
+/** The answer to a query. The feature that handles `what` defines the shape of the rows (chat/features). */
 export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<Answer, { readonly what: What }> & {
   readonly type: 'answer';
-  /** The room or person that was asked about; '' for all. */
+  /** The room or person that was queried; '' for all. */
   readonly name: string;
-  /** Nobody has asked: the answer has changed. */
+  /** Set if the server pushed this answer without a query, because the result changed. */
   readonly isNews?: true;
-  /** The id of the question. */
+  /** The ID of the query. */
   readonly id?: string;
 };
 
-/** The round and the ballot in which a line was agreed on. */
+/** The Paxos round and ballot in which a message was chosen. */
 export interface WhyEvent {
   readonly type: 'why';
   readonly room: string;
@@ -320,11 +317,11 @@ export interface WhyEvent {
   readonly ballot: string;
   /** The server of that ballot; 0 if it is not known. */
   readonly leader: number;
-  /** How often the line was sent again, if this client posted it lately. */
+  /** How often the message was resent. Only set if this client posted it recently. */
   readonly resends?: number;
-  /** Milliseconds from the post to its acknowledgement, if this client posted the line lately. */
+  /** Milliseconds from the post to its acknowledgement. Only set if this client posted the message recently. */
   readonly afterMs?: number;
-  /** The id of the question. */
+  /** The ID of the query. */
   readonly id?: string;
 }
 
@@ -333,61 +330,61 @@ export interface ClusterEvent {
   readonly type: 'cluster';
   /** The server that answers. */
   readonly server: number;
-  /** 0 for none. */
+  /** The leader's server ID; 0 if there is no leader. */
   readonly leader: number;
   /** The leader's ballot, as `counter.server`; '' for none. */
   readonly ballot: string;
   /** All servers, by id. */
   readonly servers: readonly ServerGlance[];
-  /** The id of the question. */
+  /** The ID of the query. */
   readonly id?: string;
 }
 
-/** Lines are in the log and were not delivered, though later ones were: a bug of the server or of this client. */
+/** Messages in the log were skipped in delivery. This indicates a bug in the server or in this client. */
 export interface DiscontinuityEvent {
   readonly type: 'discontinuity';
   readonly room: string;
-  /** The indexes of the lines before and after the gap. */
+  /** The indexes of the messages before and after the gap. */
   readonly after: number;
   readonly before: number;
-  /** How many lines are missing. */
+  /** How many messages are missing. */
   readonly missing: number;
 }
 
-/** The first line of a room at or after a time, or the last one up to a position. */
+/** Locates a message in a room: the first one at or after a time, or the last one up to a log position. */
 export interface PlaceEvent {
   readonly type: 'place';
   readonly room: string;
-  /** The time that was asked for; 0 if a position was. */
+  /** The time in the query; 0 if the query gave a position. */
   readonly time: number;
-  /** The index of the line; 0 if there is no such line yet. */
+  /** The index of the message; 0 if there is no such message yet. */
   readonly index: number;
-  /** The position of the line, if a position was asked for. */
+  /** The position of the message, if the query gave a position. */
   readonly position?: number;
-  /** The id of the question. */
+  /** The ID of the query. */
   readonly id?: string;
 }
 
 /** How far the person has read each room, in any of their clients. */
 export interface MarkersEvent {
   readonly type: 'markers';
-  /** The index of the last line read in each room, in the order in which the rooms were last read. */
+  /** The index of the last message read in each room, in the order in which the rooms were last read. */
   readonly markers: readonly { readonly room: string; readonly index: number }[];
-  /** The id of the question. */
+  /** The ID of the query. */
   readonly id?: string;
 }
 
-/** A new device may join a person. */
+/** An invitation or credential was created, with which a new device can log in. */
 export interface InvitedEvent {
   readonly type: 'invited';
-  /** The command that made it so. */
+  /** The command that created it. */
   readonly what: Invitation['type'];
   readonly nick: string;
-  /** What the new device has to know; for `add-password`, the password. */
+  /** The secret that the new device must present; for `add-password`, the password. */
   readonly code: string;
-  /** The code, and the way to the cluster. For `add-hook`, the address of the hook. */
+  /** A URL with the code and the cluster's connection details. For a webhook, the webhook's URL. */
   readonly link?: string;
-  /** For `add-bot` and `add-token`: all that a program needs (config/keys/token.ts). */
+  /** For `add-bot` and `add-token`: the token that a program needs to connect and log in (config/keys/token.ts). */
   readonly token?: string;
   /** The id of the command. */
   readonly id?: string;

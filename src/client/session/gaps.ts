@@ -1,6 +1,6 @@
 /**
- * Checks that lines arrive without gaps and without duplicates. When lines are missing, it asks the server for them: the room
- * may have deleted them, but if they exist, they should have been delivered.
+ * Checks that messages arrive without gaps or duplicates. On a gap it fetches that range of the history: the room may have
+ * deleted those messages, but if they exist, they should have been delivered.
  */
 import { isPostedLine } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
@@ -9,52 +9,52 @@ import type { DiscontinuityEvent } from './events';
 import { MAX_PAGE_LINES } from './limits';
 import type { AskHistory } from './queries';
 
-/** A gap between two lines that were delivered one after the other. */
+/** A gap between the indexes of two consecutively delivered messages. */
 type Gap = Pick<DiscontinuityEvent, 'room' | 'after' | 'before'>;
 
 export class GapDetector {
-  /** The index of the last line delivered, by room. */
+  /** The index of the last message delivered, by room. */
   private readonly lastIndexes = new Map<string, number>();
-  /** The ids of questions for the lines of a gap. */
+  /** IDs of the pending history queries that check gaps. */
   private readonly questions = new Set<number>();
-  /** The highest sequence number of an own line. Own lines arrive in the order of these numbers. */
+  /** The highest sequence number seen on this session's own messages, which arrive in sequence order. */
   private ownSeq = 0;
-  /** The answers of a consumer are one command, so they have the same number and round. */
+  /** The round of that message. A consumer's replies are posted as one command, so a repeat in the same round is no duplicate. */
   private ownRound = 0;
   private missingLines = 0;
   private doubledLines = 0;
 
-  /** @param forget drops a question whose answer is no longer needed */
+  /** @param forget cancels a query whose answer is no longer needed */
   constructor(
     private readonly askHistory: AskHistory,
     private readonly forget: (question: number) => void,
     private readonly onMissing: (event: DiscontinuityEvent) => void,
   ) {}
 
-  /** How many lines exist but were not delivered. */
+  /** How many messages exist but were not delivered. */
   get missing(): number {
     return this.missingLines;
   }
 
-  /** How many own lines are in the log twice. */
+  /** How many of this session's own messages are in the log twice. */
   get doubled(): number {
     return this.doubledLines;
   }
 
-  /** How many gaps wait for the server to say whether lines are missing. */
+  /** How many gaps are still being checked against the server's history. */
   get unexplained(): number {
     return this.questions.size;
   }
 
   /**
    * @param event the next event of the log
-   * @param isOwn whether it is about this person
-   * @param isOfSession whether this session caused it
+   * @param isOwn whether the event is about this session's user
+   * @param isOfSession whether this session caused the event
    */
   onEvent(event: WireEvent, isOwn: boolean, isOfSession: boolean): void {
-    // A conversation is named after the other person's nick, which may pass to somebody else.
+    // Direct conversations are skipped: they are named after the other person's nick, which may pass to somebody else.
     if (!isConversation(event.room)) this.checkIndex(event, isOwn);
-    // Another room may get this name.
+    // Forget the old name, because another room may reuse it.
     if (event.kind === 'renamed' || event.kind === 'room-deleted') this.lastIndexes.delete(event.room);
     if (event.kind === 'renamed') this.lastIndexes.set(event.text, event.index);
     if (!isOfSession || !isPostedLine(event)) return;
@@ -62,7 +62,7 @@ export class GapDetector {
     else if (event.seq < this.ownSeq || event.round !== this.ownRound) this.doubledLines += 1;
   }
 
-  /** The session was replaced. */
+  /** Resets the detector after the session was replaced by a new one. */
   restart(): void {
     this.lastIndexes.clear();
     this.ownSeq = 0;
@@ -73,7 +73,7 @@ export class GapDetector {
   private checkIndex(event: WireEvent, isOwn: boolean): void {
     const { room, index } = event;
     const last = this.lastIndexes.get(room);
-    // Lines from before the join are not delivered.
+    // Messages from before the user's join are never delivered, so a join is not a gap.
     const isFirst = last === undefined || (isOwn && event.kind === 'join');
     if (!isFirst && !isPostedLine(event)) return;
     if (!isFirst && index > last + 1) this.explain({ room, after: last, before: index });
@@ -87,7 +87,7 @@ export class GapDetector {
       this.questions.delete(question as number);
       const found = events.filter((event) => isPostedLine(event) && event.index > after);
       const [first] = found;
-      // A full page may not reach back to the start of the gap. The lines before it were not delivered either, so they count.
+      // A full page may not reach the start of the gap. Count the messages between that start and the page as missing too.
       const isFullPage = found.length === MAX_PAGE_LINES && first;
       this.count(gap, isFullPage ? found.length + first.index - after - 1 : found.length);
     });

@@ -1,4 +1,4 @@
-/** Who the session is to the servers: its id, its device, its person's nick. */
+/** The identity that a session presents to the servers: its ID, its device key and its user's nick. */
 import type { Visit } from '../../chat/commands';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { keyText, type Signer } from '../../lib/signer';
@@ -8,7 +8,7 @@ import type { SavedSession } from './saved-session';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 
-/** A `Signer`, or the key of a browser, which signs a moment later. */
+/** A `Signer`, or a browser's key, which signs asynchronously. */
 export interface DeviceKey extends Pick<Signer, 'key'> {
   sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
 }
@@ -16,42 +16,42 @@ export interface DeviceKey extends Pick<Signer, 'key'> {
 export interface IdentityOptions {
   /** Signs with the device's key. */
   readonly signer: DeviceKey;
-  /** Signs with another key, if the device belongs to somebody with another nick than the one that was asked for. */
+  /** Provides a second key, used if the default key belongs to a user with a different nick than the requested one. */
   readonly otherSigner?: () => Signer;
-  /** The person with that other key has another nick from now on. */
+  /** Called when the user of `otherSigner`'s key changes their nick. */
   readonly onOtherNick?: (before: string, after: string) => void;
-  /** Whether the person must have the nick that is asked for. */
+  /** Whether the requested nick is mandatory, so that the device may not log in as a user with another nick. */
   readonly named?: boolean;
-  /** Whether a new person is only a guest, and forgotten soon after leaving. */
+  /** Whether a new user is anonymous, and so is forgotten soon after leaving. */
   readonly guest?: boolean;
-  /** For a session that is no chat. */
+  /** Set if the session has a purpose other than chatting. */
   readonly visit?: Visit;
   readonly onFirstWelcome?: () => void;
-  /** What the device calls itself. Its person and operators see it. */
+  /** The device's name, visible to its user and to admins. */
   readonly device: string;
-  /** The code with which a new device joins its person; '' for none. */
+  /** The invitation code with which a new device is added to its user; '' for none. */
   readonly code?: string;
-  /** Makes random bytes for a new session. Its id follows from them. */
+  /** Generates the random salt from which a new session's ID is derived. */
   readonly newSalt: () => Uint8Array;
   /** The balancer's public key in Z85, which may change; '' in an insecure cluster. */
   readonly balancerKey: () => string;
 }
 
 export class Identity {
-  /** The number of the person; 0 before the first welcome. */
+  /** The user's numeric ID; 0 before the first welcome. */
   person = 0;
   private saltBytes: Uint8Array;
   private sessionId: SessionId;
   private birthId: string;
   private isOpen: boolean;
   private signer: DeviceKey;
-  /** The nick at the place that the client has read up to. Own events have it. */
+  /** The user's nick at the position read so far. It identifies the user's own events. */
   private nickThen: string;
-  /** The nick at the end of the log, as far as the client was told. */
+  /** The user's latest known nick, which may be ahead of the position read so far. */
   private nickNow: string;
-  /** The position up to which `nickNow` is known. */
+  /** The log position as of which the last welcome reported `nickNow`. */
   private toldAt = 0;
-  /** A saved session needs the code only if its device was removed. After a welcome the code is used up. */
+  /** A restored session sends the invitation code only if its device was removed. After a welcome the code is used up. */
   private codeState: 'spare' | 'needed' | 'used' = 'spare';
 
   /**
@@ -94,12 +94,12 @@ export class Identity {
     return this.sessionId;
   }
 
-  /** Whether the person is forgotten soon after leaving. */
+  /** Whether the user is anonymous, and so is forgotten soon after leaving. */
   get isGuest(): boolean {
     return this.options.guest === true;
   }
 
-  /** Whether the log has this session, as far as is known. */
+  /** Whether a server has welcomed this session, which means that the session is recorded in the log. */
   get isWelcome(): boolean {
     return this.isOpen;
   }
@@ -132,7 +132,7 @@ export class Identity {
     return 'then' in proof ? proof.then(signed) : signed(proof);
   }
 
-  /** @returns whether the client has to read on from where it was */
+  /** @returns true if the client must resume at its previous position, false if it is new to this log */
   onWelcome({ birth, nick, position }: Extract<ServerMessage, { readonly type: 'welcome' }>): boolean {
     const readsOn = this.birthId !== '';
     this.birthId = birth;
@@ -145,20 +145,20 @@ export class Identity {
     return readsOn;
   }
 
-  /** Asks for another nick, because somebody else has the last one. */
+  /** Switches to another nick for the next open request, because the previous one is taken. */
   askFor(nick: string): void {
     this.nickThen = nick;
     this.nickNow = nick;
   }
 
-  /** The person has another nick from this position on. */
+  /** Records that the user's nick changed at this position. */
   onNick(nick: string, position: number): void {
     if (this.signer !== this.options.signer && nick !== this.nickThen) this.options.onOtherNick?.(this.nickThen, nick);
     this.nickThen = nick;
     if (position >= this.toldAt) this.nickNow = nick;
   }
 
-  /** The client has read everything. @returns the nick before, if there was a change that no event told */
+  /** Called when the client has caught up. @returns the previous nick, if it changed without an event that reported it */
   onLive(): string | undefined {
     const before = this.nickThen;
     this.nickThen = this.nickNow;
@@ -173,14 +173,14 @@ export class Identity {
     if (!sameLog) this.birthId = '';
   }
 
-  /** This device was removed. @returns whether there is a code to come back with */
+  /** Called when this device was removed from its user. @returns whether there is an unused invitation code to retry with */
   useCode(): boolean {
     if (!this.options.code || this.codeState === 'used') return false;
     this.codeState = 'needed';
     return true;
   }
 
-  /** This device belongs to somebody with another nick. @returns whether there is another key to try */
+  /** Switches to `otherSigner`, because the default key belongs to another user. @returns false if there is no key left to try */
   useOtherKey(): boolean {
     const { signer, otherSigner } = this.options;
     if (!otherSigner || this.signer !== signer) return false;

@@ -1,34 +1,34 @@
-/** Commands that let a new device in. The client makes up a code, and the log gets only its hash. */
+/** Commands that authorize a new device. The client generates a secret code, and only its hash is written to the log. */
 import type { CommandOf } from '../../chat/commands';
 import type { Machine } from '../../lib/machine';
 import type { InvitedEvent } from './events';
 
 type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> : never;
-/** `invite`: another device of one's own. */
+/** A command that creates a credential, without its code. The type `invite` adds another device for the same user. */
 export type Invitation = WithoutCode<
   CommandOf<'invite' | 'add-password' | 'add-token' | 'add-bot' | 'add-hook' | 'invite-person' | 'recover'>
 >;
 
-/** Without signs that look alike. Each has 5 bits. */
+/** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */
 const ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';
-/** The code for one's own device may be typed. It is valid for ten minutes, and servers limit how often one can try. */
+/** A code for the user's own device is short so that it can be typed. It expires in ten minutes, and guesses are rate-limited. */
 const SHORT_CHARS = 8;
 const LONG_CHARS = 24;
 const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){5}[2-9A-HJ-NP-Z]{4}$/;
 
-/** In groups of four signs. */
+/** Generates a random code, in hyphenated groups of four characters. */
 export function newCode(type: Invitation['type'], machine: Pick<Machine, 'randomBytes'>): string {
   const random = machine.randomBytes(type === 'invite' ? SHORT_CHARS : LONG_CHARS);
   const code = Array.from(random, (byte) => ALPHABET[byte % ALPHABET.length]).join('');
   return code.replace(/.{4}(?=.)/g, '$&-');
 }
 
-/** Whether `newCode` may have made this password. Only such a one is too long to be guessed from its hash. */
+/** Whether a password has the format of `newCode`. Only generated passwords are long enough to resist cracking their hash. */
 export function isMadePassword(password: string): boolean {
   return PASSWORD.test(password);
 }
 
-/** The form in which a new code is handed on. @param wayIn what all links to the cluster have (config/keys/invitation-link.ts); '' if it is not known */
+/** Formats a new code as a link or a token. @param wayIn the cluster's base link (config/keys/invitation-link.ts); '' if unknown */
 export function formOf(
   what: Invitation['type'],
   wayIn: string,
@@ -43,7 +43,7 @@ export function formOf(
   return what === 'add-password' || wayIn === '' ? {} : { link: linkOf(wayIn, invited) };
 }
 
-/** @param wayIn what all links to the cluster have (config/keys/invitation-link.ts) */
+/** Builds an invitation link. @param wayIn the cluster's base link (config/keys/invitation-link.ts) */
 export function linkOf(
   wayIn: string,
   { join, nick, room }: { join: string; nick: string; room?: string | undefined },

@@ -1,13 +1,13 @@
 /**
- * A program's claim to a lock (ADR 45): asks for it, waits in line, and renews it. The leader counts the time of a lease from when it
- * sees a renewal. This counts from before that renewal was first sent, and gives up a third of the time earlier.
+ * A program's lease on a lock (ADR 45): requests the lock, queues for it, and renews it. The leader times a lease from when it
+ * sees a renewal. To be safe, the client times it from when the renewal was first sent, and stops after two thirds of the lease.
  */
 import { type Cancel, type Machine, settledWithin } from '../../lib/machine';
 import type { ChatSession } from './chat-session';
 import { type ClientEvent, type ErrorEvent, isOtherLog } from './events';
 
 export const DEFAULT_LEASE_MS = 30_000;
-/** Shares of the lease, from the last renewal that was confirmed: until the next one, and until the work has to stop. */
+/** Fractions of the lease, counted from the last confirmed renewal: when to renew, and when the work must stop. */
 const RENEW_SHARE = 1 / 6;
 const STOP_SHARE = 2 / 3;
 const ID_BYTES = 12;
@@ -17,29 +17,29 @@ export const LEASE_OVER = 'lease-over';
 
 export interface LeaseOptions {
   readonly name: string;
-  /** Where it is shown; '' leaves that to the servers. */
+  /** The room in which the lock is shown; '' lets the servers choose. */
   readonly room: string;
   readonly why: string;
   readonly leaseMs: number;
-  /** Whether to wait in line if somebody else holds it. */
+  /** Whether to queue for the lock if somebody else holds it. */
   readonly wait: boolean;
-  /** Is called once for each holder that it waits for. */
+  /** Called once for each holder of the lock that this claim waits behind. */
   readonly onWait?: ((holder: { readonly nick: string; readonly why: string }) => void) | undefined;
-  /** `stopMs` and `endMs` are later now. */
+  /** Called after each renewal, which extends `stopMs` and `endMs`. */
   readonly onRenewed?: () => void;
-  /** It was held, and the work has to stop. Nothing is renewed any more. */
+  /** Called when a held lock is lost: the work must stop, and the lease is no longer renewed. */
   readonly onLost: (why: ErrorEvent) => void;
 }
 
 export class Lease {
-  /** Resolves with the fencing number when it is held, or with why it will not be. */
+  /** Resolves with the fencing token once the lock is held, or with the error that prevents it. */
   readonly granted: Promise<number | ErrorEvent>;
   private state: 'asking' | 'held' | 'over' = 'asking';
-  /** The id of the claim; '' if there is none to give up. */
+  /** The ID of the claim; '' if there is no claim to withdraw. */
   private claim = '';
   /** When the latest confirmed `lock` or `renew` was first sent. */
   private sinceMs = 0;
-  /** Whether something has happened to the lock since it was last looked at. */
+  /** Whether an event about the lock has arrived since the lock was last queried. */
   private hasNews = false;
   private holderFence = 0;
   private wake: () => void = () => {};
@@ -62,7 +62,7 @@ export class Lease {
     return this.sinceMs + STOP_SHARE * this.options.leaseMs;
   }
 
-  /** From when on somebody else may hold the lock. */
+  /** The earliest time at which somebody else may hold the lock, on the monotonic clock. */
   get endMs(): number {
     return this.sinceMs + this.options.leaseMs;
   }
@@ -70,11 +70,11 @@ export class Lease {
   /** To be called with each event of the session. */
   onEvent(event: ClientEvent): void {
     if (event.type === 'error' && isOtherLog(event.code)) {
-      // The other log may not know of this claim, and may give the lock to somebody else at any moment.
+      // The replaced log may not contain this claim, so the lock may be granted to somebody else at any moment.
       const message = `the lock ${this.options.name} was lost, because the cluster was restored or set up anew`;
       return this.stop({ ...event, message });
     }
-    // Events about the lock only save time: the lease looks at the lock with each renewal anyway.
+    // Lock events are only an optimization: the lease checks the lock at each renewal anyway.
     if (event.type !== 'presence' || (event.event !== 'locked' && event.event !== 'unlocked')) return;
     if (event.lock !== this.options.name.toLowerCase()) return;
     if (this.state === 'held' && !(event.event === 'unlocked' && event.how === 'stopping')) return;
@@ -82,7 +82,7 @@ export class Lease {
     this.wake();
   }
 
-  /** Ends the wait, or the hold. A lock that is held stays taken until `release` or the end of the lease, as its work may still run. */
+  /** Stops waiting or renewing. A held lock stays taken until `release` or expiry, because the work may still be running. */
   stop(why: ErrorEvent): void {
     const { state } = this;
     this.finish();
@@ -92,7 +92,7 @@ export class Lease {
     void this.withdraw();
   }
 
-  /** Gives the lock up. Resolves when that is confirmed, or when it no longer matters. */
+  /** Releases the lock. Resolves when the release is confirmed, or after one lease period at the latest. */
   release(): Promise<void> {
     this.finish();
     return settledWithin(this.options.leaseMs, this.withdraw(), this.machine);
@@ -133,7 +133,7 @@ export class Lease {
       const [holder] = rows ?? [];
       const own = rows?.find(({ claim }) => claim === this.claim);
       if (this.isOver || (rows && !own)) return;
-      // Not with a lease that is nearly used up: that is renewed first.
+      // Do not start the work on a lease whose renewal is long overdue. Renew it first.
       if (own?.holds && this.leftUntilRenewalMs > -RENEW_SHARE * this.options.leaseMs) return this.hold(own.fence);
       if (holder && holder !== own && holder.fence !== this.holderFence) {
         this.holderFence = holder.fence;
@@ -181,7 +181,7 @@ export class Lease {
     if (claim !== '') await this.session.post({ type: 'unlock', name: this.options.name, claim, nick: '' });
   }
 
-  /** Waits until the next renewal is due, or something happens. @returns whether it is due */
+  /** Waits until the next renewal is due or a lock event arrives. @returns whether the renewal is due */
   private async untilDue(): Promise<boolean> {
     if (!this.hasNews && !this.isOver) {
       const news = new Promise<void>((resolve) => {

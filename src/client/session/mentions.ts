@@ -1,4 +1,4 @@
-/** What the session asks about mentions: who will not read a mention, and what waits for the person. */
+/** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { hasWord, withoutCode } from '../../chat/mentions';
@@ -9,18 +9,18 @@ import { MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
 import type { Questions } from './queries';
 import { findLines } from './searches';
 
-/** Not the middle of an address for mail, or of a link. */
+/** Matches `@nick`, except inside an email address or a URL. */
 const AT_NICK = /(?<![\p{L}\p{N}/_.-])@([\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127})/gu;
 
-/** After this time the writer hears again that somebody is absent, milliseconds. */
+/** Min interval between two warnings that the same mentioned person is absent from a room, in milliseconds. */
 const AGAIN_MS = 5 * 60_000;
 const MAX_REMEMBERED = 64;
-/** How many lines with the nick are looked at for the inbox, and how many it has. */
+/** Max search results scanned to build the inbox, and max messages in the inbox. */
 const INBOX_FOUND = 400;
 const INBOX_LINES = 50;
 
 export class Mentions {
-  /** When the servers were last asked about somebody in a room. */
+  /** When the servers were last queried about a person's absence, keyed by room and nick. */
   private readonly asked = new Map<string, number>();
 
   constructor(
@@ -28,7 +28,7 @@ export class Mentions {
     private readonly emit: (event: InboxEvent) => void,
   ) {}
 
-  /** A line of this session is in the log. If somebody whom it mentions will not read it now, an answer `absent` says so. */
+  /** Called when an own message is committed. Emits an `absent` answer if a person it mentions will not read it now. */
   onOwnLine({ room, text }: Pick<MessageEvent, 'room' | 'text'>, nowMs: number): void {
     if (!text.includes('@')) return;
     for (const [key, atMs] of this.asked) if (nowMs - atMs > AGAIN_MS) this.asked.delete(key);
@@ -42,7 +42,7 @@ export class Mentions {
     if (this.questions.size < MAX_QUESTIONS) this.questions.askAbsent(name);
   }
 
-  /** Searches the person's rooms for their nick. */
+  /** Builds the inbox, by searching the user's rooms for their nick, and emits it as an `inbox` event. */
   inbox(nick: string, asking: { readonly after: number; readonly origin: Origin }): void {
     const { questions } = this;
     questions.askUnread(asking, (all) => {
@@ -64,7 +64,7 @@ export class Mentions {
   }
 }
 
-/** The lines that an inbox has room for, in their order. Unread ones do not give way to others. */
+/** Trims the inbox to its max size, dropping the oldest read messages before any unread one. Returns them in log order. */
 export function latestOf(lines: InboxEvent['lines']): InboxEvent['lines'] {
   const inOrder = (a: MessageEvent, b: MessageEvent) => a.position - b.position;
   return lines

@@ -1,14 +1,12 @@
 /**
- * Sums up each outage, the time that a session was without a server: why, how long, and what happened to the lines that were on
- * their way. The summary comes once all of these lines have an outcome.
+ * Summarizes each outage, a period in which the session had no server: its reason, its duration, and what happened to the
+ * messages in flight. The summary is emitted once all those messages have an outcome.
  */
 import type { AttachReason } from '../../protocol/wire/frames';
 import type { OutageEvent, OutageReason } from './events';
 import type { GapDetector } from './gaps';
 
-/**
- * The reason for an outage, by the reason that the balancer gives for the new server; undefined: the balancer does not know.
- */
+/** Maps the balancer's reason for assigning a new server to an outage reason; undefined where the cause is unknown to it. */
 const REASONS: Readonly<Record<AttachReason, OutageReason | undefined>> = {
   lost: 'lost',
   left: 'left',
@@ -20,17 +18,17 @@ const REASONS: Readonly<Record<AttachReason, OutageReason | undefined>> = {
   new: undefined,
 };
 
-/** How far the session's commands are. */
+/** A snapshot of the session's progress, used to decide when an outage can be summarized. */
 export interface Progress {
   /** The last sequence number that was sent. */
   readonly sentThrough: number;
   /** All commands up to this sequence number have an outcome. */
   readonly settledThrough: number;
-  /** Gaps that are being looked up in the history. */
+  /** How many delivery gaps are still being checked against the history. */
   readonly lookedUp: number;
 }
 
-/** An outage that is not summed up yet. */
+/** An outage whose summary has not been emitted yet. */
 interface Outage {
   readonly from: number;
   /** undefined until the balancer gives a reason. */
@@ -38,14 +36,14 @@ interface Outage {
   /** The reason to report if the balancer does not know one. */
   fallbackReason: Extract<OutageReason, 'moved' | 'connection'>;
   readonly noticedMs: number;
-  /** Since when there was no server, as far as the client can tell. */
+  /** When the outage began, as far as the client can tell. */
   sinceMs: number;
-  /** The counts of missing and doubled lines before the outage. */
+  /** The counts of missing and duplicated messages before the outage. */
   readonly missing: number;
   readonly doubled: number;
   /** The summary waits until all commands up to this sequence number have an outcome. */
   sentThrough: number;
-  /** The sequence numbers of own lines that were sent again. */
+  /** The sequence numbers of own messages that were resent. */
   readonly resent: Set<number>;
   lostPosts: number;
   /** The server that ended the outage, and when; undefined while the outage lasts. */
@@ -61,15 +59,15 @@ export class Outages {
   ) {}
 
   /**
-   * The server is gone, or the client is moved to another one.
-   * @param from the server that served; 0 for none
-   * @param balancerGoneMs since when the balancer has been gone, if it is gone
+   * Starts or extends an outage, because the server is gone or the client is being moved to another one.
+   * @param from the previous server; 0 for none
+   * @param balancerGoneMs when the balancer was lost; undefined if it is still connected
    */
   onLost(from: number, { sentThrough }: Progress, nowMs: number, balancerGoneMs?: number): void {
     if (this.outage) {
       this.outage.end = undefined;
       this.outage.sentThrough = sentThrough;
-      // After a new connection the balancer does not know this client any more.
+      // After a reconnect the balancer treats this client as new, so it cannot give a reason.
       if (balancerGoneMs !== undefined) this.outage.fallbackReason = 'connection';
       return;
     }
@@ -91,21 +89,21 @@ export class Outages {
   }
 
   /**
-   * The balancer has found a server.
-   * @param unservedMs how long the last server had been silent when the balancer noticed it
-   * @param lastPayloadMs when the last server sent something to this client
+   * Called when the balancer has assigned a server.
+   * @param unservedMs how long the previous server had been silent when the balancer detected that
+   * @param lastPayloadMs when the previous server last sent something to this client
    */
   onAttached(why: AttachReason, unservedMs: number, lastPayloadMs: number): void {
     const { outage } = this;
     if (!outage || outage.reason) return;
     outage.reason = REASONS[why] ?? outage.fallbackReason;
     if (why === 'lost') outage.sinceMs = Math.max(outage.noticedMs - unservedMs, lastPayloadMs);
-    // The server was still sending to a client that had stopped reading.
+    // The server was healthy and the client had stopped reading, so the outage began with the last payload received.
     else if (why === 'lagged') outage.sinceMs = lastPayloadMs;
     else outage.sinceMs = outage.noticedMs - unservedMs;
   }
 
-  /** Own lines are sent again. Each line counts once. */
+  /** Records that own messages were resent. Each message is counted once. */
   onSentAgain(sequences: readonly number[]): void {
     if (!this.outage) return;
     for (const seq of sequences) this.outage.resent.add(seq);
@@ -119,17 +117,17 @@ export class Outages {
     this.outage.resent.clear();
   }
 
-  /** The cluster has another log now. Nobody can count what was lost, so there is no summary. */
+  /** The cluster's log was replaced. The losses cannot be counted, so the outage is dropped without a summary. */
   onOtherLog(): void {
     this.outage = undefined;
   }
 
-  /** @param posts how many own posts are not in the log, or have an outcome that nobody will ever know */
+  /** @param posts how many own posts are not in the log, or have an outcome that can never be determined */
   onPostsLost(posts: number): void {
     if (this.outage) this.outage.lostPosts += posts;
   }
 
-  /** The client has read everything that it missed, from this server. */
+  /** Called when the client has caught up with the log. @param to the server that now serves it */
   onLive(to: number, progress: Progress, nowMs: number): void {
     if (this.outage) this.outage.end ??= { to, atMs: nowMs };
     this.onProgress(progress);

@@ -1,6 +1,6 @@
 /**
- * The commands of a session that have no outcome yet, in the order of their sequence numbers: those that were sent, and those
- * that wait because too many others have no outcome.
+ * A session's pending commands (those with no outcome yet), in sequence order. Some are in flight, and the others are queued
+ * because the send window is full.
  */
 import type { Command } from '../../chat/commands';
 import type { SessionId } from '../../chat/ids';
@@ -8,64 +8,64 @@ import { NO_ORIGIN, type Origin } from './events';
 import type { SavedSession } from './saved-session';
 
 export interface OutstandingCommand {
-  /** Its sequence number: counts the session's commands from 1. */
+  /** The command's sequence number within the session, from 1. */
   seq: number;
   /** The id that the caller gave the command; '' for none. */
   readonly id: string;
-  /** The line of the input that the command came from, from 1; 0 for none. */
+  /** The input line number that the command came from, from 1; 0 for none. */
   readonly line: number;
   readonly command: Command;
   /** The approximate size of the command on the wire, and the sum of the sizes of all commands up to this one. */
   readonly bytes: number;
   bytesThrough: number;
-  /** When the command was posted; undefined: by an earlier process. */
+  /** When the command was posted; undefined if an earlier process posted it. */
   readonly postedMs: number | undefined;
-  /** How often it was sent. */
+  /** How many times the command has been sent. */
   sends: number;
-  /** Where it may be in the log already: in a session that has ended; undefined: it is not. */
+  /** Set if a session that has since ended sent the command, which may therefore be in the log already. */
   readonly before: EarlierPlace | undefined;
 }
 
-/** The number that a command had in a session that has ended. */
+/** The session ID and sequence number under which an ended session sent a command. */
 export interface EarlierPlace {
   readonly session: SessionId;
   readonly seq: number;
 }
 
-/** The commands without an outcome, as the next process needs them. */
+/** The saved form of the pending commands, from which the next process resumes. */
 export type SavedCommands = Pick<SavedSession, 'settled' | 'sent' | 'done' | 'commands' | 'earlier'>;
 
 /** How much may be sent at once. */
 export interface GroupBounds {
-  /** How many commands may be sent, counted from the oldest without an outcome. */
+  /** The send window: how many commands may be in flight, counted from the oldest pending one. */
   readonly window: number;
-  /** How many bytes these commands may have. The oldest command may always be sent. */
+  /** Max bytes in the send window. The oldest command may always be sent. */
   readonly windowBytes: number;
   readonly groupCommands: number;
-  /** The most bytes in a group. A single command may be larger. */
+  /** Max bytes in a group. A group with a single command may be larger. */
   readonly groupBytes: number;
 }
 
-/** Commands with an outcome are removed when there are this many and they are more than half of the list: removing is slow. */
+/** Compaction is slow, so settled commands are only removed once there are this many and they fill over half of the list. */
 const COMPACT_AFTER = 1024;
 
 export class Outstanding {
-  /** Their sequence numbers have no gaps. */
+  /** The commands, with consecutive sequence numbers. */
   private commands: OutstandingCommand[] = [];
-  /** The index of the oldest command without an outcome. The commands before it are not removed yet. */
+  /** The index of the oldest pending command. Those before it are settled and await compaction. */
   private first = 0;
-  /** Sequence numbers with an outcome that come after the oldest command without one. */
+  /** Sequence numbers that were settled out of order, after the oldest pending command. */
   private readonly settled = new Set<number>();
   private lastSeq = 0;
   private bytesThrough = 0;
-  /** All commands up to this sequence number were sent to the present server. */
+  /** All commands up to this sequence number were sent to the current server. */
   private sentThrough = 0;
   /** All commands up to this sequence number were sent at least once. */
   private everSent = 0;
   private editCount = 0;
   private uncertain = 0;
 
-  /** Counts how often a command was added or taken back. */
+  /** A counter that increases whenever commands are added, removed or renumbered. */
   get edits(): number {
     return this.editCount;
   }
@@ -100,7 +100,7 @@ export class Outstanding {
     return this.everSent;
   }
 
-  /** Commands that were sent and have no outcome. */
+  /** The commands in flight: sent at least once, with no outcome yet. */
   get openSent(): readonly OutstandingCommand[] {
     const sent = this.commands.slice(this.first, this.first + Math.max(0, this.everSent - this.settledThrough));
     return sent.filter(({ seq }) => !this.settled.has(seq));
@@ -116,17 +116,17 @@ export class Outstanding {
     return seq;
   }
 
-  /** Takes back a command that was never sent. @returns the command; undefined if there is none with this id */
+  /** Removes a command that was never sent. @returns the command; undefined if no unsent command has this ID */
   cancel(id: string): OutstandingCommand | undefined {
     return this.remove((each) => each.seq > this.everSent && each.id === id && !each.before);
   }
 
-  /** Whether commands may be in the log with the number of an earlier session. Nothing is sent until that is known. */
+  /** Whether an earlier session may already have committed some of the commands. Nothing is sent until that is resolved. */
   get isUncertain(): boolean {
     return this.uncertain > 0;
   }
 
-  /** A command of an earlier session is in the log. @returns the command; undefined if none here has that place */
+  /** Removes a command that an earlier session turns out to have committed. @returns it; undefined if it is not pending here */
   find({ session, seq }: EarlierPlace): OutstandingCommand | undefined {
     const found = this.remove(({ before }) => before?.seq === seq && before.session === session);
     if (found) this.uncertain -= 1;
@@ -134,8 +134,8 @@ export class Outstanding {
   }
 
   /**
-   * All of the log was read up to the end of the earlier session. What was not found there is not in it.
-   * @returns the commands that were sent in the earlier session
+   * Called once the log has been read past the end of the earlier session: commands not found by then were never committed.
+   * @returns the remaining commands that the earlier session had sent
    */
   resolve(): readonly OutstandingCommand[] {
     const sent = this.commands.filter(({ before }) => before !== undefined);
@@ -146,9 +146,9 @@ export class Outstanding {
   }
 
   /**
-   * The session has ended. Its commands without an outcome become the first ones of the next session.
-   * @param again come before them
-   * @returns all these commands
+   * Renumbers the pending commands of an ended session as the first commands of the next session.
+   * @param again commands to insert before them
+   * @returns all commands of the new session
    */
   restart(
     session: SessionId,
@@ -215,7 +215,7 @@ export class Outstanding {
       if (postedMs === undefined) this.everSent = Math.max(this.everSent, seq);
   }
 
-  /** Notes that these consecutive commands have an outcome. @returns those that had none before */
+  /** Marks a range of consecutive commands as settled. @returns those that were pending until now */
   settle(firstSeq: number, count: number): readonly OutstandingCommand[] {
     const fresh: OutstandingCommand[] = [];
     const { first, firstSeq: start } = this;
@@ -223,7 +223,7 @@ export class Outstanding {
     for (let seq = Math.max(firstSeq, start); seq <= end; seq += 1) {
       if (this.settled.has(seq)) continue;
       fresh.push(this.commands[first + seq - start] as OutstandingCommand);
-      // Nearly always it is the oldest one.
+      // Fast path: commands nearly always settle in order.
       if (seq === this.firstSeq) this.first += 1;
       else this.settled.add(seq);
     }

@@ -1,9 +1,9 @@
 /**
- * What a client posts. It sends commands in groups, in the order of their sequence numbers, and repeats them until each has an
- * outcome, which it emits. However often a command is sent, it is in the log only once.
+ * Sends a client's commands in groups, in sequence order, and retries each until it has an outcome, which is then emitted.
+ * Retries are idempotent: a command is applied only once, however often it is sent.
  *
- * If the session ends meanwhile, another one takes over its commands. The log is read up to the end of the old session first:
- * that shows which of them it has.
+ * If the session ends first, a new session inherits the pending commands. It reads the log up to the end of the old session
+ * before it sends them, to find out which of them were already committed.
  */
 
 import { Command, type CommandOf, carriedBy } from '../../chat/commands';
@@ -23,27 +23,27 @@ import { type ClientLimits, MAX_NAME_UNITS, MAX_REMEMBERED_POSTS, MAX_SAVED_BYTE
 import { Outstanding, type OutstandingCommand, type SavedCommands } from './outstanding';
 import { Retry } from './retry';
 
-/** What the error `unconfirmed` says. */
+/** The message of the error `unconfirmed`. */
 export const MAYBE_POSTED = 'not confirmed: it may have been posted or not';
 const FOR_OTHER_LOG = 'it was written for another log of this cluster';
 /** About how many UTF-16 units of a command an error quotes. */
 const MAX_QUOTED_UNITS = 80;
-/** What a command takes on the wire besides its text. */
+/** Bytes that a command takes on the wire in addition to its text. */
 const COMMAND_OVERHEAD_BYTES = 16;
-/** What a `once` or an `advance` takes besides the commands that it carries. */
+/** Bytes that a `once` or `advance` command takes in addition to the commands that it wraps. */
 const CARRIER_BYTES = 96;
-/** What a group takes besides its commands. */
+/** Bytes that a group takes in addition to its commands. */
 const GROUP_OVERHEAD_BYTES = 128;
-/** The share of the balancer's limit that commands get. The rest is for questions and pings. */
+/** The fraction of the balancer's rate limit that commands may use. The rest is reserved for queries and pings. */
 const COMMANDS_SHARE = 0.9;
-/** Their size is not that of their names and texts, and their description bounds it. */
+/** Commands with nested data. Their size cannot be estimated from their top-level strings, and their schema bounds it. */
 const WITH_LISTS: readonly Command['type'][] = ['subscribe', 'add-call', 'pushed'];
 const DELETING: readonly Command['type'][] = ['delete', 'delete-room', 'erase-person'];
 
 export type PostCommand = Extract<Command, { readonly type: 'say' | 'direct' }>;
 export type Post = OutstandingCommand & { readonly command: PostCommand };
 
-/** What acknowledgements mean for the rest of the session. */
+/** What a batch of acknowledgements means for the rest of the session. */
 export interface Acknowledged {
   /** The command that ends the session is in the log. */
   readonly closed: boolean;
@@ -51,11 +51,11 @@ export interface Acknowledged {
   readonly position: number;
   /** Rooms that were joined. */
   readonly joined: readonly string[];
-  /** The highest position of those that deleted something; 0 for none. */
+  /** The highest position of an acknowledged command that deleted something; 0 for none. */
   readonly deleted: number;
 }
 
-/** How a post got into the log. */
+/** Delivery statistics of an acknowledged post. */
 export interface Delivery {
   readonly resends: number;
   /** Milliseconds from the post to its acknowledgement. */
@@ -65,18 +65,18 @@ export interface Delivery {
 export class Posts {
   private readonly outstanding = new Outstanding();
   private readonly again: Retry;
-  /** How many frames may be sent; undefined until the balancer has said that they come too fast. */
+  /** The rate limiter for frames; undefined until the balancer has throttled this client. */
   private frames: TokenBucket | undefined;
-  /** How many frames the last group counts as. The next group waits until these are paid. */
+  /** The cost of the last group, in frames. The next group waits until the rate limiter has that many tokens. */
   private owedFrames = 0;
-  /** The command that ends the session, once no more are taken. */
+  /** The command that will end the session. Once it is set, no more commands are accepted. */
   private closing: CommandOf<'close' | 'depart'> | undefined;
   /** Whether the command that ends the session has been queued. */
   hasClosed = false;
-  /** The sequence number of the last command that is neither a post nor a read marker. Questions wait for its outcome. */
+  /** The sequence number of the last command that is neither a post nor a read marker. Queries wait for its outcome. */
   private lastChangeSeq = 0;
   private openPosts = 0;
-  /** How the latest acknowledged posts got into the log. Each post adds to this, and it is rarely searched. */
+  /** Statistics of the latest acknowledged posts. A plain array, because every post appends to it and lookups are rare. */
   private deliveries: (Delivery & { readonly position: number })[] = [];
 
   /**
@@ -113,12 +113,12 @@ export class Posts {
     return `${edits} ${sentSeq} ${size === 0}`;
   }
 
-  /** Another client has used the session, so it may have sent all saved commands. */
+  /** Treats all restored commands as sent, because another client has used the session and may have sent them. */
   assumeSavedWereSent(): void {
     this.outstanding.assumeSavedWereSent();
   }
 
-  /** How the post at this position got into the log; undefined: another process posted it, or it was long ago. */
+  /** Statistics of the own post at this position; undefined if another process posted it, or if it has been evicted. */
   deliveryOf(position: number): Delivery | undefined {
     const found = this.deliveries.findLast((delivery) => delivery.position === position);
     return found && { resends: found.resends, afterMs: found.afterMs };
@@ -129,12 +129,12 @@ export class Posts {
     this.deliveries = [];
   }
 
-  /** Commands without an outcome. */
+  /** How many commands have no outcome yet. */
   get size(): number {
     return this.outstanding.size;
   }
 
-  /** Posts without an outcome, including those that were given up. */
+  /** How many posted messages have no outcome, including those abandoned when the session ended. */
   get unconfirmed(): number {
     return this.openPosts;
   }
@@ -159,7 +159,7 @@ export class Posts {
     return this.outstanding.highestSettled;
   }
 
-  /** Whether no more commands are taken. */
+  /** Whether the session is closing, and so accepts no more commands. */
   get isClosing(): boolean {
     return this.closing !== undefined;
   }
@@ -172,14 +172,14 @@ export class Posts {
     else this.take(command, origin, bytesOf(command), nowMs);
   }
 
-  /** Whether commands of an ended session may be in the log. Nothing is sent before `resolve`. */
+  /** Whether an ended session may already have committed some pending commands. If so, nothing is sent until `resolve`. */
   get isUncertain(): boolean {
     return this.outstanding.isUncertain;
   }
 
   /**
-   * An event of the log, which may come from a command of an ended session.
-   * @returns the command's number in this session, which the next command gets; 0: it is none of these
+   * Checks whether a log event comes from a pending command that an ended session had sent, and if so settles the command.
+   * @returns the command's sequence number in this session, which passes to the next command; 0 if there is no match
    */
   onEvent({ session, seq, position, round }: WireEvent, nowMs: number): number {
     const found = this.outstanding.isUncertain && seq > 0 ? this.outstanding.find({ session, seq }) : undefined;
@@ -190,8 +190,8 @@ export class Posts {
   }
 
   /**
-   * The client has read the log up to the end of all earlier sessions. What is not in it can be sent now.
-   * @returns the sequence numbers of posts that were sent before
+   * Unblocks sending once the log has been read past the end of all earlier sessions: the remaining commands were not committed.
+   * @returns the sequence numbers of the posts that will now be resent
    */
   resolve(): readonly number[] {
     if (!this.isUncertain) return [];
@@ -209,7 +209,7 @@ export class Posts {
     return true;
   }
 
-  /** Takes back a post that was never sent. @returns its sequence number, which the next command gets; 0: it was sent */
+  /** Cancels an unsent post. @returns its sequence number, which passes to the next command; 0 if it was already sent */
   cancel(id: string): number {
     const cancelled = this.outstanding.cancel(id);
     if (!cancelled) return 0;
@@ -238,7 +238,7 @@ export class Posts {
     this.sendNext(nowMs);
   }
 
-  /** Sends everything without an outcome to a new server. @returns the sequence numbers of posts that were sent before */
+  /** Resends all pending commands to a new server. @returns the sequence numbers of the posts that had been sent before */
   flushAll(nowMs: number): readonly number[] {
     const posts = this.outstanding.openSent.filter(isPost).map(({ seq }) => seq);
     this.outstanding.sendAgain();
@@ -246,11 +246,11 @@ export class Posts {
     return posts;
   }
 
-  /** The balancer has dropped frames. Sends everything again, and stays below its limit from now on. */
+  /** Called when the balancer has throttled this client. Resends all pending commands, and stays below the limit from now on. */
   slowDown(framesPerSec: number, nowMs: number): void {
     const perSecond = Math.max(1, COMMANDS_SHARE * framesPerSec);
     this.frames = new TokenBucket(perSecond, perSecond / 2, nowMs);
-    // This leaves a debt of half a second, in which the balancer drops what is still on its way.
+    // Overdraw the bucket to pause for half a second, while the balancer drops the frames that are still in flight.
     this.frames.take(perSecond, nowMs);
     this.owedFrames = 1;
     this.outstanding.sendAgain();
@@ -262,8 +262,8 @@ export class Posts {
   }
 
   /**
-   * Sends what had to wait. Sends everything again if the oldest command waits too long: if it was lost, the servers refuse all
-   * commands after it.
+   * Sends commands that the rate limiter held back. If the oldest command times out, resends all pending ones, because the
+   * servers refuse every command that follows a lost one.
    */
   tick(nowMs: number): void {
     if (this.outstanding.awaiting && this.again.due(nowMs)) {
@@ -291,7 +291,7 @@ export class Posts {
     return { closed, position, joined, deleted };
   }
 
-  /** A command is in the log. */
+  /** Handles a command that was committed to the log, and emits its `ack` if one is wanted. */
   private onOutcome(settled: OutstandingCommand, position: number, round: number, nowMs: number): void {
     const { id, seq, command, sends, postedMs } = settled;
     if (isPostCommand(command)) {
@@ -314,9 +314,9 @@ export class Posts {
   }
 
   /**
-   * The session has ended. The next one sends its commands, unless they turn out to be in the log.
-   * @param session the one that ended
-   * @param rooms to join again first
+   * Moves the pending commands of an ended session to the next one, which sends those that it does not find in the log.
+   * @param session the session that ended
+   * @param rooms the rooms to rejoin first
    */
   restart(session: SessionId, rooms: readonly string[]): void {
     const again = joinsOf(rooms).map((command) => ({ command, bytes: bytesOf(command) }));
@@ -325,17 +325,17 @@ export class Posts {
   }
 
   /**
-   * Goes on in another log, or beside another client that uses the old session. Whether the log has what was sent will never be
-   * known. Commands that were not sent are kept.
-   * @param sameCluster false: what an earlier process saved was meant for another cluster, and is not posted
-   * @param rooms to join again first
+   * Starts a new session when the outcome of sent commands can never be determined, because the log was replaced or another
+   * client uses the old session. Unsent commands are kept.
+   * @param sameCluster false if the commands restored from an earlier process were meant for another cluster; they are dropped
+   * @param rooms the rooms to rejoin first
    * @returns how many posts have an unknown outcome
    */
   restartUnknowing(sameCluster: boolean, rooms: readonly string[]): number {
     const { sent, neverSent } = this.outstanding.clear();
     this.openPosts = 0;
     this.lastChangeSeq = 0;
-    // Joining a room twice does no harm.
+    // Joins are idempotent, so they are resent instead of being reported as lost.
     const isJoin = ({ command }: OutstandingCommand) => command.type === 'join';
     const unknown = this.emitLost(
       sent.filter((open) => !isJoin(open)),
@@ -358,13 +358,13 @@ export class Posts {
     return this.emitLost(sent, MAYBE_POSTED) + this.emitLost(neverSent, 'not sent');
   }
 
-  /** The commands after this one have lower numbers now. */
+  /** Adjusts `lastChangeSeq` after the command with this sequence number was removed and the later ones were renumbered. */
   private onRemoved(seq: number): void {
     if (this.lastChangeSeq >= seq) this.lastChangeSeq -= 1;
   }
 
   private remember(position: number, { sends, postedMs }: OutstandingCommand, nowMs: number): void {
-    if (postedMs === undefined) return; // An earlier process posted it, and may have sent it more than once.
+    if (postedMs === undefined) return; // An earlier process posted the command, so its latency and resend count are unknown.
     if (this.deliveries.length >= 2 * MAX_REMEMBERED_POSTS) this.deliveries.splice(0, MAX_REMEMBERED_POSTS);
     this.deliveries.push({ position, resends: sends - 1, afterMs: Math.round(nowMs - postedMs) });
   }
@@ -409,7 +409,7 @@ export class Posts {
   }
 }
 
-/** The acknowledgements that a session gets by reading its own posts in the log. */
+/** Derives implicit acknowledgements from the session's own messages in a stretch of the log. */
 export function acksIn(runs: readonly WireRun[], session: SessionId): readonly AckRun[] {
   return runs
     .filter((run) => run.session === session && isPostedLine(run))
@@ -430,24 +430,24 @@ function isPost(open: OutstandingCommand): open is Post {
   return isPostCommand(open.command);
 }
 
-/** Whether questions that are asked later may have another answer because of the command. */
+/** Whether a command may change the answers to later queries, so that they must wait for its outcome. */
 function isChange(command: Command): boolean {
   return !isPostCommand(command) && command.type !== 'read';
 }
 
-/** Whether nothing is emitted about a command: the person did not ask for it, and nobody in this process waits for it. */
+/** Whether a command's outcome is not emitted. That applies to read markers that no caller in this process waits for. */
 function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
   return command.type === 'read' && (id === '' || postedMs === undefined);
 }
 
-/** The error for a command of an earlier process. It quotes the command, which is on no screen any more. */
+/** The error text for a dropped command of an earlier process. It quotes the command, which the user can no longer see. */
 function notDone(command: Command): string {
   const words = Object.values(command).join(' ').trimEnd();
   const quoted = words.length > MAX_QUOTED_UNITS ? `${words.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : words;
   return `not done, as ${FOR_OTHER_LOG}: ${quoted}`;
 }
 
-/** Why a command cannot be sent; undefined: it can. Whether the chat allows it is up to the servers. */
+/** Validates a command: returns why it cannot be sent, or undefined if it can. The servers check the rules of the chat. */
 export function refusalOf(
   command: Command,
   textBytes: number,
@@ -459,7 +459,7 @@ export function refusalOf(
     const code = 'room' in command ? 'bad-room' : 'bad-nick';
     return { code, message: `${name.slice(0, 32).toWellFormed()}… is not a valid name` };
   }
-  // It may have a password, and the servers keep even those commands in their log that they refuse.
+  // A message to NickServ or the like may contain a password, and even refused commands stay in the log. Never send it.
   if (command.type === 'direct' && nicksIn(`@${command.nick}`).some(isService)) return NO_SERVICES;
   for (const text of textsIn(command)) {
     if (isLongerThan(text, textBytes)) {
@@ -474,12 +474,12 @@ export function refusalOf(
 function refusalOfCarrier(command: CommandOf<'once' | 'advance'>, textBytes: number): ReturnType<typeof refusalOf> {
   const carried = carriedBy(command);
   const refusal = carried.map((one) => refusalOf(one, textBytes)).find(Boolean) ?? refuseMalformed(command);
-  // They travel in one frame.
+  // The wrapped commands are sent in one frame, so their total size is limited too.
   if (refusal || carried.length < 2 || bytesOf(command) <= MAX_STRING_BYTES) return refusal;
   return { code: 'text-too-long', message: `the answers have more than ${MAX_STRING_BYTES} bytes together` };
 }
 
-/** A server would refuse all commands that are sent together with one that does not match its description. */
+/** Validates a command against its schema, because a server would refuse the whole group for one malformed command. */
 function refuseMalformed(command: Command): { readonly code: string; readonly message: string } | undefined {
   try {
     fromRow(Command, toRow(Command, command), 'command');

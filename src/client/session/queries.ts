@@ -1,9 +1,9 @@
 /**
- * Questions to the server, until they are answered. When the client gets another server, that one is asked again. A question
- * waits for the outcome of the commands that were posted before it: whoever joins a room and asks who is there expects to be
- * listed.
+ * Tracks queries until they are answered, and resends them when the client gets a new server. For read-your-writes consistency, a
+ * query waits for the outcome of the commands posted before it: a user who joins a room and then lists its members expects to be
+ * in the list.
  *
- * An answer becomes an event, unless a part of the session asked: then that part gets the answer.
+ * An answer is emitted as an event, unless the query has an `onAnswer` callback.
  */
 
 import { eventsOf } from '../../chat/events';
@@ -37,12 +37,12 @@ type SentQuestion = Extract<
   { readonly type: 'history' | 'search' | 'query' | 'why' | 'cluster' | 'place' | 'piece' | 'content' | 'pushes' }
 >;
 type WithoutId<Full> = Full extends SentQuestion ? Omit<Full, 'id'> : never;
-/** A question without its id, which `ask` assigns. */
+/** A query without its ID, which is assigned when the query is queued. */
 export type Question = PlainQuestion | SearchQuestion | ThreadQuestion | { readonly type: 'inbox' };
 export type QuietQuestion = Extract<SingleQuestion, { readonly type: 'piece' | 'content' | 'pushes' }>;
 type SingleQuestion = WithoutId<SentQuestion>;
 type PlainQuestion = Exclude<SingleQuestion, QuietQuestion | { readonly type: 'search' }>;
-/** The thread of the line with this index; 0: of the last line. */
+/** Fetches the thread of the message with this index; 0 means the room's last message. */
 type ThreadQuestion = { readonly type: 'thread'; readonly room: string; readonly index: number };
 
 export type Answer = Extract<
@@ -51,26 +51,26 @@ export type Answer = Extract<
 >;
 type ErrorAnswer = Extract<ServerMessage, { readonly type: 'error' }>;
 
-/** A page of a room's lines: those before an index, or the latest for index 0. */
+/** A page of a room's history: the messages before an index, or the latest ones for index 0. */
 export type HistoryPage = Omit<Extract<Question, { readonly type: 'history' }>, 'type'>;
 
 /**
- * Asks for earlier lines.
- * @param onEvents gets the events, oldest first; an empty list if there are none, or if the server refuses
- * @returns the question's id; undefined if it could not be asked
+ * Fetches a page of a room's history.
+ * @param onEvents receives the events, oldest first; an empty list if there are none, or if the server refuses
+ * @returns the query's ID; undefined if the query could not be queued
  */
 export type AskHistory = (page: HistoryPage, onEvents: OnEvents) => number | undefined;
-/** @param later the events that have one of the lines as their target */
+/** @param later later events that refer to messages of the page, such as edits and reactions */
 type OnEvents = (events: readonly WireEvent[], later: readonly WireEvent[]) => void;
 
-/** How a question is asked. */
+/** Options for a query. */
 export interface Asking {
-  /** The sequence number of the command whose outcome the question waits for; 0 for none. */
+  /** The query is held until the command with this sequence number has an outcome; 0 for none. */
   readonly after?: number;
   readonly origin?: Origin;
-  /** Gets the answer. Then no event is emitted. */
+  /** If set, receives the answer, and no event is emitted. */
   readonly onAnswer?: (answer: Answer) => void;
-  /** Called if there is no answer. Then no error is emitted. */
+  /** If set, receives a failure, and no error event is emitted. */
   readonly onError?: (code: string, message: string) => void;
 }
 
@@ -78,15 +78,15 @@ interface Pending extends Asking {
   readonly question: SentQuestion;
   readonly origin: Origin;
   after: number;
-  /** Whether the question was sent to the present server. */
+  /** Whether the query was sent to the current server. */
   isSent: boolean;
 }
 
-/** What this client itself knows of a line. It is added to the server's answer. */
+/** Client-side information that is used to filter and complete the server's answers. */
 export interface OwnKnowledge {
-  /** Whether this client shows such events in a page. */
+  /** Whether this client includes the event in a page of history. */
   shows(event: WireEvent): boolean;
-  /** How an own post got into the log. */
+  /** The resend count and latency of this client's own post at a position. */
   deliveryOf(position: number): { readonly resends: number; readonly afterMs: number } | undefined;
 }
 
@@ -98,7 +98,7 @@ export class Questions {
   /** Commands up to this sequence number have an outcome. */
   private settledThrough = 0;
 
-  /** @param send returns false if questions of this kind cannot be sent now */
+  /** @param send returns false if queries of this kind cannot be sent now */
   constructor(
     { resendMs, resendMostMs, questionsAtOnce }: ClientLimits,
     random: Random,
@@ -115,7 +115,7 @@ export class Questions {
     return this.pending.size;
   }
 
-  /** @returns the question's id; undefined if it cannot be asked, which emits an error */
+  /** Queues a query. @returns its ID; undefined if it is refused, in which case an error is emitted */
   ask(question: SingleQuestion, { after = 0, origin = NO_ORIGIN, ...asking }: Asking = {}): number | undefined {
     const refusal = this.refusalOf(question);
     if (refusal) {
@@ -130,21 +130,21 @@ export class Questions {
     return id;
   }
 
-  /** Asks for earlier lines on behalf of a part of the session. */
+  /** Fetches a page of history for internal use: the result goes to the callback, and no event is emitted. */
   askHistory(page: HistoryPage, onEvents: OnEvents, after = 0): number | undefined {
     const onAnswer = (answer: Answer) =>
       answer.type === 'history' ? onEvents(eventsOf(answer.runs), eventsOf(answer.later)) : onEvents([], []);
     return this.ask({ type: 'history', ...page }, { after, onAnswer, onError: () => onEvents([], []) });
   }
 
-  /** Asks for the state of all servers on behalf of a part of the session. @param onServers gets none without an answer */
+  /** Fetches the state of all servers for internal use. @param onServers receives an empty list if the query fails */
   askServers(onServers: (servers: readonly ServerGlance[]) => void): void {
     const onAnswer = (answer: Answer) => onServers(answer.type === 'cluster' ? answer.servers : []);
     if (this.pending.size >= MAX_QUESTIONS) onServers([]);
     else this.ask({ type: 'cluster' }, { onAnswer, onError: () => onServers([]) });
   }
 
-  /** Asks who will not read a mention. Only an answer that names somebody becomes an event. @param name as the query has it */
+  /** Queries which mentioned people are absent, and emits the answer if any are. @param name room and nicks, space-separated */
   askAbsent(name: string): void {
     const onAnswer = (answer: Answer) => {
       if (answer.type === 'answer' && answer.what === 'absent' && answer.rows.length > 0)
@@ -159,7 +159,7 @@ export class Questions {
     this.ask({ type: 'query', what: 'unread', name: '' }, { ...asking, onAnswer });
   }
 
-  /** Each line names the one that it answers, and those that answer it. So this asks for one after the other, the nearest first. */
+  /** Fetches a thread one message at a time, breadth-first: each message lists its parent and its replies. */
   thread({ room, index }: ThreadQuestion, asking: Pick<Asking, 'after' | 'origin'>): void {
     const found: MessageEvent[] = [];
     const wanted = new Set([index]);
@@ -167,7 +167,7 @@ export class Questions {
     const askFor = (next: number) => {
       const onAnswer = (answer: Answer) => {
         const line = answer.type === 'history' ? lastLineIn(answer) : undefined;
-        // The room may no longer keep it.
+        // The message may have expired from the room's history; the server then returns a different one or none.
         if (line && (next === 0 || line.index === next) && !found.some((one) => one.index === line.index)) {
           found.push(line);
           for (const linked of [line.target ?? [], line.replies ?? []].flat()) wanted.add(linked);
@@ -184,7 +184,7 @@ export class Questions {
     askFor(indexes.next().value as number);
   }
 
-  /** Asks for a transfer of a file, or for pushes. @param then gets the answer or the error, and no event is emitted */
+  /** Sends a query for a file transfer or push notifications. @param then receives the answer or error; no event is emitted */
   askQuietly(question: QuietQuestion, then: (answer: Answer | ErrorEvent) => void): void {
     const onError = (code: string, message: string) => then({ type: 'error', code, message });
     const refusal = this.refusalOf(question);
@@ -192,7 +192,7 @@ export class Questions {
     else this.ask(question, { onAnswer: then, onError });
   }
 
-  /** Drops a question whose answer is no longer needed. */
+  /** Cancels a query whose answer is no longer needed. */
   forget(id: number): void {
     this.settle(id);
   }
@@ -208,9 +208,9 @@ export class Questions {
     if (event) this.out.emit(Object.assign({}, event, idOf(asked.origin)));
   }
 
-  /** An error about a question, or (with the id 0) about something else. */
+  /** Handles an error from the server. An error with ID 0 belongs to no query. */
   onError({ id, code, message }: ErrorAnswer): void {
-    if (code === TOO_MANY_QUESTIONS) return; // It is asked again later.
+    if (code === TOO_MANY_QUESTIONS) return; // The query stays pending and is retried later.
     const asked = this.settle(id);
     if (asked?.onError) asked.onError(code, message);
     else if (asked || id === 0) this.out.emitError(code, message, asked?.origin);
@@ -223,19 +223,19 @@ export class Questions {
     this.sendNext();
   }
 
-  /** The command with this sequence number is gone, and those after it have lower numbers now. */
+  /** Adjusts waiting queries after the command with this sequence number was removed and the later ones were renumbered. */
   onRemoved(seq: number): void {
     for (const asked of this.pending.values()) if (asked.after >= seq) asked.after -= 1;
     this.sendNext();
   }
 
-  /** Continues in a new session. @param after the sequence number of its command that all questions wait for */
+  /** Carries the queries over to a new session. @param after the sequence number, in that session, that they all wait for */
   restart(after: number): void {
     this.settledThrough = 0;
     for (const asked of this.pending.values()) Object.assign(asked, { after, isSent: false });
   }
 
-  /** Sends all questions again, to a new server. */
+  /** Resends all pending queries, because the client has a new server. */
   askAll(): void {
     this.again.arm(this.nowMs());
     for (const asked of this.pending.values()) asked.isSent = false;
@@ -255,7 +255,7 @@ export class Questions {
     return asked;
   }
 
-  /** Sends the questions that need not wait, in order and a few at a time. Questions about the cluster are sent at once. */
+  /** Sends unblocked queries in order, up to the in-flight limit. Queries for the cluster status bypass both conditions. */
   private sendNext(): void {
     let sent = 0;
     for (const asked of this.pending.values()) {
@@ -278,7 +278,7 @@ export class Questions {
     return undefined;
   }
 
-  /** The event for an answer; undefined if the server answered something else than was asked. */
+  /** Converts an answer to a client event; undefined if the answer's type does not match the query. */
   private eventFor(question: SentQuestion, answer: Answer): ClientEvent | undefined {
     switch (answer.type) {
       case 'history': {
@@ -319,7 +319,7 @@ export class Questions {
         const { index, position } = answer;
         return { type: 'place', room: question.room, time: question.time, index, ...(position > 0 && { position }) };
       }
-      case 'found': // Searches, transfers and the sender of pushes take their answers themselves.
+      case 'found': // Answers for searches, transfers and push notifications always go to a callback.
       case 'stored':
       case 'content':
       case 'pushes':
@@ -335,12 +335,12 @@ function lastLineIn({ runs, later }: Extract<Answer, { readonly type: 'history' 
   return line && withLater(line, eventsOf(later));
 }
 
-/** The name of the room or person that a question is about; '' for none. */
+/** The name of the room or person that a query is about; '' for none. */
 function nameIn(question: SingleQuestion): string {
   return 'name' in question ? question.name : 'room' in question ? question.room : '';
 }
 
-/** `counter.server`; '' for none. */
+/** Formats a ballot as `counter.server`; '' for no ballot. */
 function ballotText(ballot: Ballot): string {
   return ballot.server === 0 ? '' : showBallot(ballot);
 }

@@ -1,13 +1,13 @@
-/** Tells the servers how far the person has read: every few seconds, and only the newest line of each room. */
+/** Sends read markers to the servers in batches: every few seconds, and only the newest marker of each room. */
 import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from './limits';
 
 export class ReadMarkers {
-  /** The index of the last line read in each room: what must still be sent, and what was sent. The oldest come first. */
+  /** Index of the last message read, by room: markers still to send, and markers already sent. Oldest entries first. */
   private readonly unsent = new Map<string, number>();
   private readonly sent = new Map<string, number>();
   private lastMs = Number.NEGATIVE_INFINITY;
 
-  /** @param post returns false if the command cannot be taken now */
+  /** @param post queues the marker's command; returns false if it cannot be queued now */
   constructor(private readonly post: (room: string, index: number) => boolean) {}
 
   get isResting(): boolean {
@@ -16,12 +16,12 @@ export class ReadMarkers {
 
   mark(room: string, index: number): void {
     if (index <= (this.unsent.get(room) ?? this.sent.get(room) ?? 0)) return;
-    // A room that is already waiting keeps its place.
+    // Updating a room's unsent marker keeps its place in the queue, because a Map preserves insertion order.
     this.unsent.set(room, index);
     dropOldest(this.unsent);
   }
 
-  /** Another room may get this name. @param next what the room is called now; undefined: it was deleted */
+  /** Drops the markers of a name that another room may reuse. @param next the room's new name; undefined if it was deleted */
   onNameFreed(room: string, next?: string): void {
     const index = this.unsent.get(room);
     this.unsent.delete(room);
@@ -29,7 +29,7 @@ export class ReadMarkers {
     if (next !== undefined && index !== undefined) this.mark(next, index);
   }
 
-  /** @returns whether something was posted */
+  /** Posts a batch of markers if one is due. @returns whether any marker was posted */
   tick(nowMs: number): boolean {
     if (this.unsent.size === 0 || nowMs < this.lastMs + READ_MARKER_MS) return false;
     this.lastMs = nowMs;
@@ -42,8 +42,8 @@ export class ReadMarkers {
   }
 
   /**
-   * Continues in a new session that does not take over commands. Sending a marker twice does no harm.
-   * @param sameLog false: the indexes mean nothing in the new log
+   * Queues all known markers again for a new session that does not inherit the old one's commands. Markers are idempotent.
+   * @param sameLog false drops the markers, because their indexes are meaningless in a different log
    */
   restart(sameLog: boolean): void {
     const known = sameLog ? [...this.sent, ...this.unsent] : [];
@@ -52,7 +52,7 @@ export class ReadMarkers {
     for (const [room, index] of known) this.mark(room, index);
   }
 
-  /** @returns whether something was posted */
+  /** Posts the oldest unsent markers, at most `rooms` of them. @returns whether any marker was posted */
   private postFirst(rooms: number): boolean {
     const first = [...this.unsent].slice(0, rooms);
     return first.filter(([room, index]) => this.postOne(room, index)).length > 0;

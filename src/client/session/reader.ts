@@ -1,6 +1,6 @@
 /**
- * Reads the log for a session: each event once, in order, without a gap. First it reads what was missed, page by page. Then it
- * takes what the server delivers. When something is missing, it reads pages again.
+ * Reads the log for a session: each event once, in order, without gaps. It first catches up page by page, then follows the
+ * server's live deliveries. If it detects a loss, it goes back to paging.
  */
 
 import { eventsOf } from '../../chat/events';
@@ -14,13 +14,13 @@ type Page = Extract<ServerMessage, { readonly type: 'page' }>;
 type Delivery = Extract<ServerMessage, { readonly type: 'deliver' }>;
 
 export interface LogReaderOut {
-  /** Asks for a page with the events after a position. */
+  /** Requests a page with the events after a position. */
   read(after: number): void;
-  /** The next event. */
+  /** Receives the next event. */
   take(event: WireEvent): void;
 }
 
-/** The clients of a gateway get the same delivery, one after the other. */
+/** Decodes a delivery once for all clients of a gateway, which receive the same delivery one after the other. */
 const sharedEventsOf = rememberingLast((runs: readonly WireRun[]) => eventsOf(runs));
 
 export class LogReader {
@@ -39,12 +39,12 @@ export class LogReader {
     this.again = new Retry(resendMs, resendMostMs, random);
   }
 
-  /** Whether everything that was missed has been read, so that the server now delivers new events. */
+  /** Whether the reader has caught up, so that the server now pushes new events. */
   get live(): boolean {
     return this.isLive;
   }
 
-  /** Whether nothing is asked for. */
+  /** Whether the reader is live and has no retry scheduled. */
   get isResting(): boolean {
     return this.isLive && !this.again.armed;
   }
@@ -66,7 +66,7 @@ export class LogReader {
     this.knownPosition = 0;
   }
 
-  /** Reads what was missed. */
+  /** Requests the events after the current position. */
   catchUp(nowMs: number): void {
     this.isLive = false;
     this.again.arm(nowMs);
@@ -80,9 +80,9 @@ export class LogReader {
   }
 
   /**
-   * A page has all events in (after, through]. `live` means that the server delivers everything after the page. But if the page
-   * is late, such a delivery came before it and was dropped, so another page is needed. Only a page with new events leads to
-   * the next request; otherwise a page that arrives twice would cause two requests.
+   * Handles a page, which holds all events in (after, through]. `live` means that the server pushes everything after it. If the
+   * page is late, such a push overtook it and was dropped, so another page is needed. Only a page with new events triggers the
+   * next request; otherwise a duplicate page would cause two requests.
    * @param isLate whether something that the server sent after the page has arrived before it
    */
   onPage({ after, through, live, epoch, runs }: Page, isLate: boolean, nowMs: number): void {
@@ -99,7 +99,7 @@ export class LogReader {
     this.expectKnown(nowMs);
   }
 
-  /** Takes a delivery. While pages are read, deliveries are dropped: the pages have the same events. */
+  /** Handles a live delivery. Deliveries are dropped during catch-up, because the pages contain the same events. */
   onDeliver({ epoch, runs }: Delivery, nowMs: number): void {
     if (!this.isLive) return;
     if (this.takeAll(runs)) this.lastEpoch = epoch;
@@ -112,7 +112,8 @@ export class LogReader {
   }
 
   /**
-   * The log has an event for this session at this position. If it got lost, there may never be a later event to show the gap.
+   * An ack shows that this session has an event at this position. If that event does not arrive, the reader fetches it, because
+   * there may never be a later event to reveal the gap.
    */
   onAcknowledged(position: number, nowMs: number): void {
     this.knownPosition = Math.max(this.knownPosition, position);

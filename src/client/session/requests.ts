@@ -1,4 +1,4 @@
-/** Makes promises of a client's commands and questions. Its owner passes on the events that settle them. */
+/** Turns a client's commands and queries into promises. The owner must forward the events that settle them. */
 
 import type { Command } from '../../chat/commands';
 import type { Client } from './client';
@@ -10,12 +10,12 @@ type AnswerType<Type> = Type extends 'search' ? 'found' : Type extends 'query' ?
 export type AnswerTo<Asked extends Question> = Extract<ClientEvent, { readonly type: AnswerType<Asked['type']> }>;
 
 export class Requests {
-  /** What waits for an event with this id. */
+  /** Resolvers of the pending promises, by request ID. */
   private readonly waiting = new Map<string, (event: ClientEvent) => void>();
   private lastId = 0;
   private ending: ErrorEvent | undefined;
 
-  /** @param prefix of the ids, if others use the client too */
+  /** @param prefix prepended to request IDs, to keep them unique if other code shares the client */
   constructor(
     private readonly client: () => Client,
     private readonly prefix = '',
@@ -25,7 +25,7 @@ export class Requests {
     return this.withId((id) => this.client().post(command, id));
   }
 
-  /** Lets a new device in. @param room for the link */
+  /** Creates an invitation with which a new device can log in. @param room the room to name in the invitation link */
   invite(invitation: Invitation, room?: string): Promise<InvitedEvent | ErrorEvent> {
     return this.withId((id) => this.client().invite(invitation, { id, line: 0 }, room));
   }
@@ -34,7 +34,7 @@ export class Requests {
     return this.withId((id) => this.client().ask(question, { id, line: 0 }));
   }
 
-  /** @param send gives the client something whose outcome has this id */
+  /** Allocates a request ID and resolves with the event that carries it. @param send issues the request with that ID */
   withId<Event extends ClientEvent>(send: (id: string) => void): Promise<Event> {
     if (this.ending) return Promise.resolve(this.ending as Event);
     this.lastId += 1;
@@ -45,7 +45,7 @@ export class Requests {
     });
   }
 
-  /** The id of an event for which a promise waits; undefined for all others. */
+  /** The event's ID if a promise is waiting for it; otherwise undefined. */
   idOf(event: ClientEvent): string | undefined {
     return 'id' in event && this.waiting.has(event.id ?? '') ? event.id : undefined;
   }
@@ -55,7 +55,7 @@ export class Requests {
     this.waiting.delete(id);
   }
 
-  /** All promises get this, also later ones. */
+  /** Resolves all pending and future promises with this error. */
   end(why: ErrorEvent): void {
     this.ending = why;
     for (const id of [...this.waiting.keys()]) this.settle(id, why);

@@ -1,11 +1,11 @@
-/** When to ask again: after growing pauses of slightly random length, so that not all clients ask at the same moment. */
+/** A retry timer with exponential backoff, and jitter so that clients do not all retry at the same moment. */
 import type { Random } from '../../lib/prng';
 
 export class Retry {
   private dueMs = Number.POSITIVE_INFINITY;
   private pauseMs: number;
 
-  /** @param firstMs the first pause; each is twice as long as the one before, up to `mostMs` */
+  /** @param firstMs the first delay; each later delay is twice as long, up to the maximum in the next parameter */
   constructor(
     private readonly firstMs: number,
     private readonly mostMs: number,
@@ -23,18 +23,18 @@ export class Retry {
     return this.armed ? Math.max(0, this.dueMs - nowMs) : undefined;
   }
 
-  /** Starts again with the first pause, after something was asked or answered. */
+  /** Starts the timer and resets the backoff. Called when a request is sent or an answer arrives. */
   arm(nowMs: number): void {
     this.pauseMs = this.firstMs;
     this.dueMs = nowMs + this.jittered();
   }
 
-  /** Plans no further attempt. */
+  /** Stops the timer. */
   disarm(): void {
     this.dueMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Whether to ask again now. True once after each pause. */
+  /** Whether a retry is due. Returns true once per delay, and schedules the next one. */
   due(nowMs: number): boolean {
     if (nowMs < this.dueMs) return false;
     this.pauseMs = Math.min(2 * this.pauseMs, this.mostMs);

@@ -1,6 +1,6 @@
 /**
- * The rooms of a person. Turns the events of the log into events for the client, in order. A joined room shows its last lines
- * first. Until the server has sent them, all events after the join wait, also those of other rooms.
+ * Tracks the user's rooms, and turns log events into client events, in order. On a join, the room's recent history is emitted
+ * first. Until that history arrives, all later events are buffered, including those of other rooms.
  */
 
 import type { Command } from '../../chat/commands';
@@ -12,38 +12,38 @@ import type { MessageEvent, RoomEvent } from './events';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_LINES } from './limits';
 import type { AskHistory } from './queries';
 
-/** The client enters a room in which the person is already. No event of the log says so. */
+/** A synthetic join: this client opens a room of which the user is already a member, so the log has no join event for it. */
 interface Entry {
   readonly kind: 'entry';
   readonly room: string;
-  /** How far the log was read then. */
+  /** The position up to which the log had been read at that time. */
   readonly position: number;
   readonly index: number;
 }
 
-/** An event that waits for its turn. */
+/** An event that is buffered until the history for its own join, or for an earlier one, has arrived. */
 interface DelayedEvent {
   readonly event: WireEvent | Entry;
-  /** The id of the question for the lines before a join; undefined for other events. */
+  /** The ID of the history query for a join; undefined for other events. */
   question: number | undefined;
-  /** The lines before a join; undefined until they have come. */
+  /** The messages before a join; undefined until they have arrived. */
   earlier: readonly WireEvent[] | undefined;
-  /** The events that have one of those lines as their target. */
+  /** Later events that refer to the messages in `earlier`, such as edits and reactions. */
   later?: readonly WireEvent[];
 }
 
 export interface RoomsOptions {
-  /** How many earlier lines to show when a room is joined. */
+  /** How many messages of history to show when a room is joined. */
   readonly history: number;
   /** Whether to show only rooms that this client has joined, instead of all that the person is in. */
   readonly onlyJoined?: boolean;
-  /** Whether to show tags of IRC clients, and in pages also the events that are folded into their target. */
+  /** Whether to emit IRC message tags, and to keep events such as edits in history pages besides applying them. */
   readonly tags?: boolean;
-  /** Whether it shares its connection with others. That notices a silent balancer, so the session can rest. */
+  /** Whether the client shares its connection with others. That connection detects a silent balancer, so no pings are needed. */
   readonly isOnSharedLink?: boolean;
 }
 
-/** The clients on a shared link get the same events of the log, and so can share what they make of them. */
+/** Clients on a shared connection receive the same log event objects, so each event is converted once and cached. */
 const sharedEvents = new WeakMap<WireEvent, MessageEvent | RoomEvent | undefined>();
 
 function sharedEventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
@@ -57,32 +57,32 @@ function sharedEventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
 export class Rooms {
   /** The rooms that the person is in. */
   private readonly joined = new Set<string>();
-  /** The rooms that this client was told to join, by key, and those of them that it is in. */
+  /** `asked`: the rooms that this client was told to join, by `keyOf`. `entered`: those of them that it has joined. */
   private readonly asked = new Set<string>();
   private readonly entered = new Set<string>();
-  /** How many lines each room has, as far as is known. */
+  /** How many messages each room is known to have. */
   private readonly lines = new Map<string, number>();
-  /** How far the log was read. */
+  /** The position up to which the log has been read. */
   private position = 0;
   /** Rooms whose join was acknowledged but not read from the log yet. The position is that of the join or a later one. */
   private readonly joining = new Map<string, number>();
-  /** Rooms to enter in which the person was before. */
+  /** Rooms of which the user was already a member, and for which `enter` still has to emit a synthetic join. */
   private entering: string[] = [];
-  /** The index of the last line shown in each room, including rooms that were left. */
+  /** The index of the last message shown in each room, including rooms that were left. */
   private readonly shown = new Map<string, number>();
-  /** Rooms that have to be joined again, because the log was replaced. Every line since then is shown. */
+  /** Rooms to rejoin because the log was replaced. Their history is shown back to the time of the replacement. */
   private readonly rejoining = new Set<string>();
   private isReplaced = false;
-  /** Those of them in which the person still was. They were entered before the join is acknowledged. */
+  /** Rooms to rejoin of which the user is still a member. They were opened at the welcome, so the join's ack must not reopen them. */
   private readonly rejoined = new Set<string>();
   /** The log's time of the last event shown, milliseconds since the epoch. */
   private lastTime = 0;
-  /** `lastTime` when the log was replaced: later lines have not been shown. 0 if it was not replaced. */
+  /** The value of `lastTime` when the log was replaced; newer messages have not been shown. 0 if it was never replaced. */
   private seenTime = 0;
-  /** The first event waits for the lines before its join, the others wait for the first. */
+  /** Buffered events, in order. The first is a join that is waiting for its history, and it blocks the rest. */
   private delayed: DelayedEvent[] = [];
 
-  /** @param forget drops a question whose answer is no longer needed */
+  /** @param forget cancels a query whose answer is no longer needed */
   constructor(
     private readonly options: RoomsOptions,
     private readonly askHistory: AskHistory,
@@ -106,13 +106,13 @@ export class Rooms {
     for (const room of rooms) this.joined.add(room);
   }
 
-  /** The client was told to join or leave a room. */
+  /** Tracks `join` and `leave` commands when they are posted. */
   onCommand(command: Command): void {
     if (command.type === 'join') this.asked.add(keyOf(command.room));
     if (command.type === 'leave') this.asked.delete(keyOf(command.room));
   }
 
-  /** The server says in which rooms the person is. @param position from which on this client reads the log */
+  /** Takes the user's list of rooms from a welcome. @param position where this client starts reading the log */
   onWelcome(rooms: readonly RoomState[], position: number, time: number): void {
     this.position = Math.max(this.position, position);
     this.lastTime = Math.max(this.lastTime, time);
@@ -138,7 +138,7 @@ export class Rooms {
     }
   }
 
-  /** Enters rooms in which the person was before. To be called when all of the log was read, so that the last lines are known. */
+  /** Emits the pending synthetic joins. Call it only after catching up, so that each room's latest index is known. */
   enter(): void {
     for (const room of this.entering.splice(0)) {
       if (!this.asked.has(keyOf(room)) && this.options.onlyJoined) continue;
@@ -148,7 +148,7 @@ export class Rooms {
     }
   }
 
-  /** @param event the next event of the log @param isOwn whether it is about this person */
+  /** @param event the next event of the log @param isOwn whether the event is about this session's user */
   onEvent(event: WireEvent, isOwn: boolean): void {
     const { kind, room, position, index } = event;
     this.position = position;
@@ -170,7 +170,7 @@ export class Rooms {
   }
 
   private onRenamed(before: string, name: string): void {
-    // A welcome may have named it by the new name already.
+    // A welcome may already have listed the room under its new name, so the old name need not be in `joined`.
     this.joined.delete(before);
     this.joined.add(name);
     if (this.entered.delete(before)) this.entered.add(name);
@@ -180,7 +180,7 @@ export class Rooms {
     this.lines.delete(before);
   }
 
-  /** Shows an event, once all before it are shown. @param wanted how many earlier lines of its room come first */
+  /** Emits an event, or buffers it behind earlier ones. @param wanted how many messages of history to fetch and emit first */
   private takeTurn(event: WireEvent | Entry, wanted: number): void {
     if (wanted === 0 && this.delayed.length === 0) return this.show(event);
     const delayed: DelayedEvent = { event, question: undefined, earlier: [] };
@@ -197,9 +197,9 @@ export class Rooms {
   }
 
   /**
-   * Rooms to join again after the session has ended: those whose join was acknowledged and not shown. If the log was put back
-   * before the client had read any of it, the person may not be there, and nothing else shows that. A guest who was away is
-   * forgotten, and so in no room any more.
+   * Returns the rooms to rejoin after the session has ended: those whose join was acknowledged but not yet shown. A rollback of
+   * the log may have undone such a join, which the client cannot detect if it had not read that part. An anonymous user rejoins
+   * all rooms, because the servers forget anonymous users who stay away.
    */
   takeLost(isGuest = false): readonly string[] {
     const rooms = [...this.joining.keys(), ...this.entering, ...(isGuest ? this.joined : [])];
@@ -208,7 +208,7 @@ export class Rooms {
     return rooms;
   }
 
-  /** The log was replaced. Every line since then is shown. @returns the rooms to join again */
+  /** Resets the state after the log was replaced. Messages posted since then are shown on rejoining. @returns the rooms to rejoin */
   restart(): readonly string[] {
     for (const room of [...this.joined, ...this.joining.keys()]) this.rejoining.add(room);
     this.isReplaced = true;
@@ -229,7 +229,7 @@ export class Rooms {
     while (this.delayed[0]?.earlier) this.showDelayed(this.delayed.shift() as DelayedEvent);
   }
 
-  /** Shows the first delayed join without the lines before it. */
+  /** Gives up on the history for the first buffered join, and emits the join without it. */
   private showFirstWithout(): void {
     const [first] = this.delayed;
     if (first?.question === undefined) return;
@@ -240,7 +240,7 @@ export class Rooms {
   private countWantedBefore({ kind, room, index }: WireEvent | Entry): number {
     const unseen = Math.max(0, index - (this.shown.get(room) ?? 0));
     const most = this.rejoining.has(room) ? MAX_PAGE_LINES : this.options.history;
-    // A welcome may name a room whose join is not read yet. Then the lines between the entry and the join are wanted, too.
+    // Only a real join ends the rejoining. It may follow a synthetic one, and the messages between the two must be shown too.
     if (kind === 'join') this.rejoining.delete(room);
     return Math.min(unseen, most);
   }
@@ -260,14 +260,14 @@ export class Rooms {
     this.emit({ type: 'presence', position, room, nick, index, ...entered });
   }
 
-  /** @param later for a line from before the join: the events that have a line of its page as their target */
+  /** @param later for a message from the history: the later events, such as edits, that refer to messages of its page */
   private show(event: WireEvent | Entry, later?: readonly WireEvent[]): void {
     if (event.kind === 'entry') return this.showEntry(event);
     const shown = this.options.isOnSharedLink ? sharedEventOf(event) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
-    // Conversations are left out, because strangers may begin as many as they like.
+    // Direct conversations are not tracked, because strangers could start any number of them and grow this map without bound.
     if (!isConversation(event.room)) this.shown.set(event.room, event.index);
-    // Another room may get this name.
+    // Forget the old name, because another room may reuse it.
     if (event.kind === 'renamed' || event.kind === 'room-deleted') this.shown.delete(event.room);
     if (event.kind === 'renamed') this.shown.set(event.text, event.index);
     this.lastTime = Math.max(this.lastTime, event.time);
@@ -275,12 +275,12 @@ export class Rooms {
   }
 }
 
-/** What is the same for all ways to write a room's name. */
+/** Normalizes a room name for comparison: case-folded and without the leading `#`. */
 function keyOf(room: string): string {
   return fold(room.replace(/^#/, ''));
 }
 
-/** An event of the log as an event of the client; undefined: it is of a later version, and no line. */
+/** Converts a log event to a client event. undefined for a non-message event from a newer protocol version. */
 export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
   const { kind, position, room, index, round, nick, text, time, session, seq, target, conversation, nickNow } = event;
   const author = event.author || undefined;
@@ -303,7 +303,7 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
   return details && (Object.assign(happened, more) as RoomEvent);
 }
 
-/** A line with what the events that have it as their target make of it. */
+/** Applies to a message those of the later events that refer to it, such as edits, reactions and replies. */
 export function withLater(line: MessageEvent, later: readonly WireEvent[]): MessageEvent {
   return later.reduce((sofar, one) => {
     const event = one.target === line.index ? eventOf(one) : undefined;
@@ -311,7 +311,7 @@ export function withLater(line: MessageEvent, later: readonly WireEvent[]): Mess
   }, line);
 }
 
-/** A line after a later event of its room; the line itself if that does not change it. */
+/** Applies one later event of the same room to a message. Returns the same object if the event does not affect it. */
 export function afterLater(line: MessageEvent, later: MessageEvent | RoomEvent): MessageEvent {
   if (later.type === 'presence' && later.event === 'erased')
     return line.author === later.person && !line.deleted ? amended(line, 'delete', later) : line;
@@ -320,17 +320,17 @@ export function afterLater(line: MessageEvent, later: MessageEvent | RoomEvent):
   return amended(line, 'reply', { ...later, ...{ line: later.index } });
 }
 
-/** Whether an event changes or deletes the text of earlier lines. */
+/** Whether an event changes or deletes the text of earlier messages. */
 export function changesText({ event }: RoomEvent): boolean {
   return event === 'edit' || event === 'delete' || event === 'erased';
 }
 
-/** What an event has for a line of this kind. */
+/** The `action` and `notice` flags for a message of this kind. */
 export function marksOf(kind: EventKind): Pick<MessageEvent, 'action' | 'notice'> {
   return { ...(kind === 'action' && { action: true }), ...(kind === 'notice' && { notice: true }) };
 }
 
-/** As which kind a line was posted. */
+/** The kind of a message, derived from its flags. The inverse of `marksOf`. */
 export function kindOf({ action, notice }: Pick<MessageEvent, 'action' | 'notice'>): LineKind {
   return action ? 'action' : notice ? 'notice' : 'message';
 }

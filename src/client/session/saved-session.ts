@@ -1,6 +1,6 @@
 /**
- * What the next process needs to resume the session of this one. For the log it is the same session, so its sequence numbers
- * keep commands from being posted twice.
+ * The state that the next process needs to resume this session. It keeps the session's ID and sequence numbers, so the servers
+ * deduplicate the commands that it resends.
  */
 
 import { Command } from '../../chat/commands';
@@ -28,9 +28,9 @@ export const SavedSession = checked(
   record({
     /** The key of the device that opened the session. */
     device: PersonKey,
-    /** The person's nick at that position. */
+    /** The user's nick as of `position`. */
     nick: Name,
-    /** The session's id follows from these bytes and that key. */
+    /** The session's ID is derived from this salt and the device key. */
     salt: converted(
       hex,
       (digits): Uint8Array => Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16)),
@@ -50,7 +50,7 @@ export const SavedSession = checked(
     done: listOf(count, MAX_LISTED_COMMANDS),
     /** All commands above `settled`, in order. */
     commands: listOf(SavedCommand, MAX_LISTED_COMMANDS),
-    /** Commands that may be in the log with the number that they had in a session which has ended. `at`: their number now. */
+    /** Commands that an ended session sent as `session` and `seq`, and may have committed. `at`: their current sequence number. */
     earlier: listOf(record({ at: count, session: SessionId, seq: count }), MAX_LISTED_COMMANDS),
   }),
   ({ birth, settled, sent, done, commands }) =>
@@ -68,9 +68,9 @@ export interface Outbox {
   /** The session that an earlier process left. */
   readonly saved: SavedSession | undefined;
   /**
-   * Replaces the saved session before it returns.
-   * @param session undefined: there is nothing left to resume
-   * @returns an error in one line; '' for none
+   * Overwrites the saved session synchronously.
+   * @param session undefined if there is nothing left to resume
+   * @returns a one-line error message; '' on success
    */
   save(session: SavedSession | undefined): string;
 }
@@ -85,9 +85,7 @@ export interface SavedParts {
 
 /** Saves the session: at once if something to be sent depends on the change, otherwise every few seconds. */
 export class SessionSaver {
-  /**
-   * Summaries of the saved state, to notice changes: `urgent` ones must be saved before the next send, `other` ones can wait.
-   */
+  /** Fingerprints of the saved state. A change in `urgent` must be saved before the next send; a change in `other` can wait. */
   private urgent = '';
   private other = '';
   private savedMs = Number.NEGATIVE_INFINITY;

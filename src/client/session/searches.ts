@@ -1,4 +1,4 @@
-/** A search. A server may stop early, so that others get their turn: then it is asked again for the lines before. */
+/** Runs a search. A server may return early to be fair to other clients; the search then continues with older messages. */
 
 import { eventsOf } from '../../chat/events';
 import { ANYTHING, parseQuery, type Query } from '../../chat/search-query';
@@ -8,7 +8,7 @@ import { type FoundEvent, type FoundLine, idOf } from './events';
 import type { Answer, Asking, Questions } from './queries';
 import { eventOf } from './rooms';
 
-/** `text`: as it is typed, with its filters. `room`: '' for all. `before`: a position; 0 for the end. */
+/** `text`: the search as typed, including filters. `room`: '' for all rooms. `before`: a log position; 0 for the end. */
 export interface SearchQuestion {
   readonly type: 'search';
   readonly text: string;
@@ -19,7 +19,7 @@ export interface SearchQuestion {
   readonly filters?: Partial<Query>;
 }
 
-/** Emits `found`, or an error. */
+/** Runs a search and emits a `found` event, or an error. */
 export function search(questions: Questions, out: EffectQueue, question: SearchQuestion, asking: Asking): void {
   const { text, room, before, limit, filters } = question;
   const query = parseQuery(text, { ...ANYTHING, room, ...filters });
@@ -53,7 +53,7 @@ export function findLines(
   askBefore(query.before);
 }
 
-/** In order. Those that overlap become one. */
+/** Sorts ranges and merges those that overlap. */
 function apart(ranges: readonly Range[]): readonly Range[] {
   const joined: Range[] = [];
   for (const [from, to] of ranges.toSorted((a, b) => a[0] - b[0])) {

@@ -1,14 +1,14 @@
 /**
- * A client's session: one identity across reconnects, reroutes and restarts of any part of the cluster. It posts commands
- * in order until each has an outcome, and emits what happens in the rooms: in order, once, without a gap. Frames and time
- * go in by method calls, and each call returns what is to be done.
+ * A client's session: one identity across reconnects, reroutes and restarts of any part of the cluster. It posts commands in
+ * order until each has an outcome, and emits room events in order, exactly once and without gaps. It does no I/O: frames and time
+ * are passed to its methods, and each call returns the effects to perform.
  *
- *   detached ─ attached ─▶ opening ─ welcome ─▶ reading ─ last page ─▶ live
+ *   detached ─ assigned ─▶ opening ─ welcome ─▶ reading ─ last page ─▶ live
  *      ▲                      ▲                    ▲                    │
- *      └─ silence, unknown ───┴─ attached ─────────┴─ gap ──────────────┘
+ *      └─ silence, unknown ───┴─ assigned ─────────┴─ gap ──────────────┘
  *
- * This file decides what happens at which stage. The parts each have one job: `Link` finds a server, `Posts` sends
- * commands, `LogReader` reads the log, `Rooms` makes events of it, `Questions` asks the server.
+ * This file is the state machine. Its parts: connection.ts finds a server, posts.ts sends commands, reader.ts reads the log,
+ * rooms.ts turns the log into client events, and queries.ts sends queries.
  */
 
 import { type Command, toGroupCommands } from '../../chat/commands';
@@ -42,30 +42,30 @@ import { search } from './searches';
 export interface SessionOptions extends IdentityOptions, RoomsOptions {
   /** The cluster's name; '' for any. */
   readonly cluster: string;
-  /** Where the balancers are, for error messages. */
+  /** The balancers' addresses, for error messages. */
   readonly endpoint?: string;
   readonly nick: string;
   /** Nicks to try in turn when somebody else has the first one. */
   readonly spareNicks?: readonly string[];
-  /** What to do about a nick that is in use. It is added to the error. */
+  /** Advice appended to the error when the nick is in use. */
   readonly nickAdvice?: string;
   readonly random: Random;
   readonly limits: ClientLimits;
-  /** Whether the transport itself notices a dead connection, as a shared link does. Then the session sends no pings. */
+  /** Whether the transport detects a dead connection itself, as a shared connection does. If so, the session sends no pings. */
   readonly transportHasHeartbeat?: boolean;
-  /** If given, the session saves what the next process needs to resume it. Otherwise posts without an outcome are lost. */
+  /** If set, the session is saved so that the next process can resume it. Otherwise pending posts are lost on exit. */
   readonly outbox?: Pick<Outbox, 'saved'>;
-  /** It opens no session, and only gets files by their ids. */
+  /** Connect without opening a session, only to download files by ID. */
   readonly withoutSession?: boolean;
-  /** It gets the events after this position, and not only those from now on. */
+  /** Replay the events after this log position. By default only new events are delivered. */
   readonly after?: number | undefined;
-  /** For a gateway that sends pushes: it should ask for them again. */
+  /** For a gateway that sends push notifications: called when it should fetch the due notifications again. */
   readonly onPushesDue?: () => void;
 }
 
 /** The time between two ticks while the session waits for something. */
 const TICK_MS = 100;
-/** The least time between two hints that the person is active, and how long one may wait for a server. */
+/** Min interval between two activity reports, and max age of one that is still sent after a reconnect. */
 const ACTIVE_PAUSE_MS = 2000;
 const ACTIVE_WAIT_MS = 30_000;
 
@@ -77,17 +77,17 @@ export class ClientSession {
   private nowMs = 0;
   /** The server with which the session was last up to date; 0 if it has none now. */
   private servedBy = 0;
-  /** Whether an earlier process began the session and no server has welcomed it since. */
+  /** Whether the session was restored from an earlier process and has not been welcomed by a server since. */
   private isRestored: boolean;
   private readonly spareNicks: string[];
-  /** Only the first welcome uses it: it means nothing in another log. */
+  /** The option `after`. Only the first welcome uses it, because a later welcome may belong to a different log. */
   private after: number;
   private watched: string | undefined;
-  /** When the person last touched this device, unless they have put it away. */
+  /** When the user was last active on this device; -Infinity if they have put it away. */
   private activeMs = Number.NEGATIVE_INFINITY;
-  /** The latest edition of the news of presence. Somebody who shares several rooms is in the news of each. */
+  /** The latest batch of presence updates, for deduplication: a person who shares several rooms is reported once per room. */
   private news: { readonly first: MessageOf<'presence'>; told?: Set<string> } | undefined;
-  /** What the servers said when they refused the usual key of this device; '' if they did not. */
+  /** The servers' error message when they refused this device's default key; '' if they did not. */
   private ownerOfDevice = '';
 
   private readonly out = new EffectQueue();
@@ -142,7 +142,7 @@ export class ClientSession {
       out,
       () => this.nowMs,
       (question) => {
-        // A server that cannot open a session yet can already say how the servers are.
+        // The cluster status can be queried before the session is open, so it works even when a server cannot open sessions.
         const canAsk =
           this.stage === 'reading' ||
           (this.stage === 'opening' && (question.type === 'cluster' || !!options.withoutSession));
@@ -178,12 +178,12 @@ export class ClientSession {
     return this.identity.nick;
   }
 
-  /** The number of the person; 0 before the first welcome. */
+  /** The user's numeric ID; 0 before the first welcome. */
   get person(): number {
     return this.identity.person;
   }
 
-  /** The log's time, as far as this client has read it. */
+  /** The timestamp of the log at the position that this client has read up to. */
   get time(): number {
     return this.rooms.time;
   }
@@ -202,38 +202,38 @@ export class ClientSession {
     return this.link.refusal;
   }
 
-  /** Commands without an outcome. */
+  /** How many commands have no outcome yet. */
   get unconfirmed(): number {
     return this.posts.size;
   }
 
-  /** Posts without an outcome, including those that were given up. */
+  /** How many posted messages have no outcome, including those abandoned when the session ended. */
   get unconfirmedLines(): number {
     return this.posts.unconfirmed;
   }
 
-  /** Questions without an answer, including those for the earlier lines of a joined room. */
+  /** How many queries are unanswered, including those that fetch the history of a joined room. */
   get unanswered(): number {
     return this.questions.size;
   }
 
   /**
-   * Milliseconds until the next attempt to find the balancer, to open the session or to send posts again. undefined if none is
-   * planned, or if the balancer will say when there is a server.
+   * Milliseconds until the next attempt to reach the balancer, open the session or resend posts. undefined if no retry is
+   * scheduled, or if the balancer will notify the client when a server is available.
    */
   nextTryMs(nowMs: number): number | undefined {
     if (this.stage === 'opening') return this.openAgain.leftMs(nowMs);
     return this.stage === 'reading' ? this.posts.nextTryMs(nowMs) : this.link.nextTryMs(nowMs);
   }
 
-  /** How long after the last call the next `tick` is due, milliseconds; it may be never. */
+  /** Milliseconds from the last call until the next `tick` is due; may be Infinity. */
   get tickMs(): number {
     const { stage, reader, posts, questions, erasures, markers } = this;
     const isResting = reader.isResting && posts.size + questions.size === 0 && erasures.isResting && markers.isResting;
     return stage === 'reading' && isResting ? Math.max(TICK_MS, this.link.restMs(this.nowMs)) : TICK_MS;
   }
 
-  /** How far the log was read. */
+  /** The position up to which the log has been read. */
   get position(): number {
     return this.reader.position;
   }
@@ -251,9 +251,9 @@ export class ClientSession {
   }
 
   /**
-   * Takes a command, which the next `flush` sends. The outcome comes as an `ack` or an `error` event.
-   * @param id comes back in that event; '' for none
-   * @param line the line of the input, which comes back in an error; 0 for none
+   * Queues a command for the next `flush`. The outcome is emitted as an `ack` or an `error` event.
+   * @param id echoed in that event; '' for none
+   * @param line the input line number, echoed in an error; 0 for none
    */
   post(command: Command, id: string, nowMs: number, line = 0): Effects {
     this.nowMs = nowMs;
@@ -262,7 +262,7 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** Takes back a post that was never sent. Emits `cancelled`, or an error if it was sent. */
+  /** Cancels a post that has not been sent yet. Emits `cancelled`, or an error if it was already sent. */
   cancel(id: string, nowMs: number): Effects {
     this.nowMs = nowMs;
     const seq = this.posts.cancel(id);
@@ -271,12 +271,12 @@ export class ClientSession {
     return this.finishStep();
   }
 
-  /** Notes that the person has read a room up to this index. A later `tick` tells the servers. */
+  /** Records that the user has read a room up to this index. A later `tick` sends the marker to the servers. */
   markRead(room: string, index: number): void {
     this.markers.mark(room, index);
   }
 
-  /** From now on the session is told when these people come and go, even if they share no room with it. */
+  /** Subscribes to the presence of these people, even if they share no room with the user. */
   watch(nicks: readonly string[], nowMs: number): Effects {
     this.nowMs = nowMs;
     this.watched = nicks
@@ -287,7 +287,7 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** Says that the person writes in a room, or has stopped. Without a server, nobody hears it. */
+  /** Starts or stops the user's typing indicator in a room. Dropped if the session has no server. */
   typing(room: string, on: boolean, nowMs: number): Effects {
     this.nowMs = nowMs;
     const isName = room.length <= MAX_NAME_UNITS && room.isWellFormed();
@@ -295,29 +295,29 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** Says that the person has touched this device, or has put it away. While they are active, their pushes wait. */
+  /** Reports that the user is active on this device, or has put it away. Push notifications are held while they are active. */
   active(on: boolean, nowMs: number): Effects {
     this.nowMs = nowMs;
     if (on && nowMs - this.activeMs < ACTIVE_PAUSE_MS) return [];
     this.activeMs = on ? nowMs : Number.NEGATIVE_INFINITY;
     if (this.stage !== 'reading') return [];
-    // What they have read last must be known before their pushes are sent.
+    // Flush first: the server needs the latest read markers before it releases the user's push notifications.
     if (!on) this.sendPosts();
     this.link.request({ type: 'active', on }, nowMs);
     return this.finishStep();
   }
 
-  /** Sends the commands taken since the last call, in one group. */
+  /** Sends the commands queued since the last flush as one batch. */
   flush(nowMs: number): Effects {
     this.nowMs = nowMs;
     if (this.stage === 'reading') this.sendPosts();
     return this.finishStep();
   }
 
-  /** Asks the server. The answer comes as an event with the id of `origin`, or as an error. */
+  /** Sends a query. The answer, or an error, is emitted as an event with the ID of `origin`. */
   ask(question: Question, nowMs: number, origin = NO_ORIGIN): Effects {
     this.nowMs = nowMs;
-    // Read markers may be on their way, such as the last ones of the window before this one.
+    // A query for read markers waits for all sent commands, which may include markers left by the previous UI process.
     const markers = question.type === 'query' && question.what === 'markers' ? this.posts.sentThrough : 0;
     const asking = { after: Math.max(this.posts.lastChange, markers), origin };
     if (question.type === 'search') search(this.questions, this.out, question, asking);
@@ -335,8 +335,8 @@ export class ClientSession {
   }
 
   /**
-   * To be called after `tickMs`.
-   * @param listening false while nothing is read from the socket: then silence does not mean that the balancer is gone
+   * Runs the session's timers. Call it after `tickMs`.
+   * @param listening false while reading from the socket is paused, so that silence is not mistaken for a dead balancer
    */
   tick(nowMs: number, listening = true): Effects {
     this.nowMs = nowMs;
@@ -355,8 +355,8 @@ export class ClientSession {
   }
 
   /**
-   * Ends the session after all commands that were posted before. The person stays in their rooms, unless they are a guest.
-   * @param text what a guest says to their rooms
+   * Ends the session once all earlier commands have an outcome. The user stays in their rooms, unless they are anonymous.
+   * @param text an anonymous user's parting message to their rooms
    */
   close(nowMs: number, text = ''): Effects {
     this.nowMs = nowMs;
@@ -433,7 +433,7 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** Commands can wait here. If there are none, the owner asks too many questions. */
+  /** The balancer's rate limit was hit. Commands can be slowed down; if none are pending, the caller sends too many queries. */
   private onThrottled(framesPerSec: number): void {
     if (this.posts.size > 0) this.posts.slowDown(framesPerSec, this.nowMs);
     else this.out.emitError('too-fast', `more than ${framesPerSec} frames a second: some of them were dropped`);
@@ -451,7 +451,7 @@ export class ClientSession {
     this.reader.pause();
   }
 
-  /** @param balancerGoneMs when the balancer went away; undefined: it is there, and will say why the server is gone */
+  /** @param balancerGoneMs when the balancer was lost; undefined if it is still connected and will report the reason */
   private onServerLost(balancerGoneMs?: number): void {
     this.outages.onLost(this.servedBy, this.progress, this.nowMs, balancerGoneMs);
     this.servedBy = 0;
@@ -475,14 +475,14 @@ export class ClientSession {
   }
 
   private onChallenge({ nonce }: MessageOf<'challenge'>): void {
-    if (this.stage !== 'opening') return; // The greeting was sent twice.
+    if (this.stage !== 'opening') return; // A duplicate challenge, because the greeting was retried.
     const { position, epoch } = this.reader;
     const seen = { position, epoch, settled: this.posts.highestSettled };
     this.link.request(this.identity.open(nonce, this.link.clusterName, seen), this.nowMs);
   }
 
   private onWelcome(welcome: MessageOf<'welcome'>): void {
-    if (this.stage !== 'opening') return; // The open was sent twice.
+    if (this.stage !== 'opening') return; // A duplicate welcome, because the open request was retried.
     const { session, server, position, time, lastSeq, rooms } = welcome;
     if (lastSeq > this.posts.sentThrough) {
       return this.replaceSession(SESSION_SHARED, 'this session was used by another client as well');
@@ -527,10 +527,10 @@ export class ClientSession {
       );
     }
     if ((code === 'device-removed' || code === 'removed') && this.identity.useCode()) return this.open();
-    // The server, or this client, does not know the balancer's new key yet. The session is opened again later.
+    // The balancer's key has changed, and the server or this client still has the old one. The open is retried later.
     if (code === 'bad-proof') return this.link.emitRefused(message);
     if (!isGone) return this.fail(code, message);
-    // Only once: if the refusal arrives a second time, the session was replaced already and has no welcome yet.
+    // Replace the session only once. On a duplicate refusal, the replacement exists already and has not been welcomed yet.
     const { isWelcome, birth } = this.identity;
     if (isWelcome || (isOtherLog(code) && birth !== '')) this.replaceSession(code, message);
   }
@@ -542,7 +542,7 @@ export class ClientSession {
     this.open();
   }
 
-  /** Starts a new session, because this one has ended or another client uses it. @param code why */
+  /** Starts a new session, because this one has ended or another client uses it. @param code the error code with the reason */
   private replaceSession(code: string, message: string): void {
     const { identity, posts } = this;
     const sameLog = !isOtherLog(code);
@@ -573,7 +573,7 @@ export class ClientSession {
     this.end(EXIT.failure);
   }
 
-  /** @param status 0 if the session ends as asked; then posts without an outcome change the status */
+  /** @param status the exit status. 0 (a normal end) becomes `EXIT.unconfirmed` if posts are left without an outcome */
   private end(status: number): void {
     this.stage = 'ended';
     this.saver.finish(this.nowMs);
@@ -590,7 +590,7 @@ export class ClientSession {
         return this.onState(message.majority, message.reason);
       case 'challenge':
         return this.onChallenge(message);
-      // If an open was sent twice or answered late, the answer may be about an earlier session or nick.
+      // A duplicate or late reply to an open request may refer to an earlier session or nick, and is then ignored.
       case 'welcome':
         return message.session === this.identity.session ? this.onWelcome(message) : undefined;
       case 'refused': {
@@ -601,7 +601,7 @@ export class ClientSession {
       case 'cluster':
         return this.questions.onAnswer(message);
     }
-    if (this.stage === 'opening' && !this.options.withoutSession) return; // It is about the session before.
+    if (this.stage === 'opening' && !this.options.withoutSession) return; // A stale message for the previous session.
     switch (message.type) {
       case 'acks':
         return this.onAcks(message.runs);
@@ -654,7 +654,7 @@ export class ClientSession {
     this.questions.onSettled(this.posts.settledThrough);
     this.outages.onProgress(this.progress);
     this.reader.onAcknowledged(position, this.nowMs);
-    // Posts may have been slowed down. Now none is waiting.
+    // The queue of posts has drained, so clear a possible `slowed` status.
     if (this.posts.size === 0 && this.reader.live) this.link.emitOnline();
     this.sendPosts();
   }
@@ -673,7 +673,7 @@ export class ClientSession {
     if (!wasLive && this.reader.live) this.onLive();
   }
 
-  /** The client has read everything that it missed. */
+  /** Called when the client has caught up with the log. */
   private onLive(): void {
     this.servedBy = this.link.server;
     const before = this.identity.onLive();
@@ -685,12 +685,12 @@ export class ClientSession {
     this.link.emitOnline();
   }
 
-  /** The next event of the log. */
+  /** Handles the next event of the log. */
   private onEvent(event: WireEvent): void {
     const { identity } = this;
-    // Each room of the person has the event. After the first one they have the new nick already.
+    // A nick change produces one event per room. From the second event on, `identity` already has the new nick.
     const isRenamed = event.kind === 'nick' && event.text === identity.nick;
-    // Whoever is in no room hears only later that their nick has changed. What they did since then tells it, too.
+    // A user who is in no room gets no `nick` event. Detect the change from the nick on this session's own later events.
     const isElsewhere = event.session === identity.session && event.nick !== identity.nick && !isRenamed;
     if (isElsewhere) this.onNewNick(event.nick, event.position);
     const isOwn = event.nick === identity.nick || isRenamed;
@@ -704,17 +704,17 @@ export class ClientSession {
     if (event.kind === 'room-deleted') this.markers.onNameFreed(event.room);
   }
 
-  /** Somebody came, went, or marked themselves away. */
+  /** Handles presence updates: people who came online, went offline or marked themselves away. */
   private onPresence(news: MessageOf<'presence'>): void {
     const { position, people } = news;
-    // Most editions have one message for a session, and need no set.
+    // Most batches reach a session as a single message, so the deduplication set is only built for a second one.
     if (this.news?.first.edition !== news.edition) this.news = { first: news };
     else this.news.told ??= new Set(this.news.first.people.map(({ before }) => before));
     const { told } = this.news;
     for (const { before, nick, person, online, away: text } of people) {
       if (told?.has(before)) continue;
       told?.add(before);
-      // Whoever is in no room learns only here that their nick has changed.
+      // A user who is in no room gets no `nick` event, and learns of their nick change from this presence update.
       if (before === this.identity.nick && nick !== before) this.onNewNick(nick, position);
       const event = !online ? 'offline' : text === '' ? 'online' : 'away';
       const renamed = before !== nick && { before };
@@ -737,14 +737,14 @@ export class ClientSession {
     this.emitNick(before, position);
   }
 
-  /** The person has another nick, and no event of a room told it. */
+  /** Emits a synthetic `nick` event for a change of the user's nick that no room event reported. */
   private emitNick(before: string, position: number): void {
     const { nick, person } = this.identity;
     const author = person || undefined;
     this.out.emit({ type: 'presence', position, nick: before, author, event: 'nick', text: nick, ...this.nowhere });
   }
 
-  /** The fields of an event that is in no room. */
+  /** Placeholder fields for an event that belongs to no room. */
   private get nowhere() {
     return { room: '', time: this.rooms.time, session: '', index: 0 };
   }

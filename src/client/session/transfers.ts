@@ -1,8 +1,8 @@
 /**
- * Sends and gets files (ADR 39). Each piece is a question, which the session asks again wherever it is moved. So a transfer goes on
- * where it was.
+ * Uploads and downloads files (ADR 39). Each chunk travels as a query, which the session resends after a change of server, so a
+ * transfer resumes where it stopped.
  *
- *   upload ─▶ how far is it? ─▶ pieces, a few at a time ─▶ share
+ *   upload ─▶ query the progress ─▶ chunks, a few at a time ─▶ share
  */
 import { idOfSecret } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
@@ -11,19 +11,19 @@ import type { AckEvent, ClientEvent, ErrorEvent, UploadEvent } from './events';
 import type { Answer, QuietQuestion } from './queries';
 
 export interface FileToSend {
-  /** A room, or people: `@bob`. '': the file gets no line yet, and waits an hour for the command `share`. */
+  /** A room, or people such as `@bob`. With '', no message is posted, and the file is kept for an hour for a `share` command. */
   readonly room: string;
-  /** The file is checked against `room`, but gets no message yet, as with ''. */
+  /** Check that the file may be sent to `room`, but post no message yet, as if `room` were ''. */
   readonly isUnposted?: true;
   readonly name: string;
   readonly bytes: number;
-  /** Is called once for each part, in order. What it throws ends the upload. */
+  /** Reads one chunk of the file. Called once per chunk, in order. An exception aborts the upload. */
   read(offset: number, length: number): Promise<Uint8Array>;
-  /** Is posted with it. */
+  /** The text of the message that carries the file. */
   readonly text?: string | undefined;
-  /** The index of the line that it answers. */
+  /** The index of the message that this one replies to. */
   readonly target?: number | undefined;
-  /** Of a picture: its size in pixels, and a small copy of it. */
+  /** For an image: its size in pixels, and a thumbnail. */
   readonly width?: number | undefined;
   readonly height?: number | undefined;
   readonly preview?: Uint8Array | undefined;
@@ -31,7 +31,7 @@ export interface FileToSend {
 
 export type Content = Extract<Answer, { readonly type: 'content' }>;
 
-/** What a client does for transfers. */
+/** The operations that transfers need from the client. */
 export interface Carrier {
   post(command: Command, id: string): void;
   ask(question: QuietQuestion, then: (answer: Answer | ErrorEvent) => void): void;
@@ -44,16 +44,16 @@ interface Upload {
   readonly file: FileToSend;
   readonly secret: string;
   isCancelled: boolean;
-  /** Its line is on its way, so it is too late to cancel it. */
+  /** The message that shares the file has been posted, so it is too late to cancel the upload. */
   isPosted: boolean;
 }
 
-/** Pieces without an answer. The session has room for other questions beside them. */
+/** Max chunks in flight. Kept low to leave room for the session's other queries. */
 const WINDOW = 3;
 const ID = 'transfer ';
 const ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session has ended' };
 
-/** Ends a transfer. */
+/** The error with which a transfer fails. */
 export class TransferError extends Error {
   constructor(
     readonly code: string,
@@ -64,10 +64,10 @@ export class TransferError extends Error {
 }
 
 export class Transfers {
-  /** The first one is being sent. */
+  /** The queue of uploads. Only the first one is being sent. */
   private uploads: readonly Upload[] = [];
   private turn = Promise.resolve();
-  /** What waits for an outcome or an answer. */
+  /** Callbacks of the pending commands and queries, by request ID. */
   private readonly waiting = new Map<string, (event: Answer | AckEvent | ErrorEvent) => void>();
   private lastId = 0;
   private hasEnded = false;
@@ -80,7 +80,7 @@ export class Transfers {
     return this.uploads.length;
   }
 
-  /** Emits `upload` for each step, and then an `ack` or an `error` with this id. */
+  /** Queues an upload. Emits `upload` events with its progress, and then an `ack` or an `error` with this ID. */
   upload(file: FileToSend, id: string): void {
     const upload = { id, file, secret: hexOf(this.carrier.randomBytes(16)), isCancelled: false, isPosted: false };
     this.uploads = [...this.uploads, upload];
@@ -88,7 +88,7 @@ export class Transfers {
     this.turn = this.turn.then(() => (upload.isCancelled ? undefined : this.carryOut(upload)));
   }
 
-  /** @returns false: it is no upload, or its line is on its way */
+  /** Cancels an upload. @returns false if no upload has this ID, or if its message has already been posted */
   cancel(id: string): boolean {
     const upload = this.uploads.find((one) => one.id === id && !one.isPosted);
     if (!upload) return false;
@@ -98,12 +98,12 @@ export class Transfers {
     return true;
   }
 
-  /** A part of a file: from `offset` on, and maybe less than `length`. @throws TransferError */
+  /** Reads part of a file, starting at `offset`. May return fewer than `length` bytes. @throws TransferError */
   read(file: string, offset: number, length: number, isPreview = false): Promise<Content> {
     return this.ask({ type: 'content', file, offset, length, isPreview });
   }
 
-  /** All bytes from one offset up to another, as fast as they are taken. @throws TransferError */
+  /** Streams the bytes in [from, to), fetching each chunk on demand. @throws TransferError */
   async *download(file: string, from: number, to: number, isPreview = false): AsyncGenerator<Uint8Array> {
     for (let offset = from; offset < to; ) {
       const { bytes } = await this.read(file, offset, to - offset, isPreview);
@@ -113,7 +113,7 @@ export class Transfers {
     }
   }
 
-  /** Sees each event of the client. @returns whether it is the outcome of a command from here */
+  /** Must be called with every client event. @returns true if the event was the outcome of a transfer's internal command */
   take(event: ClientEvent): boolean {
     if (event.type === 'ended') {
       this.hasEnded = true;
@@ -149,7 +149,7 @@ export class Transfers {
     }
   }
 
-  /** A server takes only the next piece. If one gets lost, those after it are sent again. */
+  /** Uploads the chunks. A server accepts them only in order, so after a lost chunk all later ones are resent. */
   private async sendPieces(upload: Upload, id: string): Promise<void> {
     const { file } = upload;
     const send = (index: number, bytes: Uint8Array) => this.ask<'stored'>({ type: 'piece', file: id, index, bytes });
@@ -164,7 +164,7 @@ export class Transfers {
       }
       const [first] = open as [(typeof open)[number]];
       let { pieces } = await first.answer;
-      // That answer may be from before the last piece was stored.
+      // The answer may predate the storing of the previous chunk, so resend this chunk to get a current count.
       if (pieces <= stored) ({ pieces } = await send(stored + 1, first.bytes));
       if (pieces < stored)
         throw new TransferError('no-such-file', 'the servers went back to an older copy; send it again');
@@ -206,7 +206,7 @@ export class Transfers {
         else resolve(event as Result);
       });
     });
-    // After a failure, nobody looks at the other pieces.
+    // Avoid unhandled rejections: after one chunk fails, nothing awaits the other chunks in flight.
     result.catch(() => {});
     if (this.hasEnded) this.waiting.get(id)?.(ENDED);
     else send(id);
