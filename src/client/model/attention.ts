@@ -1,4 +1,4 @@
-/** What calls for the person: the levels of their rooms, their inbox, and who is typing. Pure. */
+/** Notification levels of rooms, the inbox, and typing indicators. Pure. */
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { linkTo } from '../commands/place';
@@ -13,15 +13,15 @@ import type { RoomModel } from './room';
 import { changeRooms, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom, viewerOf } from './rooms';
 
 export interface Attention {
-  /** The levels that are not the usual ones, by key, for rooms that are opened later. */
+  /** Notification levels that differ from the default, by room key. Kept for rooms that are opened later. */
   readonly levels: ReadonlyMap<string, Level>;
-  /** The position of the log when the chat was first welcomed; undefined until then. */
+  /** The log position at the first welcome; undefined until then. */
   readonly onlineAfter: number | undefined;
-  /** undefined unless the person looks at it. */
+  /** The contents of the inbox; undefined unless it is open. */
   readonly inbox: Pick<InboxEvent, 'conversations' | 'lines'> | undefined;
-  /** Who else is typing, by the key of the room. `time`: when they last said so. */
+  /** Other people who are typing. `room`: the room's key. `time`: when their indicator was last refreshed. */
   readonly typists: readonly { readonly room: string; readonly nick: string; readonly time: number }[];
-  /** Where and when the others were last told that this person is typing. */
+  /** The room and time of the user's latest typing notification. */
   readonly typed: { readonly room: string; readonly time: number } | undefined;
 }
 
@@ -33,10 +33,10 @@ export const NO_ATTENTION: Attention = {
   typed: undefined,
 };
 
-/** How many people are known to be typing, at most, and how many of them are named. */
+/** Max people tracked as typing, and max people whom the indicator names. */
 const MAX_TYPISTS = 32;
 const MAX_NAMED = 2;
-/** The id of the question for levels that the person did not ask. */
+/** The ID of the automatic query for notification levels, whose answer is not printed. */
 export const LEVELS_ID = 'levels';
 
 // ---- Levels -------------------------------------------------------------------------------------------------------
@@ -57,23 +57,23 @@ export function onLevels(model: ChatModel, { rows }: AnswerEvent<'levels'>): Cha
   });
 }
 
-/** Says what the level of the room in view has become, here or on another device. */
+/** Adds a notice if the current room's notification level has changed, here or on another device. */
 export function tellLevel({ current: before }: ChatModel, model: ChatModel): ChatModel {
   const { level } = model.current;
   return level === before.level ? model : notice(model, LEVEL_WORDS[level]);
 }
 
-/** What lists of rooms show of a room. */
+/** The unread and mention counts to show in a room list. They are zero for a muted room. */
 export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'> {
   return room.level === 'muted' ? { unread: 0, mentions: 0 } : room;
 }
 
 // ---- The inbox ----------------------------------------------------------------------------------------------------
 
-/** A conversation with unread lines, or a line that mentions the person. */
+/** A direct conversation with unread messages, or a message that mentions the user. */
 export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['lines'][number];
 
-/** Adds the loaded lines that mention the person in a way that servers do not know: by `@here`, or by a word of their own. */
+/** Sets the inbox, adding loaded mentions that the server's search for the nick misses: `@here` and highlight words. */
 export function onInbox(model: ChatModel, { conversations, lines: found }: InboxEvent): ChatModel {
   const viewer = viewerOf(model);
   const rooms = roomsOf(model).filter(({ name, level }) => !isConversation(name) && level !== 'muted');
@@ -81,7 +81,7 @@ export function onInbox(model: ChatModel, { conversations, lines: found }: Inbox
     [...lines].filter((line): line is MessageEvent => line.type === 'message' && isMention(line, viewer)),
   );
   const all = new Map([...loaded, ...withoutIgnored(viewer.ignored, found)].map((line) => [line.position, line]));
-  // The servers may not know yet how far the person has read here.
+  // Prefer the local read position, because the servers' read markers may lag behind it.
   const lines = Array.from(all.values(), ({ unread, ...line }: InboxEvent['lines'][number]) => {
     const read = findRoom(model, line.room)?.readThrough;
     return (read === undefined ? unread : line.index > read) ? { ...line, unread: true as const } : line;
@@ -119,7 +119,7 @@ export function onTyping(
   return { ...model, typists: isShown ? [...others, { room, nick, time: model.time }].slice(-MAX_TYPISTS) : others };
 }
 
-/** Who is typing in the room that is shown, in words; '' if nobody is. */
+/** The text of the typing indicator for the current room; '' if nobody is typing. */
 export function typingWords({ typists, current, time }: ChatModel): string {
   // An absolute difference, because this machine's clock may have been set back.
   const here = typists.filter((one) => one.room === current.key && Math.abs(time - one.time) < TYPING_MS);
@@ -128,14 +128,14 @@ export function typingWords({ typists, current, time }: ChatModel): string {
   return nicks.length === 0 ? '' : `${nicks.join(' and ')} ${nicks.length === 1 ? 'is' : 'are'} typing`;
 }
 
-/** Tells the others now and then while a message is written, and when it is gone. Commands are nobody's business. */
+/** Sends throttled typing notifications while the draft is a message, and a stop when it no longer is. Commands send none. */
 export function tellTyping(before: ChatModel, model: ChatModel): Updated {
   const { typed, time, link } = model;
   const { name: room, draft, draftId } = model.current;
   if (draft === before.current.draft || draftId !== before.current.draftId || room === NO_ROOM) return noEffects(model);
   const on = /^(?!\/)\s*\S|^\/(reply|me) /.test(draft);
   const sinceMs = typed?.room === room ? Math.abs(time - typed.time) : Number.POSITIVE_INFINITY;
-  // A posted line says by itself that the typing is over.
+  // No stop is sent after a post, because the message itself ends the typing indicator.
   const isNews = on ? sinceMs >= TYPING_AGAIN_MS : sinceMs < TYPING_MS && model.posts === before.posts;
   const next = { ...model, typed: !on ? undefined : isNews ? { room, time } : typed };
   return { model: next, effects: isNews && link.state === 'online' ? [{ type: 'typing', room, on }] : [] };

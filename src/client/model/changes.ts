@@ -1,4 +1,4 @@
-/** Lines that change after they were shown, and the lines that replies quote. No copy of a deleted text may stay. Pure. */
+/** Updates messages after edits and deletions, and loads the messages that replies quote. No copy of deleted text may stay. Pure. */
 import { fold } from '../../chat/names';
 import type { HistoryEvent, MessageEvent, RoomEvent, ThreadEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
@@ -12,17 +12,17 @@ import type { RoomModel } from './room';
 import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
-/** How many lines that are not loaded a room keeps for quotations, and how many of the last lines in view may ask for one. */
+/** Max quoted messages cached per room, and how many entries above the bottom of the view are scanned for replies. */
 const MAX_QUOTED = 256;
 const QUOTING_LINES = 64;
-/** How many of them are asked for at a time. */
+/** Max queries for quoted messages in flight per room. */
 const MAX_ASKED = 4;
 const QUOTE = 'quote ';
 
-/** Shows an event in the lines that it changes. Those that are not loaded will come with the event in them. */
+/** Applies an edit, deletion or reaction to the loaded messages. Messages fetched later come with it already applied. */
 export function changeLines(model: ChatModel, event: RoomEvent): ChatModel {
   const { conversation } = event;
-  // Somebody who catches up gets it with the other person's present nick, before they hear of the new nick.
+  // During catch-up an event may carry a nick whose change has not arrived yet, so fall back to the conversation's ID.
   const renamed = () => roomsOf(model).find((one) => lastLogLine(one)?.conversation === conversation);
   const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
   if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
@@ -36,7 +36,7 @@ export function changeLines(model: ChatModel, event: RoomEvent): ChatModel {
   };
 }
 
-/** @param later a reaction or a reply */
+/** Applies an event to the loaded message that it refers to. @param later such as a reaction, an edit or a reply */
 export function changeTarget(room: RoomModel, later: MessageEvent | RoomEvent): RoomModel {
   return later.target ? replaceMessage(room, later.target, (line) => afterLater(line, later)) : room;
 }
@@ -49,7 +49,7 @@ function changeTexts(room: RoomModel, event: RoomEvent, model: ChatModel): RoomM
   const quoted = new Map(
     Array.from(room.quoted, ([index, one]) => [index, typeof one === 'string' ? one : afterLater(one, event)]),
   );
-  // A mention may have come or gone.
+  // Recount, because the change may have added or removed a mention.
   return room.unread > 0 ? recountUnread({ ...changed, quoted }, viewerOf(model, room)) : { ...changed, quoted };
 }
 
@@ -81,7 +81,7 @@ function changeListings(room: RoomModel, event: RoomEvent, model: ChatModel): Ro
   return next === room ? room : { ...next, scrolled: next.scrolled && { ...next.scrolled, notices: [] } };
 }
 
-/** @returns the same list if nothing changes */
+/** Applies an event to a list of messages from any rooms. @returns the same list if nothing changes */
 export function changeList(lines: readonly MessageEvent[], event: MessageEvent | RoomEvent): readonly MessageEvent[] {
   const isErased = event.type === 'presence' && event.event === 'erased';
   const isConcerned = (line: MessageEvent) => isErased || isInSameRoom(line, event);
@@ -91,7 +91,7 @@ export function changeList(lines: readonly MessageEvent[], event: MessageEvent |
 
 // ---- Quotations ---------------------------------------------------------------------------------------------------
 
-/** The line that a reply answers; undefined if it is not at hand. */
+/** The parent message of a reply; undefined if it is neither loaded nor cached. */
 export function answeredBy(
   { lines, quoted }: RoomModel,
   { target = 0 }: { readonly target?: number },
@@ -101,7 +101,7 @@ export function answeredBy(
   return typeof found === 'string' ? undefined : found;
 }
 
-/** Asks for the lines that the replies in view answer, if they are not loaded. */
+/** Fetches the parent messages of the replies in view, if they are not loaded. */
 export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
   const room = model.current;
   const { name, lines, scrolled } = room;
@@ -123,7 +123,7 @@ export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
   return { model: replaceRoom(model, room, { ...room, quoted: new Map([...quoted].slice(-MAX_QUOTED)) }), effects };
 }
 
-/** @param answer without lines for an error @returns undefined if the question did not come from here */
+/** Caches a fetched parent message; an error is passed as an empty answer. @returns undefined if the query was not for one */
 export function onQuoted(
   model: ChatModel,
   { id = '', lines = [] }: Partial<Pick<HistoryEvent, 'id' | 'lines'>>,

@@ -1,6 +1,6 @@
 /**
  * Completes the word before the cursor: a command, a nick, a room or an emoji. The view shows a menu of the candidates, and the
- * chosen one is in the draft. Pure.
+ * selected one is inserted into the draft. Pure.
  */
 
 import { LEVELS } from '../../chat/levels';
@@ -21,7 +21,7 @@ export interface Completion {
   readonly menu: Menu | undefined;
   /** All rooms of the cluster, as the server last listed them. */
   readonly allRooms: readonly string[];
-  /** The draft for whose completion the server was last asked for all rooms. */
+  /** The draft as it was when the room list was requested. The answer updates the menu only if the draft is unchanged. */
   readonly completing: string;
 }
 
@@ -29,11 +29,11 @@ export const NO_COMPLETION: Completion = { menu: undefined, allRooms: [], comple
 
 export interface Menu extends Typed {
   readonly candidates: readonly Candidate[];
-  /** The index of the chosen candidate, which is in the draft. */
+  /** The index of the selected candidate, which has been inserted into the draft. */
   readonly at: number;
 }
 
-/** The draft without a completion, on both sides of the cursor. */
+/** The text that the user typed before and after the cursor, without any inserted candidate. */
 interface Typed {
   readonly before: string;
   readonly after: string;
@@ -57,21 +57,21 @@ interface Words {
   readonly preferenceNames: readonly string[];
 }
 
-/** The most candidates in a menu. There are more emoji, but nobody looks through so many. */
+/** Max candidates in a menu. More emoji than this may match, but a longer menu would be useless. */
 const MAX_CANDIDATES = 100;
 /** How many letters of an emoji's name have to be typed before it is completed. */
 const MIN_EMOJI_LETTERS = 2;
-/** How many of a room's last lines count for the order of nicks: whoever spoke there is likely to be answered. */
+/** How many recent timeline entries are scanned to rank nicks. Recent speakers come first, as a reply to them is likely. */
 const RECENT_LINES = 200;
 
-/** The id of the question for all rooms. */
+/** The ID of the query for the list of all rooms. */
 const ROOMS_ID = 'rooms to complete';
 export const ASK_ALL_ROOMS: Effect = ask({ type: 'query', what: 'rooms', name: '' }, ROOMS_ID);
 
 /** Matches while somebody types the name of a room to join. */
 const JOINING = /^\/join +\S*$/i;
 
-/** The words that may follow some commands. */
+/** For commands with completable arguments: a pattern for the text before the cursor, and the candidates that it offers. */
 const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => readonly string[]])[] = [
   [JOINING, ({ rooms, others }) => [...others, ...rooms]],
   [/^\/(leave|names) +\S*$/i, ({ rooms }) => rooms],
@@ -88,7 +88,7 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => re
   [/^\/ignore +\S*$/i, ({ people, ignored }) => [...new Set([...people, ...ignored])]],
 ];
 
-/** Opens the menu, or chooses its next candidate. @param by -1: the one before */
+/** Opens the menu, or selects its next candidate. @param by -1 selects the previous candidate */
 export function complete(model: ChatModel, by: -1 | 1 = 1): Updated {
   const { menu } = model;
   if (!menu) return askRooms(model, openMenu(model));
@@ -96,20 +96,20 @@ export function complete(model: ChatModel, by: -1 | 1 = 1): Updated {
   return noEffects(choose(model, { ...menu, at: (menu.at + length + by) % length }));
 }
 
-/** Closes the menu, and brings back what was typed. */
+/** Closes the menu and restores what the user typed. */
 export function cancelCompletion(model: ChatModel): ChatModel {
   const { menu } = model;
   return menu ? setDraft(model, menu.before + menu.after, menu.before.length) : model;
 }
 
-/** `/join` also completes rooms that are not known here yet, so it asks the server for them. */
+/** Requests the list of all rooms when completing `/join`, which also offers rooms that the client has not seen yet. */
 function askRooms(before: ChatModel, model: ChatModel): Updated {
   if (!isJoining(before) || model.link.state !== 'online') return noEffects(model);
   const completing = model.current.draft;
   return { model: { ...model, completing }, effects: [ASK_ALL_ROOMS] };
 }
 
-/** Shows all rooms, unless the person typed or chose something meanwhile. @returns undefined if the question was another one */
+/** Stores the room list, and refreshes the menu if the draft is unchanged. @returns undefined for answers to other queries */
 export function onAllRooms(model: ChatModel, { what, rows, id }: AnswerEvent): ChatModel | undefined {
   if (id !== ROOMS_ID || what !== 'rooms') return undefined;
   const known = { ...model, allRooms: rows.map(({ name }) => name) };
@@ -132,7 +132,7 @@ function openMenu(model: ChatModel): ChatModel {
   return menu.candidates.length === 1 ? accept(model, menu) : choose(model, menu);
 }
 
-/** What the word before the cursor may become; undefined: nothing. */
+/** The completion menu for the word before the cursor; undefined if there are no candidates. */
 export function menuFor(model: ChatModel): Menu | undefined {
   const typed = typedIn(model);
   const candidates = candidatesFor(typed.before, wordsOf(model));
@@ -172,7 +172,7 @@ function wordsOf(model: ChatModel): Words {
   };
 }
 
-/** What the word before the cursor may become, the likeliest first. */
+/** The completions for the word before the cursor, the likeliest first. */
 function candidatesFor(before: string, words: Words): readonly Candidate[] {
   const word = lastWord(before);
   const [, name] = /^:([a-z0-9_+-]*):?$/i.exec(word) ?? [];
@@ -182,12 +182,12 @@ function candidatesFor(before: string, words: Words): readonly Candidate[] {
     .slice(0, MAX_CANDIDATES);
 }
 
-/** A command that has arguments gets its own name. */
+/** Replaces a command alias with the command's canonical name, if the text continues after it. */
 function withOwnName(text: string): string {
   return text.replace(/^\/(\S+)(?=\s)/, (_, name: string) => `/${meaningOf(name.toLowerCase()).replace(/ \$.*/, '')}`);
 }
 
-/** Without an opening bracket or quotation mark; '' for none. */
+/** The last word of a text, without a leading bracket or quotation mark; '' for none. */
 function lastWord(text: string): string {
   return /(?:^|[\s,])["'“‘«(]*([^\s,]*)$/.exec(text.slice(-MAX_NAME_UNITS))?.[1] ?? '';
 }
@@ -206,7 +206,7 @@ function candidatesOf(before: string, word: string, words: Words): readonly Cand
   }
   const argument = ARGUMENTS.find(([pattern]) => pattern.test(before));
   if (argument) return withoutNotes(argument[1](words));
-  // Nicks need a first letter: after a space there is nothing to complete.
+  // Offer nicks only once at least one letter has been typed.
   return word === '' ? [] : withoutNotes(people);
 }
 

@@ -1,4 +1,4 @@
-/** The state of the connection, and what is asked when it is back. Pure. */
+/** The connection's status, and the queries that refresh the model after a reconnect. Pure. */
 
 import { isConversation } from '../../chat/names';
 import type { DiscontinuityEvent, StatusEvent } from '../session/events';
@@ -14,28 +14,28 @@ import { errorNotice, roomsOf } from './rooms';
 
 export interface Connection {
   readonly link: StatusEvent;
-  /** Since when the connection is in trouble, milliseconds since the epoch; undefined if it is not. */
+  /** When the status last stopped being `online`, in milliseconds since the epoch; undefined while it is online. */
   readonly troubleSince: number | undefined;
-  /** The attempt to connect for the first time. Until it is overdue, the missing connection is no alarm. */
+  /** Set until the client is first online. Being disconnected is not shown as a problem before its deadline. */
   readonly connecting: FirstConnection | undefined;
-  /** When the client looks for the cluster again, milliseconds since the epoch; undefined if that is not planned. */
+  /** When the client next tries to reconnect, in milliseconds since the epoch; undefined if no retry is scheduled. */
   readonly nextTry: number | undefined;
-  /** Lines that were not delivered; undefined if none were noticed. */
+  /** The latest report of messages that were skipped in delivery; undefined if there was none. */
   readonly alarm: DiscontinuityEvent | undefined;
   /** Whether the person has dismissed the alarm. */
   readonly alarmHidden: boolean;
 }
 
 interface FirstConnection {
-  /** What is happening, in words. */
+  /** The progress text to show. */
   readonly what: string;
-  /** From when on the connection is overdue, milliseconds since the epoch. */
+  /** The deadline for connecting, in milliseconds since the epoch. */
   readonly until: number;
 }
 
 /** How long the first connection may take before an alarm is shown, milliseconds. */
 const CONNECT_MS = 5000;
-/** The same limit if the cluster starts together with the chat, on a slow machine. */
+/** Replaces `CONNECT_MS` when the cluster starts together with the chat. It allows for a slow machine. */
 const START_MS = 30_000;
 
 export function firstConnection(time: number, startsCluster = false): Connection {
@@ -65,13 +65,13 @@ export function onStatus(model: ChatModel, link: StatusEvent): Updated {
   return model.connecting ? andThen(asked, fetchLastLines) : asked;
 }
 
-/** People may have come and gone while there was no server, and levels may have changed. No event tells that. */
+/** Refreshes members, topics and notification levels after a reconnect, as changes of presence and levels are not replayed. */
 function askAboutRooms(model: ChatModel): Updated {
   const own = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name));
   return { model, effects: [ASK_LEVELS, ...own.flatMap(({ name }) => askAbout(name))] };
 }
 
-/** Shows that lines are missing. */
+/** Shows an error about messages that were skipped in delivery. */
 export function onAlarm(model: ChatModel, alarm: DiscontinuityEvent): ChatModel {
   return errorNotice({ ...model, alarm, alarmHidden: false }, `error: ${missingText(alarm)}`);
 }

@@ -5,11 +5,11 @@ import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeRoom, closeRoom, findRoom, NO_ROOM, notice, replaceRoom, roomsOf } from './rooms';
 
-/** Drafts that no open room has. */
+/** Drafts that belong to no open room. */
 export interface ClosedDrafts {
   /** Saved drafts of rooms that are not open yet. */
   readonly drafts: Drafts;
-  /** The last draft that lost its room. The person can insert it elsewhere. */
+  /** The latest draft whose room was closed. The user can paste it into another room. */
   readonly orphanedDraft: { readonly text: string } | undefined;
   /** The `draftId` of the next room. */
   readonly draftIds: number;
@@ -20,21 +20,21 @@ export interface RoomDraft {
   readonly text: string;
 }
 
-/** In the order of the rooms. Drafts of rooms that are not open yet come last. */
+/** Drafts in the order of the rooms. Those of rooms that are not open yet come last. */
 export type Drafts = readonly RoomDraft[];
 
 /** The most drafts that are saved, and the most UTF-16 units of their texts. */
 export const MAX_DRAFTS = 256;
 const MAX_UNITS = 1024 * 1024;
 
-/** The person has changed a draft, or moved the cursor in it. That ends a completion. */
+/** Sets a room's draft and cursor, and closes the completion menu. */
 export function setDraft(model: ChatModel, draft: string, cursor: number, room = model.current): ChatModel {
   return { ...replaceRoom(model, room, { ...room, draft, cursor }), menu: undefined };
 }
 
 /**
- * The drafts to save. Conversations are saved even without a draft, because nothing else shows that they were open.
- * @param unsentIn for a view that has more unsent text than the draft
+ * The drafts to save. Direct conversations are saved even without a draft, because nothing else records that they were open.
+ * @param unsentIn returns a room's unsent text; for a view that holds more than the draft
  */
 export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.draft): Drafts {
   const kept: RoomDraft[] = [];
@@ -44,7 +44,7 @@ export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.
     const fits = units + text.length <= MAX_UNITS;
     if (fits) units += text.length;
     if (kept.length >= MAX_DRAFTS) break;
-    // The whole file would be refused if it had such a name.
+    // Skip an overlong name, because it would make the whole file of drafts fail validation when it is loaded.
     if (name.length > MAX_NAME_UNITS) continue;
     if ((fits && text !== '') || isConversation(name)) kept.push({ name, text: fits ? text : '' });
   }
@@ -57,13 +57,13 @@ export function leaveRoom(model: ChatModel, name: string): ChatModel {
   return room ? keepOrphanedDraft(closeRoom(model, name), room.name, room.draft) : model;
 }
 
-/** What the person typed while they were in no room moves into the room that they joined. */
+/** Moves a draft that the user typed while in no room into the room that they have joined. */
 export function takeDraftAlong(model: ChatModel, name: string): ChatModel {
   const nowhere = findRoom(model, NO_ROOM);
   if (!nowhere) return model;
   const { draft, cursor, draftId } = nowhere;
   const without = closeRoom(model, NO_ROOM);
-  // The room already has a draft from last time.
+  // Do not overwrite a draft that the room has from the previous run.
   if (findRoom(without, name)?.draft) return keepOrphanedDraft(without, NO_ROOM, draft);
   return changeRoom(without, name, (room) => ({ ...room, draft, cursor, draftId }));
 }

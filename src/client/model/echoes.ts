@@ -1,6 +1,6 @@
 /**
- * Local echoes: own posts that are shown at once, below the lines of the log, with a mark for their state. An echo disappears
- * when its message comes back from the log. A refused post becomes a failed line, which `/retry` posts again. Pure.
+ * Local echoes: the user's posts, shown immediately at the end of the timeline with a delivery state. An echo is removed when its
+ * message arrives from the log. A refused post becomes a failed entry, which `/retry` posts again. Pure.
  */
 import type { Command } from '../../chat/commands';
 import type { AckEvent, CancelledEvent, MessageEvent, RestoredPost, SentEvent } from '../session/events';
@@ -9,7 +9,7 @@ import { List } from './list';
 import { appendNotice, type FailedLine, type Line, type Said, scrollToEnd } from './messages';
 import type { RoomModel } from './room';
 
-/** `queued`: not sent yet. `sent`: on its way. `committed`: in the log. */
+/** `queued`: not sent yet. `sent`: in flight. `committed`: in the log. */
 export type EchoState = 'queued' | 'sent' | 'committed';
 
 export interface Echo extends Said {
@@ -21,7 +21,7 @@ export interface Echo extends Said {
   readonly position: number;
 }
 
-/** How many failed posts of a room can be posted again. */
+/** Max failed posts that a room keeps for `/retry`. */
 const MAX_FAILED = 200;
 
 /** A command that posts a text, to a room or to one person. */
@@ -47,7 +47,7 @@ export function addEcho(room: RoomModel, id: string, nick: string, command: Post
   };
 }
 
-/** The room after an event about own posts. These may belong to other rooms. */
+/** Updates a room's echoes after posts were sent, acknowledged or cancelled. Posts of other rooms are ignored. */
 export function afterPostNews(room: RoomModel, event: SentEvent | AckEvent | CancelledEvent): RoomModel {
   switch (event.type) {
     case 'sent': {
@@ -67,7 +67,7 @@ export function afterPostNews(room: RoomModel, event: SentEvent | AckEvent | Can
   }
 }
 
-/** The echoes that are left once a message has come. @param isOwn whether the message was posted in this session */
+/** Removes the echo of a message that has arrived from the log. @param isOwn whether this session posted the message */
 export function withoutEchoOf(
   echoes: readonly Echo[],
   { position, text }: MessageEvent,
@@ -78,7 +78,7 @@ export function withoutEchoOf(
   return at < 0 ? echoes : echoes.filter((_, index) => index !== at);
 }
 
-/** Turns the echo of a post that was refused, or whose outcome is unknown, into a failed line. */
+/** Turns the echo of a post that was refused, or whose outcome is unknown, into a failed entry in the timeline. */
 export function failEcho(room: RoomModel, { id, nick, text, ...how }: Echo, reason: string, time: number): RoomModel {
   const line: FailedLine = {
     type: 'failed',
@@ -96,13 +96,13 @@ export function failEcho(room: RoomModel, { id, nick, text, ...how }: Echo, reas
   };
 }
 
-/** Removes failed lines that are posted again, and scrolls to the end of the room, where the new posts are. */
+/** Removes the failed entries that are being retried, and scrolls to the end of the room, where their new echoes appear. */
 export function withoutFailed(room: RoomModel, retried: readonly FailedLine[]): RoomModel {
   const isLeft = (line: Line) => line.type !== 'failed' || !retried.includes(line);
   return { ...scrollToEnd(room), lines: List.of([...room.lines].filter(isLeft)), failed: room.failed.filter(isLeft) };
 }
 
-/** @param change undefined removes the echo */
+/** @param change returns the updated echo, or undefined to remove it */
 function changeEcho(room: RoomModel, id: string, change: (echo: Echo) => Echo | undefined): RoomModel {
   return id === '' ? room : changeEchoes(room, new Map([[id, 0]]), change);
 }
@@ -120,7 +120,7 @@ function changeEchoes(
   return { ...room, echoes };
 }
 
-/** Searches from the end, because the message may have just come. */
+/** Whether the message at this log position is loaded. Searches from the end, because it is usually a recent one. */
 export function hasMessage(lines: List<Line>, position: number): boolean {
   for (let at = lines.length - 1; at >= 0; at -= 1) {
     const line = lines.at(at);

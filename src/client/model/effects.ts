@@ -1,4 +1,4 @@
-/** What the model wants done. The terminal or the page carries it out, in order. */
+/** The side effects that model updates return. The terminal UI or the web app performs them in order. */
 
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
@@ -10,37 +10,37 @@ import type { ChatModel } from './model';
 
 export type Effect = SessionEffect | ViewEffect;
 
-/** `passToSession` carries these out, the same for every view. */
+/** Effects on the session. `passToSession` performs them in the same way for every view. */
 type SessionEffect =
   | { readonly type: 'post'; readonly command: Command; readonly id: string }
-  /** `id` comes back in the answer, or in an error. */
+  /** Send a query. `id` is echoed in the answer or error. */
   | { readonly type: 'ask'; readonly question: Question; readonly id: string }
-  /** A room has been read up to an index. */
+  /** Mark a room as read up to an index. */
   | { readonly type: 'read'; readonly room: string; readonly index: number }
-  /** The person writes in a room, or has stopped. */
+  /** Start or stop the user's typing indicator in a room. */
   | { readonly type: 'typing'; readonly room: string; readonly on: boolean }
-  /** Take back a post that was never sent, or an upload. */
+  /** Cancel an upload, or a post that has not been sent yet. */
   | { readonly type: 'cancel'; readonly id: string }
-  /** Make a code for a new device. */
+  /** Create an invitation code for a new device. */
   | { readonly type: 'invite'; readonly invitation: Invitation }
   /** End the session once every post is confirmed. */
   | { readonly type: 'close' };
 
 type ViewEffect =
-  /** Change a preference where it is stored, and pass the result to `onPreferenceSet`. */
+  /** Store a changed preference, and pass the result to `onPreferenceSet`. */
   | { readonly type: 'set-preference'; readonly key: string; readonly text: string }
-  /** Ring the bell, or show a notification. Both texts are one line each, and safe to print. */
+  /** Sound the bell or show a notification. `title` and `text` are single lines, and sanitized. */
   | { readonly type: 'notify'; readonly how: Preferences['notify']; readonly title: string; readonly text: string }
-  /** Put a text on the clipboard, and say so. */
+  /** Copy a text to the clipboard, and show a confirmation. */
   | { readonly type: 'copy'; readonly text: string }
-  /** Show what the search finds. */
+  /** Show the search results. */
   | { readonly type: 'found' }
-  /** Read a file, and give it to the session. `path`: as it was typed. */
+  /** Read a file and pass it to the session for upload. `path` is as the user typed it. */
   | { readonly type: 'upload'; readonly room: string; readonly path: string }
   | { readonly type: 'save'; readonly file: Attachment; readonly path: string }
   /** Open a link in the browser. */
   | { readonly type: 'open-link'; readonly address: string }
-  /** List the commands: those for operators, or all others. */
+  /** List the commands: either those for moderators and admins, or all others. */
   | { readonly type: 'help'; readonly operators: boolean }
   /** The room was scrolled to its highlighted message, which is now the last visible one. A view may move it further up. */
   | { readonly type: 'reveal'; readonly room: string };
@@ -54,7 +54,7 @@ export function noEffects<Model>(model: Model): Updated<Model, never> {
   return { model, effects: [] };
 }
 
-/** Adds a second update, which starts from the model of the first. The effects of both come in order. */
+/** Chains a second update onto the model of the first, and concatenates their effects. */
 export function andThen<Model, First, Second>(
   updated: Updated<Model, First>,
   next: (model: Model) => Updated<Model, Second>,
@@ -63,24 +63,24 @@ export function andThen<Model, First, Second>(
   return { model, effects: effects.length === 0 ? updated.effects : [...updated.effects, ...effects] };
 }
 
-/** @param create false: not if there is no such room */
+/** @param create false makes the join fail if the room does not exist, instead of creating it */
 export function joinRoom(room: string, create?: false): Effect {
   return { type: 'post', command: { type: 'join', room, create }, id: joinId(room) };
 }
 
-/** The id of a join that the model makes by itself. */
+/** The command ID of a join that the model issues automatically. */
 export function joinId(room: string): string {
   return `join ${room}`;
 }
 
-/** @param id comes back in the answer, or in an error */
+/** The effect that sends a query. @param id echoed in the answer or error */
 export function ask(question: Question, id = ''): Extract<Effect, { readonly type: 'ask' }> {
   return { type: 'ask', question, id };
 }
 
 export type SessionOfView = Pick<Client, 'post' | 'cancel' | 'markRead' | 'typing' | 'ask' | 'invite' | 'close'>;
 
-/** Does nothing for effects that are not for the session. */
+/** Performs an effect on the session. Effects meant for the view are ignored. */
 export function passToSession(session: SessionOfView, effect: Effect): void {
   switch (effect.type) {
     case 'post':

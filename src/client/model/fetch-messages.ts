@@ -1,7 +1,4 @@
-/**
- * When lines of the log are fetched: earlier ones before somebody scrolls up to them, the last ones of a room that has none
- * yet, and those of a gap. Pure.
- */
+/** Decides when to fetch history: older messages ahead of scrolling, the latest ones for an empty room, and gaps. Pure. */
 
 import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
@@ -12,30 +9,30 @@ import type { ChatModel } from './model';
 import { afterHistory, earlierId, earlierLines, type RoomModel, type Scrolled } from './room';
 import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom, roomsOf, viewerOf } from './rooms';
 
-/** How many lines are fetched at once. */
+/** Page sizes, in messages, for older history and for filling gaps. */
 const HISTORY_LINES = 100;
 const GAP_LINES = 500;
-/** A gap of at most this many lines is filled automatically. */
+/** A gap of at most this many messages is filled automatically. */
 const MAX_UNASKED_GAP = 1000;
 
 const GAP = 'gap ';
 
 /**
- * The view has scrolled the room that is shown.
- * @param scrolled undefined: to the end
- * @param reserve with no more lines than this above the last visible one, fetches earlier ones
+ * Records that the view has scrolled the current room.
+ * @param scrolled undefined for the end of the room
+ * @param reserve older messages are prefetched when at most this many entries remain above the bottom of the view
  */
 export function scrollTo(model: ChatModel, scrolled: Scrolled | undefined, reserve: number): Updated {
   const room = model.current;
   const moved = changeCurrent(model, (same) => (scrolled ? { ...same, scrolled } : scrollToEnd(same)));
-  // Earlier lines are fetched long before they are visible, so that nobody waits for them.
+  // Prefetch older messages long before they are visible, so that scrolling does not stall.
   const above = room.lines.length - (scrolled?.below ?? 0);
   return above <= reserve ? fetchEarlier(moved) : noEffects(moved);
 }
 
 /**
- * Fetches the last lines of the room that is shown, if it has none. When a room is joined, the session reports its last lines
- * without being asked.
+ * Fetches the latest messages of the current room if none are loaded. A room that is still being joined is skipped, because the
+ * session fetches its history as part of the join.
  */
 export function fetchFirstLines(model: ChatModel): Updated {
   const { name, lines, readThrough, earlier } = model.current;
@@ -43,7 +40,7 @@ export function fetchFirstLines(model: ChatModel): Updated {
   return isOpen && earlier === 'unasked' && !firstLogLine(lines) ? fetchEarlier(model) : noEffects(model);
 }
 
-/** Fetches the last lines of all rooms that the person was in before the chat opened, so that unread lines are counted. */
+/** Fetches the latest messages of all rooms that the user was already in at startup, so that unread ones can be counted. */
 export function fetchLastLines(model: ChatModel): Updated {
   const own = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
   return own.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
@@ -53,13 +50,13 @@ function fetchEarlier(model: ChatModel, room = model.current): Updated {
   if (room.name === NO_ROOM || earlierLines(room) !== 'maybe') return noEffects(model);
   const asked = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'asked' }));
   const oldest = firstLogLine(room.lines);
-  // A presence line has the index of the message before it, and that message is needed, too.
+  // A room event carries the index of the message before it. Add 1 so that this message is fetched too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
   const question = { type: 'history', room: room.name, before, limit: HISTORY_LINES } as const;
   return { model: asked, effects: [ask(question, earlierId(room.name))] };
 }
 
-/** Fetches the nearest gap above the last visible line. @returns undefined if there is none */
+/** Fills the nearest gap above the last visible entry. @returns undefined if there is none */
 export function fetchNearestGap(model: ChatModel): Updated | undefined {
   const room = model.current;
   const last = room.lines.length - 1 - (room.scrolled?.below ?? 0);
@@ -67,14 +64,14 @@ export function fetchNearestGap(model: ChatModel): Updated | undefined {
   return undefined;
 }
 
-/** Fetches the gap before a room's last line, unless it is very long. */
+/** Fills the gap before a room's last entry, unless the gap is very long. */
 export function fetchNewGap(room: RoomModel): Updated<RoomModel> {
   const at = room.lines.length - 1;
   const gap = gapBefore(room, at);
   return gap > 0 && gap <= MAX_UNASKED_GAP ? askForGap(room, at, 'last') : noEffects(room);
 }
 
-/** Fetches the last lines of the gap before a line; or its first ones, for somebody who reads down to it. */
+/** Fetches part of the gap before the entry at offset `at`: its last messages, or its first if the user is scrolling down. */
 export function fetchGap(model: ChatModel, room: RoomModel, at: number, part: 'first' | 'last' = 'last'): Updated {
   const { model: asked, effects } = askForGap(room, at, part);
   return { model: asked === room ? model : replaceRoom(model, room, asked), effects };
@@ -94,21 +91,21 @@ function askForGap(room: RoomModel, at: number, part: 'first' | 'last'): Updated
   };
 }
 
-/** Adds lines that were fetched, here or by `/goto`. */
+/** Adds a page of history that was fetched by this module or by `/goto`. */
 export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
   const before = findRoom(model, event.room);
   if (!before) return noEffects(model);
   const isForGoto = isArrival(model, event);
   const viewer = viewerOf(model, before);
-  // The first lines of a room were said before anybody looked. For `/goto`, unread lines are counted only when the destination
-  // is visible.
+  // A room's first page was posted before the user looked, so it does not count as seen. For `/goto`, unread messages are counted
+  // only once the destination is visible.
   const seesEnd = isForGoto || (viewer.seesEnd && firstLogLine(before.lines) !== undefined);
   const next = replaceRoom(model, before, afterHistory(before, event, { ...viewer, seesEnd }));
   if (isForGoto) return arrive(next, event);
   return event.id === GAP + before.name ? continueGap(next, event) : noEffects(next);
 }
 
-/** Fetches the next part of a gap, unless no lines came or too many are still missing. */
+/** Fetches the next part of a gap, unless the last page was empty or too many messages are still missing. */
 function continueGap(model: ChatModel, { room: name, lines, more }: HistoryEvent): Updated {
   const before = findRoom(model, name) as RoomModel;
   const [first] = lines;
@@ -122,13 +119,13 @@ function continueGap(model: ChatModel, { room: name, lines, more }: HistoryEvent
   return fetchGap(next, room, at);
 }
 
-/** Lines could not be fetched. They can be asked for again. @returns undefined if the error is about something else */
+/** Handles a failed history query, so that it can be retried. @returns undefined if the error is about something else */
 export function onFetchError(model: ChatModel, { id = '', code, message }: ErrorEvent): ChatModel | undefined {
   const room = roomsOf(model).find(({ name, earlier }) => earlier === 'asked' && id === earlierId(name));
   if (room) {
     const isNew = code === 'no-such-room';
     const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: isNew ? 'none' : 'unasked' }));
-    // A conversation exists only from its first message on. Until then it is no error that the server does not know it.
+    // A direct conversation does not exist on the server until its first message, so `no-such-room` is expected for it.
     return isNew && isConversation(room.name) ? next : errorNotice(next, `error: ${message}`);
   }
   const withGap = roomsOf(model).find(({ name }) => id === GAP + name);

@@ -1,6 +1,6 @@
 /**
- * `/goto` and similar commands: show a message of a room, wherever it is in the log. The server is asked where a position or a
- * time is, and for the lines around the message if they are not loaded. Pure.
+ * `/goto` and similar commands, which jump to any message of a room. The server resolves a log position or a time to a message
+ * index, and the surrounding messages are fetched if they are not loaded. Pure.
  */
 
 import { fold, isConversation, roomLabel } from '../../chat/names';
@@ -25,23 +25,23 @@ import {
 import { firstUnreadAfter, recountUnread } from './unread';
 
 export interface Destination {
-  /** The id of the last question about the destination. Answers to earlier ones are ignored. */
+  /** The ID of the latest query for this jump. Answers to earlier queries are ignored. */
   readonly id: string;
-  /** The index of the message to show; undefined until the server has said where it is. */
+  /** The index of the message to show; undefined until the server has resolved it. */
   readonly index: number | undefined;
-  /** The room of that message, while it is not open yet. */
+  /** The destination's room, while the jump waits for that room to be joined. */
   readonly joining?: string;
-  /** The key of that room, from the arrival of its lines until the unread ones are counted. */
+  /** The key of the destination's room, from the arrival of its messages until the unread ones have been counted. */
   readonly uncounted?: string;
-  /** The key of the room that was shown when the person asked. */
+  /** The key of the room that was shown when the user started the jump. */
   readonly from: string;
-  /** The position that was typed; undefined if it was another kind of place. */
+  /** The log position that the user typed; undefined for other kinds of destination. */
   readonly position: number | undefined;
-  /** What to say when the message is shown; '' for nothing. */
+  /** A notice to add once the message is shown; '' for none. */
   readonly remark: string;
 }
 
-/** How many lines are fetched around a message, and how many of them come before it. */
+/** How many messages are fetched around the destination, and how many of them precede it. */
 const LINES_AROUND = 100;
 const LINES_BEFORE = 40;
 
@@ -57,7 +57,7 @@ export function goToFirstUnread(model: ChatModel): Updated {
   return goToIndex(setOut(model), name, firstUnreadAfter(room, after, viewerOf(model)));
 }
 
-/** Shows a place. @param typed `unread`, a position, an index, a time or a link */
+/** Jumps to a message. @param typed `unread`, a log position, an index, a time or a link */
 export function goToPlace(model: ChatModel, typed: string): Updated {
   if (typed === 'unread') return goToFirstUnread(model);
   const place = parsePlace(typed, model.time);
@@ -74,19 +74,19 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
     : ask({ type: 'place', room, time: 0, position: place.position }, id);
   if (findRoom(model, room)) return { model: going, effects: [question] };
   if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [question] };
-  // Only members can ask about a room: join it first.
+  // Only members may query a room, so join it first.
   const joining = { ...going, joinedFrom: model.current.key };
   return { model: joining, effects: [joinRoom(room, false), question] };
 }
 
-/** A link names its room. A position may be of a line that a search has found in another room. */
+/** The destination's room: the one that a link names, that of the search result at this position, or else the current room. */
 function roomOfPlace({ search, current, nick }: ChatModel, place: Place): string | undefined {
   if (place.type !== 'position') return current.name;
   const found = search?.lines.find(({ position }) => position === place.position);
   return place.room === undefined ? (found?.room ?? current.name) : linkedRoom(place.room, nick);
 }
 
-/** @param position the position that the person typed, if they typed one */
+/** Starts a jump. @param position the log position that the user typed, if any */
 function setOut(model: ChatModel, id = '', position?: number): ChatModel {
   return { ...model, destination: { id, from: model.current.key, position, index: undefined, remark: '' } };
 }
@@ -95,12 +95,12 @@ function gotoId(room: string, place: string): string {
   return `${GOTO}${place} ${room}`;
 }
 
-/** The room that a question was about; undefined if the question did not come from here. */
+/** Extracts the room name from the ID of a `/goto` query; undefined for other IDs. */
 function roomOfId(id: string): string | undefined {
   return id.startsWith(GOTO) ? id.slice(id.indexOf(' ', GOTO.length) + 1) : undefined;
 }
 
-/** The server says where a position or a time is. @returns undefined if the question did not come from here */
+/** Continues a jump once the server has resolved a position or time. @returns undefined if the query was not for a jump */
 export function onPlace(model: ChatModel, event: PlaceEvent): Updated | undefined {
   const { room: name, index, id = '' } = event;
   if (!id.startsWith(GOTO)) return undefined;
@@ -112,18 +112,18 @@ export function onPlace(model: ChatModel, event: PlaceEvent): Updated | undefine
   return noEffects(notice(model, `${roomLabel(name)} has no lines ${isEmpty ? 'yet' : when}`));
 }
 
-/** The server could not answer. @returns undefined if the error is about something else */
+/** Handles a failed `/goto` query. @returns undefined if the error is about something else */
 export function onGotoError(model: ChatModel, id: string, message: string): ChatModel | undefined {
   const room = roomOfId(id);
   if (room === undefined) return undefined;
-  // The room could not be joined, and the person has read why.
+  // The join failed and its error has already been shown, so do not add a second one.
   if (!isConversation(room) && !findRoom(model, room)) return model;
   return errorNotice(model, `error: ${message}`);
 }
 
-/** What to say if the server found another place than the person asked for. */
+/** The notice to show if the server resolved the jump to a different message than the user requested; '' otherwise. */
 function remarkOn({ destination }: ChatModel, event: PlaceEvent): string {
-  // The message was deleted, so the server was asked for the oldest one that is left.
+  // A remark is already set if the message was deleted. This answer completes it with the oldest remaining index.
   if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
   const position = destination?.position;
   if (event.position === undefined || position === undefined || event.position >= position) return '';
@@ -142,7 +142,7 @@ function sayRemark(model: ChatModel): ChatModel {
 /** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
 function goToIndex(model: ChatModel, name: string, index: number): Updated {
   const room = findRoom(model, name);
-  // The answer may come before the join, which waits for the last lines of the room.
+  // The answer may arrive before the join event, which is held back until the room's history has loaded. Resume then.
   if (!room)
     return noEffects({ ...model, destination: model.destination && { ...model.destination, index, joining: name } });
   const at = findMessage(room.lines, index);
@@ -155,7 +155,7 @@ function goToIndex(model: ChatModel, name: string, index: number): Updated {
   };
 }
 
-/** The person has joined a room: goes on to the destination, if it has waited for that. */
+/** Resumes a jump that was waiting for the user to join this room. */
 export function goOnAfterJoin(model: ChatModel, name: string): Updated {
   if (!model.destination) return noEffects(model);
   const { joining = '', ...destination } = model.destination;
@@ -164,18 +164,18 @@ export function goOnAfterJoin(model: ChatModel, name: string): Updated {
     : noEffects(model);
 }
 
-/** Whether these are the lines around the destination. */
+/** Whether this page of history was fetched for the current jump. */
 export function isArrival({ destination }: ChatModel, { id }: HistoryEvent): boolean {
   return id?.startsWith(GOTO) === true && id === destination?.id;
 }
 
-/** The lines around the destination have come: shows the message, or says why it cannot be shown. */
+/** Completes a jump once the messages around the destination have arrived: shows the message, or says why it cannot. */
 export function arrive(model: ChatModel, event: HistoryEvent): Updated {
   const room = findRoom(model, event.room) as RoomModel;
   const { name } = room;
   const { destination } = model;
   const index = destination?.index ?? 0;
-  // Without the id, a second copy of the answer does not move the person again.
+  // Clear the query ID, so that a duplicate answer does not scroll the view again.
   const arrived: ChatModel = { ...model, destination: destination && { ...destination, id: '', uncounted: room.key } };
   const at = findAfter(room.lines, index - 1);
   const line = at === undefined ? undefined : room.lines.at(at);
@@ -185,13 +185,13 @@ export function arrive(model: ChatModel, event: HistoryEvent): Updated {
     return noEffects(notice(arrived, `${roomLabel(name)} has no ${what}`));
   }
   if (line.index === index) return reveal(arrived, room, at);
-  // The page was cut short, because its lines are long or have many reactions.
+  // The page may have been truncated before the destination, because its messages are long or have many reactions.
   const isCut = event.more && event.lines.some((one) => one.index > index);
   if (isCut)
     return { model, effects: [ask({ type: 'history', room: name, before: index + 1, limit: LINES_BEFORE }, event.id)] };
   const remark = `line #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
   if (event.lines.length > 0) return reveal(withRemark(arrived, `${remark} #${line.index}`), room, at);
-  // The server knows which message is the oldest one left.
+  // Query the server for the oldest remaining message.
   const id = gotoId(name, 'first');
   const asking = withRemark(model, remark);
   return {
@@ -201,8 +201,8 @@ export function arrive(model: ChatModel, event: HistoryEvent): Updated {
 }
 
 /**
- * Counts the unread messages among the lines that have arrived, once those that are visible at the destination are marked as read.
- * @param seen the model after that
+ * Counts the unread messages among those fetched for a jump. This runs after the visible ones have been marked as read.
+ * @param seen the model after that marking
  */
 export function countAfterArrival(before: ChatModel, seen: ChatModel): ChatModel {
   if (seen.destination?.uncounted === undefined) return seen;
@@ -213,18 +213,18 @@ export function countAfterArrival(before: ChatModel, seen: ChatModel): ChatModel
   if (!room || viewer.seesEnd) return model;
   const counted = recountUnread(room, viewer);
   const { unread, divider } = before.rooms.get(uncounted) ?? room;
-  // There were unread messages before: the divider stays before the first of them.
+  // If the room had unread messages before the jump, keep the divider where it was.
   return replaceRoom(model, room, unread > 0 && counted.unread > 0 ? { ...counted, divider } : counted);
 }
 
-/** Scrolls to a message and highlights it. @param at its index in the list of lines */
+/** Scrolls to a message and highlights it. @param at its offset in the timeline */
 function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const { key, name, lines } = room;
   const line = lines.at(at);
   const highlighted = line?.type === 'message' ? line.index : undefined;
   const scrolled = { below: lines.length - 1 - at, hidden: 0, notices: [] };
   const moved = replaceRoom(model, room, { ...room, highlighted, scrolled });
-  // The person may have switched to another room meanwhile. What they type there must not go elsewhere.
+  // If the user has moved to a third room meanwhile, do not switch rooms, or what they type could go to the wrong one.
   const isWanted = model.current.key === key || model.current.key === model.destination?.from;
   return {
     model: isWanted

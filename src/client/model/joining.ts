@@ -9,9 +9,9 @@ import type { RoomModel } from './room';
 import { changeRoom, closeRoom, findRoom, inOrder, NO_ROOM, notIn, notice, roomsOf, showRoom } from './rooms';
 
 export interface Joining {
-  /** The room to join if the person is in none; undefined once that is known. */
+  /** The room to join if the user turns out to be in none; undefined once that has been decided. */
   readonly defaultRoom: string | undefined;
-  /** Rooms that are shown from the web app's offline copy, before the servers have said in which rooms the person is. */
+  /** Rooms shown from the web app's offline copy, until the servers report which rooms the user is in. */
   readonly assumedRooms: readonly string[];
   /** The key of the room that was shown when the person last asked to join one. */
   readonly joinedFrom: string | undefined;
@@ -19,23 +19,23 @@ export interface Joining {
   readonly otherRooms: readonly string[];
 }
 
-/** The id of the question for a topic that the person did not ask for. The answer is not printed. */
+/** The ID of the automatic query for a topic, whose answer is not printed. */
 export const TOPIC_ID = 'topic';
 
-/** Asks who is in a room, and for its topic. */
+/** The queries for a room's members and topic. */
 export function askAbout(name: string): readonly Effect[] {
   return [ask({ type: 'query', what: 'names', name }), ask({ type: 'query', what: 'rooms', name }, TOPIC_ID)];
 }
 
-/** The person has joined a room, here or on another device. */
+/** Handles the user's join of a room, on this or another device: switches to the room, or else adds a notice. */
 export function onEntered(model: ChatModel, event: RoomEvent): ChatModel {
   const { room } = event;
   return showJoined(model, event) ?? notice(model, `you joined ${roomLabel(room)}: /join ${room} shows it`);
 }
 
 /**
- * Shows a room that was joined here. If the person is typing or went elsewhere, it is not shown, because they would post their
- * next line there.
+ * Switches to a room that was joined from this client. Returns undefined if the user is typing or has moved to another room,
+ * because their next message would then go to the wrong room.
  */
 export function showJoined(model: ChatModel, { room, session }: RoomEvent): ChatModel | undefined {
   const { current, joinedFrom } = model;
@@ -47,7 +47,7 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
 }
 
 export function onWelcome(model: ChatModel, { nick, person, session, position, rooms }: WelcomeEvent): Updated {
-  // The page has no nick until the servers name it.
+  // The web app starts with an empty nick, so for it the nick in the welcome is no change to announce.
   const told = nick === model.nick || model.nick === '' ? model : notice(model, `your nick here is ${nick}`);
   const next = {
     ...told,
@@ -62,12 +62,12 @@ export function onWelcome(model: ChatModel, { nick, person, session, position, r
   return orDefaultRoom(model.session === '' ? inJoinedOrder(withoutWrongRooms(opened, rooms), rooms) : opened);
 }
 
-/** Opens a room that the person is in. Until the servers say how far they have read there, they have read nothing. */
+/** Opens a room that the user is in. It counts as entirely unread until its read marker arrives. */
 function openOwnRoom(model: ChatModel, name: string): ChatModel {
   return changeRoom(model, name, (room) => ({ ...room, name, readThrough: room.readThrough ?? 0 }));
 }
 
-/** Closes the assumed rooms in which the person is not. If they have said something there, its error says so. */
+/** Closes offline-copy rooms that the user is not in. A room with pending posts stays open to show their errors. */
 function withoutWrongRooms(model: ChatModel, joined: readonly string[]): ChatModel {
   const own = new Set(joined.map(fold));
   const wrong = model.assumedRooms.filter((name) => !own.has(fold(name)) && findRoom(model, name)?.echoes.length === 0);
@@ -75,14 +75,14 @@ function withoutWrongRooms(model: ChatModel, joined: readonly string[]): ChatMod
   return { ...kept, assumedRooms: [] };
 }
 
-/** Every view has the rooms in the order in which the person joined them, then the conversations: the numbers stay the same. */
+/** Sorts rooms in join order, followed by direct conversations, so that a room has the same number in every view. */
 function inJoinedOrder(model: ChatModel, joined: readonly string[]): ChatModel {
   const all = [...new Set([...joined.flatMap((name) => findRoom(model, name) ?? []), ...model.rooms.values()])];
   const isRoom = ({ name }: RoomModel) => !isConversation(name);
   return inOrder(model, [...all.filter(isRoom), ...all.filter((room) => !isRoom(room))]);
 }
 
-/** Shows the first room of somebody who asked for none. Whoever is in no room joins the usual one. */
+/** If the user chose no room at startup, shows one that they are in, or joins the default room if they are in none. */
 function orDefaultRoom(model: ChatModel): Updated {
   const { defaultRoom: room } = model;
   if (room === undefined) return noEffects(model);

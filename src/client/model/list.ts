@@ -1,7 +1,7 @@
 /**
- * An immutable list that can be extended without copying it: the longer list shares the items of the shorter one. An array
- * would copy thousands of lines for each of thousands of messages a second. Items are only added to the shared array behind the
- * end of every list that uses it, so no list changes.
+ * An immutable list with cheap appends: the longer list shares its backing array with the shorter one. Copying an array instead
+ * would copy thousands of entries for each of thousands of messages a second. Items are only pushed past the end of every list
+ * that shares the array, so no existing list changes.
  */
 export class List<T> implements Iterable<T> {
   static of<T>(items: Iterable<T> = []): List<T> {
@@ -35,7 +35,7 @@ export class List<T> implements Iterable<T> {
 
   /** Returns this list with one more item at the end. */
   with(item: T): List<T> {
-    // If this list was extended before, the place after its end is taken, so the items are copied.
+    // If this list has been appended to before, the slot after its end is taken, so copy the items.
     const shared = this.end < this.shared.length ? this.shared.slice(this.start, this.end) : this.shared;
     const start = shared === this.shared ? this.start : 0;
     shared.push(item);
@@ -48,15 +48,15 @@ export class List<T> implements Iterable<T> {
     return List.owning(shared.slice(start, start + from).concat(items, shared.slice(start + to, end)));
   }
 
-  /** The first items, at most `most`. */
+  /** The first items, up to the given count. */
   first(most: number): List<T> {
     return List.owning(this.shared.slice(this.start, Math.min(this.end, this.start + most)));
   }
 
-  /** The last items, at most `most`. */
+  /** The last items, up to the given count. */
   last(most: number): List<T> {
     const start = Math.max(this.start, this.end - most);
-    // Copies the items once more were dropped than are left, so that the dropped ones can be freed.
+    // Copy when the dropped items outnumber the remaining ones, so that the dropped ones can be garbage-collected.
     return start > this.end - start
       ? List.owning(this.shared.slice(start, this.end))
       : new List(this.shared, start, this.end);

@@ -1,6 +1,6 @@
 /**
- * What a person's chat knows, as plain data: the rooms, which one is shown, and the state of the connection. The terminal's window
- * and the page both draw it, so nothing here knows how large a screen is or which key was pressed (ADR 34).
+ * The state of a chat UI as plain data: the rooms, the current room, and the connection. Both the terminal UI and the web app
+ * render it, so the model knows nothing about screen sizes or keys (ADR 34).
  */
 
 import type { PreferenceName, Preferences } from '../../config/preferences';
@@ -17,33 +17,33 @@ import type { RoomModel } from './room';
 import type { Posting } from './run-command';
 import type { Search } from './search';
 
-/** Each part is described in the file that changes it. */
+/** The whole UI state. Each interface that it extends is documented in the file that updates those fields. */
 export interface ChatModel extends Attention, Connection, Joining, Posting, ReadMarkers, ClosedDrafts, Completion {
   readonly nick: string;
-  /** The number of the person; 0 until the servers name it. */
+  /** The user's numeric ID; 0 until the first welcome. */
   readonly person: number;
   readonly session: string;
-  /** The open rooms by key, in the order in which they are listed. Only `rooms.ts` changes them. */
+  /** The open rooms by key, in display order. Only `rooms.ts` changes this map. */
   readonly rooms: ReadonlyMap<string, RoomModel>;
   /** The room that is shown. */
   readonly current: RoomModel;
   /** The key of the room that was shown before. */
   readonly previous: string;
   readonly preferences: Preferences;
-  /** Those that mean something in this kind of view. */
+  /** The preferences that apply to this kind of view. */
   readonly preferenceNames: readonly PreferenceName[];
-  /** Whether the view has the focus, as far as it knows. */
+  /** Whether the view has the input focus, as far as it can tell. */
   readonly focused: boolean;
-  /** Whether the view shows something else in the place of the conversation. */
+  /** Whether the view currently shows something else instead of the room's messages. */
   readonly covered: boolean;
   /** When the last notification was given, milliseconds since the epoch. */
   readonly notifiedAt: number;
   /** The destination of the last `/goto`. */
   readonly destination: Destination | undefined;
-  /** For a view that shows notices apart from the lines: those that it has not taken yet. Without this, they are lines of the room. */
+  /** Notices that the view has not consumed yet, if it shows them separately. If undefined, notices go into the room's timeline. */
   readonly notices?: readonly NoticeLine[];
   readonly search: Search | undefined;
-  /** In the order in which they are sent. */
+  /** Uploads in progress, in the order in which they are sent. */
   readonly uploads: readonly UploadEvent[];
   /** The time of the last event, milliseconds since the epoch. */
   readonly time: number;

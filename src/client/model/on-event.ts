@@ -1,4 +1,4 @@
-/** What the session reports, and which part of the model takes it. Pure. */
+/** Dispatches each session event to the part of the model that handles it. Pure. */
 
 import { asksForConfirmation } from '../../chat/commands';
 import { AUDIT_ROOM, roomLabel } from '../../chat/names';
@@ -108,7 +108,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
   }
 }
 
-/** Shows the unconfirmed posts from last time. They are sent before everything that is posted now. */
+/** Shows echoes for the unconfirmed posts of the previous run. They are sent before any new post. */
 function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
   const next = posts.reduce((changed, { id, command, sent }) => {
     const state = sent ? 'sent' : 'queued';
@@ -118,7 +118,7 @@ function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
   return notice(next, `sending ${what} from last time`);
 }
 
-/** To be called when the cluster has another log, begun anew or restored from a backup. */
+/** Resets all state that refers to the log. Called when the cluster was recreated or restored from a backup. */
 function forgetLogs(model: ChatModel): ChatModel {
   return {
     ...changeRooms(model, forgetLog),
@@ -135,14 +135,14 @@ function forgetLogs(model: ChatModel): ChatModel {
   };
 }
 
-/** Shows an error. If it is about a question or a post from here, the code that asked or posted handles it. */
+/** Shows an error. An error about one of the model's own queries or posts is passed to the code that issued it. */
 function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   const { id = '', code, message } = event;
   const { leaving } = model;
   if (code === 'cancelled') return notice(model, message);
-  // Somebody has removed the person from the room, so only this client still has it.
+  // `/leave` failed because the user had already been removed from the room, so just close the room locally.
   if (code === 'not-in-room' && id !== '' && id === leaving?.id) return leaveRoom(model, leaving.room);
-  // The first room is shown before it is joined. It stays if the person has said something there, so that they see it fail.
+  // The initial room is shown before it is joined. Close it if the join fails, unless it has posts whose failure must be shown.
   const refused =
     JOIN_REFUSALS.includes(code) &&
     roomsOf(model).find(({ name, echoes }) => id === joinId(name) && echoes.length === 0);
@@ -162,7 +162,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   return failed ?? errorNotice(onMarkersError(model, id) ?? backInInput(model, id), `error: ${message}`);
 }
 
-/** Closes a conversation that was opened by a `/msg` which has failed. @returns undefined if there is none, or the text would be lost */
+/** Closes the empty conversation that a failed `/msg` opened. @returns undefined if there is none, or its text would be lost */
 function withoutDeadConversation(model: ChatModel, id: string): ChatModel | undefined {
   const { entered, current } = model;
   const room = roomsOf(model).find(({ echoes }) => echoes.length === 1 && echoes[0]?.id === id);
@@ -172,31 +172,31 @@ function withoutDeadConversation(model: ChatModel, id: string): ChatModel | unde
     : undefined;
 }
 
-/** Gives the person back what they entered, unless they are writing something else. */
+/** Restores the input of a refused command to the draft, unless the user has typed something new. */
 function backInInput(model: ChatModel, id: string): ChatModel {
   const { entered } = model;
   const room = entered?.id === id ? model.rooms.get(entered.room) : undefined;
   return entered && room?.draft === '' ? setDraft(model, entered.typed, entered.typed.length, room) : model;
 }
 
-/** Keeps a refused post on the screen as a failed line. @returns undefined if the error is not about a post */
+/** Keeps a refused post on screen as a failed entry. @returns undefined if the error is not about a post */
 function onPostError(model: ChatModel, id: string, reason: string): ChatModel | undefined {
   for (const room of id === '' ? [] : model.rooms.values()) {
     const echo = room.echoes.find((each) => each.id === id);
     if (!echo) continue;
     const next = replaceRoom(model, room, failEcho(room, echo, reason, model.time));
-    // The person does not see the failed line in another room.
+    // If the post is in another room, also show an error in the current one, or the user would miss the failure.
     return room === model.current ? next : errorNotice(next, `in ${roomLabel(room.name)}, ${reason}: ${echo.text}`);
   }
   return undefined;
 }
 
-/** Answers about open rooms update their topic and people. They are printed only if the person asked. */
+/** Handles the answer to a query. Answers about open rooms update their topic and members, and are printed only on request. */
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.what === 'levels') {
     const next = onLevels(model, event);
     if (event.id === LEVELS_ID) return next;
-    // The person's own question has the same answer as the news of a change.
+    // Levels arrive both as an answer to the user's query, which is printed, and as a push after a change (`isNews`).
     return event.isNews ? tellLevel(model, next) : notice(next, answerLines(event).join('\n'));
   }
   const completed = onAllRooms(model, event);
@@ -209,7 +209,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   return !room || room.namesAsked ? notice(next, text) : next;
 }
 
-/** Who set the topic, and when, if that line is loaded. */
+/** A suffix that says who set the topic and when; '' if that event is not loaded. */
 function topicSetter(model: ChatModel, { name, rows }: AnswerEvent<'rooms'>): string {
   const topic = rows[0]?.topic ?? '';
   const set = [...(findRoom(model, name)?.lines ?? [])].findLast((line) => {

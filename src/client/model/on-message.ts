@@ -1,4 +1,4 @@
-/** A line of the log arrives. Its room is found once, changed, and put back once. Pure. */
+/** Applies an incoming message or room event to the model. For speed, its room is looked up and replaced only once. Pure. */
 
 import { changesTarget } from '../../chat/kinds';
 import type { Level } from '../../chat/levels';
@@ -60,7 +60,7 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   return { model, effects };
 }
 
-/** If a conversation begins, what is known under its name is about somebody who had the nick before, such as an earlier guest. */
+/** On a conversation's first message, resets any state under its name, which is about a previous owner of the nick. */
 function withoutNamesake(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
   if (index !== 1 || earlier || !isConversation(name)) return model;
   const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
@@ -73,8 +73,8 @@ function withoutNamesake(model: ChatModel, { room: name, index, position, earlie
 }
 
 /**
- * Makes space for a new conversation if there are too many. Closes the oldest one that is not shown and has nothing unsent, if
- * possible one without unread lines; otherwise tells the person which one was closed.
+ * Enforces the limit on open conversations. Closes the oldest one that is not shown and has nothing unsent, preferably one
+ * without unread messages. If it had unread messages, a notice says which conversation was closed.
  */
 function closeIdleConversation(model: ChatModel): ChatModel {
   const all = roomsOf(model).filter((room) => isConversation(room.name));
@@ -89,7 +89,7 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   return notice(without, `too many conversations: closed ${name} with ${many}; /msg ${partner} opens it again`);
 }
 
-/** The notification for a new message that calls for this person; undefined if they see it arrive. */
+/** The notification for a new message; undefined if none is due, for example because the user sees the message arrive. */
 function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer, level: Level): Effect | undefined {
   const { preferences, notifiedAt, time } = model;
   if (preferences.notify === 'off' || event.earlier || event.deleted || viewer.seesEnd) return undefined;
@@ -102,7 +102,7 @@ function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewe
   return { type: 'notify', how: preferences.notify, title, text: short(`${event.nick}: ${event.text}`) };
 }
 
-/** Something happened in a room. The person may have done it themselves, here or on another device. */
+/** Applies a room event. The user may have caused it themselves, here or on another device. */
 export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.room === '') {
     const nick = event.event === 'nick' ? event.text : before.nick;
@@ -115,7 +115,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
   const isDirect = isConversation(event.room);
   const open = isDirect ? withPresentName(followNick(before, event), event) : before;
-  // A change of nick opens no conversation.
+  // An event such as a nick change must not open a direct conversation.
   const room = findRoom(open, event.room) ?? (isDirect ? undefined : roomToOpen(open, event.room));
   const model = {
     ...(room ? replaceRoom(open, room, afterRoomEvent(room, event, viewerOf(open, room))) : open),
@@ -125,26 +125,26 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
   if (!isOwnDeed || event.event !== 'join') return noEffects(model);
   const effects = askAbout(event.room);
-  // Lines from before the join may have opened the room already, but then its list of people is still empty.
+  // People are listed only if the user was already in the room. A room opened by pre-join history alone is a new join.
   if (room?.people.length) return { model, effects };
   return andThen({ model: onEntered(model, event), effects }, (next) => goOnAfterJoin(next, event.room));
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
   const without = leaveRoom(model, room);
-  // A new room may get its name.
+  // Reset the read marker, because a new room may reuse the name.
   const readMarkers = without.readMarkers && new Map(without.readMarkers).set(fold(room), 0);
   return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
 }
 
-/** Whoever catches up gets a conversation with the present nicks, of which several may be new. */
+/** Renames an open conversation, found by its ID. During catch-up, events already carry the participants' current nicks. */
 function withPresentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
   if (conversation === undefined || findRoom(model, room)) return model;
   const known = roomsOf(model).find((one) => lastLogLine(one)?.conversation === conversation);
   return known ? renameRoom(model, known.name, room) : model;
 }
 
-/** A conversation is named after the others, and one of them may have another nick now. */
+/** Renames a direct conversation after a nick change, because it is named after the other participants. */
 function followNick(model: ChatModel, { nick, text, room }: RoomEvent): ChatModel {
   if (nick === model.nick || text === model.nick) return model;
   const before = isGroup(room) ? nicksIn(room).map((one) => (one === text ? nick : one)) : [nick];

@@ -1,4 +1,4 @@
-/** `/set`. The view stores the preferences; the model has their present values. Pure. */
+/** The `/set` command. The view persists the preferences, and the model holds their current values. Pure. */
 
 import type { Preferences } from '../../config/preferences';
 import { ignoredInWords } from '../text/relevance';
@@ -7,7 +7,7 @@ import type { ChatModel } from './model';
 import { changeRooms, errorNotice, notice, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
-/** Shows all preferences without a key, and one preference without a value. */
+/** Runs `/set`: lists all preferences if `key` is empty, shows one if `value` is empty, and otherwise changes it. */
 export function setPreference(model: ChatModel, key: string, value: string): Updated {
   const { preferences, preferenceNames } = model;
   if (key === '') {
@@ -19,7 +19,7 @@ export function setPreference(model: ChatModel, key: string, value: string): Upd
   return { model, effects: [{ type: 'set-preference', key, text: value }] };
 }
 
-/** The view has stored a preference, or could not. */
+/** Applies the result of the view's attempt to store a preference. */
 export function onPreferenceSet(
   model: ChatModel,
   key: string,
@@ -34,7 +34,7 @@ export function withPreferences(model: ChatModel, preferences: Preferences): Cha
   const changed = { ...model, preferences };
   const { ignored, highlights } = model.preferences;
   if (preferences.ignored === ignored && preferences.highlights === highlights) return changed;
-  // Lines of ignored people do not count as unread, and lines with highlights count as mentions.
+  // Recount, because messages from ignored people are not unread, and messages with highlight words count as mentions.
   return changeRooms(changed, (room) => recountUnread(room, viewerOf(changed)));
 }
 

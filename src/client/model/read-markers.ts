@@ -1,7 +1,4 @@
-/**
- * How far this person has read each room, on all their machines. The servers are told what was read here, and asked what was
- * read elsewhere. Pure.
- */
+/** Syncs read markers across the user's devices: sends the servers what was read here, and polls for what was read elsewhere. Pure. */
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
 import { ask, type Effect, noEffects, type Updated } from './effects';
@@ -12,14 +9,14 @@ import { changeCurrent, changeRooms, isLooking, roomsOf, viewerOf } from './room
 import { applyReadMarker, firstUnreadAfter, markAllRead, markReadTo } from './unread';
 
 export interface ReadMarkers {
-  /** How far this person has read each room, by key, as the servers know it; undefined until they have answered. */
+  /** The servers' copy of the user's read markers, by room key; undefined until the servers have answered. */
   readonly readMarkers: ReadonlyMap<string, number> | undefined;
-  /** The rooms that were read further by the present change. `tellRead` empties this list. */
+  /** The rooms whose read position moved during the current update. `tellRead` empties this list. */
   readonly newlyRead: readonly RoomModel[];
   readonly areMarkersAsked: boolean;
-  /** When the servers were last asked, milliseconds since the epoch. */
+  /** When the read markers were last queried, in milliseconds since the epoch. */
   readonly markersAskedAt: number;
-  /** After how many ticks they are asked once more; 0 if that is not planned. */
+  /** Ticks until a follow-up query for the read markers; 0 if none is scheduled. */
   readonly markersInTicks: number;
 }
 
@@ -32,14 +29,14 @@ export const NO_MARKERS: ReadMarkers = {
 };
 
 /**
- * A view says which messages it shows of the current room, which is scrolled up: the indexes of the first and the last one. It may
- * say undefined if the first unread one is not among them.
+ * Implemented by the view: returns the indexes of the first and last visible message while the current room is scrolled up. It
+ * may return undefined if the first unread message is not visible.
  */
 export type VisibleMessages = (model: ChatModel, scrolled: Scrolled) => readonly [number, number] | undefined;
 
-/** How often the servers are asked while something is unread, milliseconds. */
+/** Polling interval for read markers while any room has unread messages, in milliseconds. */
 const MARKERS_MS = 60_000;
-/** How many ticks another device may need until its read markers are in the log. */
+/** Ticks to allow for another device's read markers to reach the log. */
 const SOON_TICKS = 3;
 
 const ID = 'markers';
@@ -48,19 +45,19 @@ export function hasUnread(model: ChatModel): boolean {
   return roomsOf(model).some(({ unread }) => unread > 0);
 }
 
-/** Asks how far this person has read elsewhere. */
+/** Queries the read markers, to learn what the user has read on other devices. */
 export function askMarkers(model: ChatModel): Updated {
   if (model.areMarkersAsked || model.link.state !== 'online') return noEffects(model);
   const effects = [ask({ type: 'query', what: 'markers', name: '' }, ID)];
   return { model: { ...model, areMarkersAsked: true, markersAskedAt: model.time }, effects };
 }
 
-/** Asks now, and once more soon: the first question may overtake what another device is about to tell the servers. */
+/** Queries the read markers now and again shortly, because the first query may race with another device's update. */
 export function askMarkersTwice(model: ChatModel): Updated {
   return askMarkers({ ...model, markersInTicks: SOON_TICKS });
 }
 
-/** Asks again from time to time, because lines that are unread here may have been read elsewhere. */
+/** Polls the read markers periodically, because messages that are unread here may have been read on another device. */
 export function askMarkersAgain(model: ChatModel): Updated {
   // An absolute difference, because this machine's clock may have been set back.
   const isDue = Math.abs(model.time - model.markersAskedAt) >= MARKERS_MS;
@@ -68,7 +65,7 @@ export function askMarkersAgain(model: ChatModel): Updated {
   return model.markersInTicks === 1 || (isDue && hasUnread(model)) ? askMarkers(next) : noEffects(next);
 }
 
-/** The question failed. @returns undefined if the error is about something else */
+/** Handles a failed query for read markers. @returns undefined if the error is about something else */
 export function onMarkersError(model: ChatModel, id: string): ChatModel | undefined {
   return id === ID ? { ...model, areMarkersAsked: false } : undefined;
 }
@@ -81,28 +78,28 @@ export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatMode
     const index = readMarkers.get(room.key);
     return index === undefined ? room : applyReadMarker(room, index, isFirst, room === model.current, viewer);
   });
-  // Until now the servers were told nothing.
+  // No markers were sent before this first answer, so every room must be checked for one to send.
   return isFirst ? { ...marked, newlyRead: roomsOf(marked) } : marked;
 }
 
-/** Marks visible lines as read: at the end of a room all of them; further up, only those that follow the lines read before. */
+/** Marks visible messages as read: all of them at the end of a room; when scrolled up, only if no unread one is skipped. */
 export function markVisibleRead(model: ChatModel, visible: VisibleMessages): ChatModel {
   const room = model.current;
   if (room.readThrough === undefined || !isLooking(model)) return model;
   const { scrolled, lines, readThrough } = room;
-  // This runs after every event, so the view is asked only if there may be something to mark.
+  // This runs after every event, so return early, without calling the view, if there is nothing to mark.
   const most = logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index ?? 0;
   if (most <= readThrough && (scrolled || room.unread === 0)) return model;
   if (!scrolled) return changeCurrent(model, markAllRead);
   const [first, through] = visible(model, scrolled) ?? [0, 0];
   if (through <= readThrough) return model;
-  // If the person jumped ahead, they have not read the lines in between.
+  // If the user jumped ahead, they have not read the messages in between.
   const viewer = viewerOf(model);
   const follows = first <= firstUnreadAfter(room, readThrough, viewer);
   return follows ? changeCurrent(model, (same) => markReadTo(same, through, viewer)) : model;
 }
 
-/** Tells the servers what was read by this change. Waits until they have said what was read earlier. */
+/** Sends markers for the rooms read during this update. Sends none until the servers' own markers are known. */
 export function tellRead(model: ChatModel): Updated {
   const { readMarkers, newlyRead } = model;
   if (newlyRead.length === 0) return noEffects(model);
@@ -115,7 +112,7 @@ export function tellRead(model: ChatModel): Updated {
   return { model: { ...model, newlyRead: [] }, effects };
 }
 
-/** The session sends read markers only now and then. That is too late for the device at which the person looks next. */
+/** Posts read markers immediately. The session's periodic batch would be too late for a user who is switching devices. */
 export function tellReadNow(model: ChatModel): Updated {
   if (!model.readMarkers || model.link.state !== 'online' || model.quitting) return noEffects(model);
   const readMarkers = new Map(model.readMarkers);

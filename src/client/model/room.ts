@@ -1,4 +1,4 @@
-/** One room or conversation: its lines, its people, how far it was read, and its draft. And what each event changes in it. Pure. */
+/** The state of one room or direct conversation (timeline, members, read position, draft), and how events update it. Pure. */
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
@@ -24,65 +24,65 @@ import {
 import { afterNewMessage, recountUnread } from './unread';
 
 export interface RoomModel {
-  /** The folded name, which is the same however the name is written. */
+  /** The case-folded name, used to look the room up. */
   readonly key: string;
-  /** `@nick` for a conversation. */
+  /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
   readonly lines: List<Line>;
   /** Own posts that are not in the log yet, in the order in which they were posted. */
   readonly echoes: readonly Echo[];
-  /** Posts that failed, even if their lines were dropped: their text is stored nowhere else. */
+  /** Posts that failed. Kept even after they are evicted from the timeline, because their text is stored nowhere else. */
   readonly failed: readonly FailedLine[];
   readonly topic: string;
-  /** Whether only people who were invited can read it. */
+  /** Whether only invited people can read the room. */
   readonly isPrivate: boolean;
-  /** Whether the person was kicked out. The room stays open, so that they see it. */
+  /** Whether the user was kicked. The room stays open so that they can see what happened. */
   readonly isKicked: boolean;
   readonly level: Level;
-  /** The indexes of the long messages that are shown whole. */
+  /** The indexes of the long messages that the user has expanded. */
   readonly unfolded: readonly number[];
   /** The people in the room, in the order of joining. */
   readonly people: readonly Person[];
   /** How many messages of others are unread, including those that are not loaded. */
   readonly unread: number;
-  /** How many of the unread messages mention this person, or are for them alone. */
+  /** How many of the unread messages mention the user or are direct messages. */
   readonly mentions: number;
   /** The index of the last message that was read; undefined if it is not known yet. */
   readonly readThrough: number | undefined;
-  /** Messages after this index were unread when the room was shown; undefined if there is no divider. */
+  /** Where the "new messages" divider is drawn: after the message with this index; undefined for no divider. */
   readonly divider: number | undefined;
   /** Messages up to this index are known to be deleted. */
   readonly deletedThrough: number;
-  /** While a gap is being filled: messages before this index were asked for. */
+  /** While a request to fill a gap is pending: the index before which messages were requested. */
   readonly gapAsked: number | undefined;
-  /** The index of the message that was picked, or that the last `/goto` found. */
+  /** The index of the message that the user selected, or that the last `/goto` found. */
   readonly highlighted: number | undefined;
-  /** Lines that replies answer and that are not loaded, by index. */
+  /** Cache of the parents of replies that are not in the timeline, by index. `asked`: being fetched. `gone`: unavailable. */
   readonly quoted: ReadonlyMap<number, MessageEvent | 'asked' | 'gone'>;
-  /** Whether it has had a reply, and a notice that lists lines. Without them, nobody has to look through its lines for such. */
+  /** Whether the timeline has ever held a reply, and a thread listing. If not, scans for these are skipped. */
   readonly hasReplies: boolean;
   readonly hasListing: boolean;
   /** undefined if the end of the room is shown. */
   readonly scrolled: Scrolled | undefined;
-  /** Whether there are earlier lines to fetch. `unasked`: none were fetched yet, so the last lines are fetched unasked. */
+  /** Whether older messages can be fetched. `unasked`: nothing was fetched yet, so the latest page is fetched automatically. */
   readonly earlier: 'unasked' | 'maybe' | 'asked' | 'none';
-  /** Whether the person asked who is here. Then the answer is printed; otherwise it only updates the list of people. */
+  /** Whether the user requested the member list. If so, the answer is printed; otherwise it only updates `people`. */
   readonly namesAsked: boolean;
-  /** What the person has written here and not sent. */
+  /** The text that the user has typed in this room and not sent. */
   readonly draft: string;
-  /** Where they write in the draft, in UTF-16 units from its start. */
+  /** The cursor's offset in the draft, in UTF-16 units. */
   readonly cursor: number;
-  /** Goes with the draft when that moves to another room or name, so that a view can keep more about it. */
+  /** Identifies the draft even after it moves or its room is renamed, so that a view can keep its own state for it. */
   readonly draftId: number;
 }
 
-/** How far a room is scrolled up. This is counted from the end, so that earlier lines can be added without moving anything. */
+/** A room's scroll position. It is measured from the end, so that prepending older messages does not move the view. */
 export interface Scrolled {
-  /** How many lines come after the last visible one. */
+  /** How many timeline entries come after the last visible one. */
   readonly below: number;
-  /** How much of the last visible line is out of sight, in the view's own unit. The model only keeps it. */
+  /** How much of the last visible entry is cut off, in a unit that the view chooses. The model only stores it. */
   readonly hidden: number;
-  /** The notices since the last scrolling. Their lines are at the end of the room, out of sight. */
+  /** Texts of the notices added since the last scroll. The view shows them separately, as their timeline entries are off screen. */
   readonly notices: readonly string[];
 }
 
@@ -92,22 +92,22 @@ export interface Person {
   readonly away: boolean;
   /** Whether their client has no connection. */
   readonly offline: boolean;
-  /** Whether they are an operator of this room. */
+  /** Whether they are a moderator of this room. */
   readonly operator: boolean;
-  /** A bot or a hook. */
+  /** Whether this is a bot or a webhook. */
   readonly bot: boolean;
 }
 
-/** What a room has to know about the person who uses the chat. */
+/** The information about the user that a room needs to count unread messages and mentions. */
 export interface RoomViewer extends Viewer {
-  /** Whether they look at the end of this room. */
+  /** Whether the user is looking at the end of this room's timeline. */
   readonly seesEnd: boolean;
 }
 
-/** No view has more colours for nicks. */
+/** The largest number of nick colours that any view has. */
 const MOST_COLOURS = 20;
 
-/** The state of a room when nothing is known of its log yet. */
+/** The initial values of a room's fields that depend on the log. */
 const NOTHING_HEARD = {
   isKicked: false,
   unread: 0,
@@ -144,7 +144,7 @@ export function newRoom(name: string, draftId: number): RoomModel {
   };
 }
 
-/** Takes the room's name as the log writes it. The person may have typed it with other capital letters. */
+/** Adopts the log's spelling of the room name, as the user may have typed it in a different case. */
 function withLogName(room: RoomModel, name: string): RoomModel {
   return room.name === name ? room : { ...room, name };
 }
@@ -154,37 +154,37 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierLine(room, event) : addNewLine(room, event);
   if (longer === room) return { ...room, echoes };
-  // The message belongs before lines that are here already, so it was counted as one that is not loaded.
+  // The message filled a gap, where it was already counted as an unread message that is not loaded. So count again.
   const isInserted = !event.earlier && lastLogLine(longer) !== event;
   if (isInserted) return recountUnread({ ...longer, echoes }, viewer);
-  // The person was not here for lines from before the join.
+  // History from before the join does not count as seen, because the user was not in the room when it was posted.
   const isSeen = viewer.seesEnd && event.earlier !== true;
   return { ...longer, echoes, ...afterNewMessage(room, event, viewer, isSeen) };
 }
 
-/** Somebody joined, left, set the topic … */
+/** Applies an event other than a message, such as a join, a leave or a new topic. */
 export function afterRoomEvent(before: RoomModel, event: RoomEvent, viewer: RoomViewer): RoomModel {
   const room = withLogName(before, event.room);
   const isOwn = event.nick === viewer.nick;
   const next = {
     ...addNewLine(room, event),
-    // Somebody who was kicked out no longer sees who is in the room.
+    // A user who was kicked no longer sees the member list.
     people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),
     isKicked: isOwn && (event.event === 'kick' || event.event === 'join') ? event.event === 'kick' : room.isKicked,
     topic: event.event === 'topic' ? event.text : room.topic,
     isPrivate: 'rule' in event && event.rule === 'invite-only' ? event.event === 'rule' : room.isPrivate,
   };
   if (!isOwn || event.event !== 'join' || room.people.length > 0) return next;
-  // If this person has never read here, nothing from before the join counts as unread.
+  // If the user has never read this room, nothing from before the join counts as unread.
   return recountUnread({ ...next, readThrough: next.readThrough || event.index }, viewer);
 }
 
-/** Whether the servers have said that the person is in the room, and they still are. */
+/** Whether the servers have confirmed that the user is in the room, and the user has not been kicked since. */
 export function isJoined({ readThrough, isKicked }: RoomModel): boolean {
   return readThrough !== undefined && !isKicked;
 }
 
-/** Adds lines that were fetched. */
+/** Merges a fetched page of history into the timeline. */
 export function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent, viewer: RoomViewer): RoomModel {
   const oldest = firstLogLine(room.lines);
   const [first] = lines;
@@ -197,11 +197,11 @@ export function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent,
   const hasReplies = room.hasReplies || lines.some(({ target }) => target);
   const longer = { ...insertLines(room, lines), echoes, earlier, deletedThrough, hasReplies };
   const counted = viewer.seesEnd ? longer : recountUnread(longer, viewer);
-  // If there are too many lines, drops those at the other end, not those that were just fetched.
+  // If the timeline is too long, evict from the end opposite to the page that was just fetched.
   return isOldest ? dropNewest(counted, MAX_LINES_SCROLLED) : dropOldest(counted, MAX_LINES_SCROLLED);
 }
 
-/** Takes the people or the topic from an answer about this room. */
+/** Updates the member list or the topic from the answer to a query about this room. */
 export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
   if (event.what === 'rooms')
     return { ...room, topic: event.rows[0]?.topic ?? '', isPrivate: event.rows[0]?.private ?? false };
@@ -212,7 +212,7 @@ export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
   return { ...room, people, namesAsked: false };
 }
 
-/** Adds what another room has of the same conversation. */
+/** Merges two room models that turn out to be the same conversation. */
 export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
   const both = insertLines(room, [...other.lines].filter(isLogLine));
   const drafts = new Set([room.draft, other.draft].filter((text) => text !== ''));
@@ -230,37 +230,37 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
   };
 }
 
-/** The people who should differ in colour, in the order in which they choose one. @param own the person's nick */
+/** The nicks that should get distinct colours, in the order in which colours are assigned. @param own the user's nick */
 export function nicksOf({ name, people }: RoomModel, own: string): readonly string[] {
   return isConversation(name) ? [own, ...nicksIn(name)].sort() : people.slice(0, MOST_COLOURS).map(({ nick }) => nick);
 }
 
-/** The id of the question for earlier lines of a room. */
+/** The ID of the query for a room's older messages. */
 export function earlierId(room: string): string {
   return `earlier ${room}`;
 }
 
-/** Whether there are earlier lines to fetch. There are none before the room's first message. */
+/** Whether older messages can be fetched. Always `none` once the room's first message is loaded. */
 export function earlierLines({ lines, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unasked'> {
   const oldest = firstLogLine(lines);
   if (oldest && linesBefore(oldest) === 0) return 'none';
   return earlier === 'unasked' ? 'maybe' : earlier;
 }
 
-/** Moves the divider to the first unread message, or removes it: the person has seen the old one. */
+/** Moves the "new messages" divider, which the user has seen, to the first unread message, or removes it if there is none. */
 export function withoutOldDivider(room: RoomModel): RoomModel {
   return { ...room, divider: room.unread > 0 ? room.readThrough : undefined };
 }
 
 /**
- * Prepares a room for a new log. Lines of the old log stay on the screen, but they are no longer counted, fetched or sorted
- * together with new ones.
+ * Resets a room after the log was replaced. Messages from the old log stay on screen, but are no longer counted, fetched or
+ * sorted together with new ones.
  */
 export function forgetLog(room: RoomModel): RoomModel {
   return { ...room, ...NOTHING_HEARD, lines: List.of([...room.lines].map(asPast)) };
 }
 
-/** A line that can only be read: it has no place in the present log. */
+/** Converts a timeline entry to a read-only copy without a position or index, so that it is not tied to the current log. */
 export function asPast(line: Line): Line {
   const { time } = line;
   switch (line.type) {
@@ -280,7 +280,7 @@ export function asPast(line: Line): Line {
   }
 }
 
-/** Somebody came, went, or marked themselves away. */
+/** Updates the member list when somebody comes online, goes offline or marks themselves away. */
 export function afterPresence(room: RoomModel, event: RoomEvent): RoomModel {
   const isHere = room.people.some(({ nick }) => nick === event.nick);
   return isHere ? { ...room, people: peopleAfter(room.people, event) } : room;

@@ -1,14 +1,14 @@
-/** The open rooms: how one is found, changed, opened, closed and shown. Pure. */
+/** Operations on the set of open rooms: find, update, open, close and show. Pure. */
 import { fold } from '../../chat/names';
 import { inertWithTabs } from '../text/sanitize';
 import { appendNotice, type NoticeLine } from './messages';
 import type { ChatModel } from './model';
 import { newRoom, type RoomModel, type RoomViewer, withConversation, withoutOldDivider } from './room';
 
-/** The name of the room that is shown while the person is in none. It has only notices. */
+/** The name of the placeholder room that is shown while the user is in no room. It holds only notices. */
 export const NO_ROOM = '';
 
-/** In the order in which they are listed. */
+/** The open rooms, in display order. */
 export function roomsOf({ rooms }: ChatModel): readonly RoomModel[] {
   return [...rooms.values()];
 }
@@ -18,7 +18,7 @@ export function findRoom({ rooms }: ChatModel, name: string): RoomModel | undefi
   return rooms.get(fold(name));
 }
 
-/** A room that is not open yet, with the draft and the read marker that wait for it. `replaceRoom` opens it. */
+/** Builds the model of a room that is not open yet, with its saved draft, read marker and level. `replaceRoom` opens it. */
 export function roomToOpen({ current, drafts, draftIds, readMarkers, levels }: ChatModel, name: string): RoomModel {
   const room = newRoom(name, draftIds);
   if (room.key === current.key) return current;
@@ -32,7 +32,7 @@ export function roomToOpen({ current, drafts, draftIds, readMarkers, levels }: C
   };
 }
 
-/** Puts a changed room in its place, or opens it. Every change of a room ends here. */
+/** Stores an updated room in the model, and opens it if necessary. All updates of a room go through this function. */
 export function replaceRoom(model: ChatModel, before: RoomModel, room: RoomModel): ChatModel {
   const rooms = new Map(model.rooms).set(room.key, room);
   const current = room.key === model.current.key ? room : model.current;
@@ -53,7 +53,7 @@ export function changeCurrent(model: ChatModel, change: (room: RoomModel) => Roo
   return replaceRoom(model, model.current, change(model.current));
 }
 
-/** Changes every open room. `change` returns most of them as they are. */
+/** Applies `change` to every open room. It should return the same object for a room that it does not affect. */
 export function changeRooms(model: ChatModel, change: (room: RoomModel) => RoomModel): ChatModel {
   return roomsOf(model).reduce((next, room) => {
     const changed = change(room);
@@ -61,17 +61,17 @@ export function changeRooms(model: ChatModel, change: (room: RoomModel) => RoomM
   }, model);
 }
 
-/** Changes nothing if the room is open. */
+/** Opens a room. Does nothing if the room is already open. */
 export function openRoom(model: ChatModel, name: string): ChatModel {
   return changeRoom(model, name, (room) => room);
 }
 
-/** Lists the rooms in another order. */
+/** Replaces the open rooms with these, in this display order. */
 export function inOrder(model: ChatModel, rooms: readonly RoomModel[]): ChatModel {
   return { ...model, rooms: new Map(rooms.map((room) => [room.key, room])) };
 }
 
-/** Gives a room or a conversation another name. If one with that name is open, the two become one, in the place of the first. */
+/** Renames a room or conversation. If one with the new name is open, the two are merged at the earlier place in the list. */
 export function renameRoom(model: ChatModel, from: string, to: string): ChatModel {
   const [room, other] = [findRoom(model, from), findRoom(model, to)];
   if (!room) return model;
@@ -91,7 +91,7 @@ export function closeRoom(model: ChatModel, name: string): ChatModel {
   const all = roomsOf(model);
   const others = all.filter((room) => room !== closed);
   const { readMarkers: markers, draftIds } = model;
-  // If the person returns to this room, they have read it up to here.
+  // Remember the read position in case the room is reopened.
   const readMarkers = markers && closed.readThrough ? new Map(markers).set(closed.key, closed.readThrough) : markers;
   const without = { ...inOrder(model, others), readMarkers };
   if (model.current !== closed) return without;
@@ -115,7 +115,7 @@ export function showNeighbour(model: ChatModel, by: -1 | 1): ChatModel {
   return next ? showRoom(model, next.key) : model;
 }
 
-/** Tells the person something: in the room that is shown, unless the view shows notices apart. */
+/** Shows notices to the user. They go into the current room's timeline, unless the view displays notices separately. */
 export function notice(model: ChatModel, ...texts: readonly string[]): ChatModel {
   return texts.reduce((next, text) => withNotice(next, { type: 'notice', text, time: model.time }), model);
 }
@@ -134,12 +134,12 @@ export function notIn(room: string): string {
   return `you are not in ${room}; /join ${room}`;
 }
 
-/** Whether somebody looks at the conversation. What comes before the chat is up to date is old news. */
+/** Whether the user is looking at the messages. False until the first catch-up ends, as its messages did not arrive live. */
 export function isLooking({ focused, covered, connecting }: ChatModel): boolean {
   return focused && !covered && !connecting;
 }
 
-/** The person, as a room sees them. */
+/** Collects the information about the user that a room needs to count unread messages and mentions. */
 export function viewerOf(model: ChatModel, room = model.current): RoomViewer {
   const { session, nick, preferences, current, onlineAfter } = model;
   const { ignored, highlights } = preferences;

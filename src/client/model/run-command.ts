@@ -1,4 +1,4 @@
-/** Runs the line that the person entered: posts a text, asks the servers, or changes the model. Pure. */
+/** Executes the user's input: posts a message, queries the servers, or changes the model. Pure. */
 
 import type { Command } from '../../chat/commands';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
@@ -31,33 +31,33 @@ import { startSearch } from './search';
 import { markAllRead } from './unread';
 
 export interface Posting {
-  /** How many posts were made. This number is the id of the last one. */
+  /** A counter of posted commands, whose value is the ID of the latest one. */
   readonly posts: number;
   /** The longest message, in bytes of UTF-8. */
   readonly maxTextBytes: number;
-  /** The last command that has to be confirmed, until the person enters something else. */
+  /** The command that is awaiting the user's confirmation. Cleared when they enter something else. */
   readonly deletion: Deletion | undefined;
-  /** The room that the person asked to join last, with the id of that command. */
+  /** The room of the user's latest `/join`, and that command's ID. */
   readonly joining: { readonly room: string; readonly id: string } | undefined;
-  /** The room that the person asked to leave last, with the id of that command. */
+  /** The room of the user's latest `/leave`, and that command's ID. */
   readonly leaving: { readonly room: string; readonly id: string } | undefined;
-  /** The last command with a text that was entered, the key of its room, and its id. It comes back if it is refused. */
+  /** The latest input with a text, its room's key and its command ID. Restored to the draft if the command is refused. */
   readonly entered: { readonly typed: string; readonly room: string; readonly id: string } | undefined;
   /** Whether the session is being closed. */
   readonly quitting: boolean;
 }
 
-/** A command that would delete lines, which is carried out only when it is entered a second time. */
+/** A destructive command, which is executed only when it is entered a second time. */
 interface Deletion {
   readonly typed: string;
   readonly room: string;
-  /** The id of the post with this command. */
+  /** The ID under which the unconfirmed command was posted. */
   readonly id: string;
-  /** Whether the person was told how many lines the command deletes. */
+  /** Whether the user has been warned of what the command would delete. */
   readonly isTold: boolean;
 }
 
-/** How many long messages of a room are shown whole. */
+/** Max long messages per room that are expanded at the same time. */
 const MAX_UNFOLDED = 8;
 
 export const NOTHING_POSTED = {
@@ -69,7 +69,7 @@ export const NOTHING_POSTED = {
   quitting: false,
 } as const;
 
-/** Empties the draft and runs it. What is refused stays, so that it can be mended. */
+/** Executes the draft and clears it. Input that is rejected stays in the draft, so that the user can correct it. */
 export function enter(model: ChatModel): Updated {
   const { name, draft } = model.current;
   const action = parseInput(draft, name, 'window');
@@ -87,7 +87,7 @@ export function enter(model: ChatModel): Updated {
   return { ...done, model: { ...sayIfWaiting(done, draft), entered } };
 }
 
-/** @param most UTF-8 bytes of a message @returns one line that says how much too long a post is; '' if it is not */
+/** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */
 export function tooLong(action: Action, most: number): string {
   if (action.type !== 'command' || !(isPost(action.command) || action.command.type === 'edit')) return '';
   const bytes = utf8Length(withEmoji(action.command.text));
@@ -95,12 +95,12 @@ export function tooLong(action: Action, most: number): string {
   return `the message is ${bytes - most} bytes too long: shorten it to ${most} and press Enter again`;
 }
 
-/** Says which command has to wait while there is no connection. */
+/** Adds a notice if the command has to wait for a connection or for a majority of the servers. */
 function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
   const { state, server } = model.link;
-  // A message shows by itself that it waits, also if a join goes before it.
+  // Messages need no such notice, even if a join is posted with them: their echo already shows that they are pending.
   if (effects.some((effect) => effect.type === 'post' && isPost(effect.command))) return model;
-  // A server without a majority answers questions, but no commands.
+  // A server without a majority still answers queries, so a query only waits if there is no server at all.
   const waits = effects.some(({ type }) => type === 'post' || type === 'invite' || (type === 'ask' && server === 0));
   if (!waits || state === 'online' || state === 'slowed') return model;
   const until = server === 0 ? 'you are connected' : 'a majority of the servers is up';
@@ -108,7 +108,7 @@ function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
   return notice(model, `${command} waits until ${until}`);
 }
 
-/** @param typed the line that the person has entered for it */
+/** Executes a parsed action. @param typed the input that the action was parsed from */
 export function run(model: ChatModel, asked: Action, typed = ''): Updated {
   const { current, person } = model;
   const action = withLineMeant(asked, typed, () => ({
@@ -146,10 +146,10 @@ function runCommand(model: ChatModel, command: Command): Updated {
     const otherRooms = model.otherRooms.filter((name) => name !== fold(command.room));
     const joining = { room: command.room, id: String(model.posts + 1) };
     const next = showRoom({ ...model, joinedFrom: model.current.key, otherRooms, joining }, command.room);
-    // A typo must make no room.
+    // Do not create a missing room unless the user said so: the name may be a typo.
     return post(next, { ...command, create: command.create ?? false });
   }
-  // The servers do not know a conversation as a room, so closing it here is enough.
+  // A direct conversation has no membership on the servers, so leaving it only closes it locally.
   if (command.type === 'leave' && isConversation(command.room))
     return noEffects(closeConversation(model, command.room));
   if ('index' in command) return postAboutLine(model, command);
@@ -160,12 +160,12 @@ function runCommand(model: ChatModel, command: Command): Updated {
   return { ...done, model: { ...done.model, leaving } };
 }
 
-/** A command that names no line means the one that was picked, or else the last one in view. */
+/** Posts a command about a message. Without an index, it applies to the selected message, or else the last visible one. */
 function postAboutLine(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
   const index = command.index || lineMeant(model.current);
   if (!index) return noEffects(errorNotice(model, NO_LINE));
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
-  // A click on a reaction leaves the line marked that a link has led to.
+  // Clicking a reaction keeps the current highlight, which a link may have set. Other commands clear it.
   const isClick = command.type === 'react' && command.index > 0;
   return post(isClick ? model : pick(model, undefined), { ...command, index, ...text });
 }
@@ -174,12 +174,12 @@ function lineMeant({ highlighted, lines, scrolled }: RoomModel): number | undefi
   return highlighted ?? (logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index || undefined);
 }
 
-/** Marks the message that the next command is about. */
+/** Selects the message to which the next command applies. */
 export function pick(model: ChatModel, index: number | undefined): ChatModel {
   return changeCurrent(model, (room) => ({ ...room, highlighted: index }));
 }
 
-/** Begins to type a command about a line, unless that would replace a draft. Runs one that needs no typing. */
+/** Prefills the empty draft with a command about a message. A command that needs no typing is executed immediately. */
 export function beginCommand(model: ChatModel, { start, of, action }: LineCommand): Updated {
   const { current, person } = model;
   if (!start) return run(model, action('', '', current.name));
@@ -190,7 +190,7 @@ export function beginCommand(model: ChatModel, { start, of, action }: LineComman
   const at = findMessage(current.lines, index ?? 0);
   if (at === undefined) return noEffects(notice(model, of === 'own' ? 'no line of yours is in view' : NO_LINE));
   const typed = start(current.lines.at(at) as MessageEvent);
-  // Other lines may come while the person types.
+  // Select the message, so that the command keeps its target if new messages arrive while the user types.
   return noEffects(setDraft(pick(model, index), typed, typed.length));
 }
 
@@ -204,14 +204,14 @@ function post(model: ChatModel, asked: Command): Updated {
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
   const said = { ...command, text: withEmoji(command.text) };
   const effects: Effect[] = [{ type: 'post', command: said, id }];
-  // Whoever says something in the usual room before it is known whether they are there wants to be there.
+  // If the user posts in the default room before their membership is known, join it first: they evidently want to be there.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
     effects.unshift(joinRoom(name));
     next = { ...next, defaultRoom: undefined };
   }
   const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, said, 'queued')));
   if (fold(name) === model.current.key) return { model: echoed, effects };
-  // The person stays in the present room: their next line is not for the other one.
+  // Do not switch to the post's room: the user's next message is meant for the current one.
   const partner = name.slice(1);
   const where = isConversation(name)
     ? `for ${partner} only: /msg ${partner} opens the conversation`
@@ -219,12 +219,12 @@ function post(model: ChatModel, asked: Command): Updated {
   return { model: notice(echoed, where), effects };
 }
 
-/** People may be named in any order. This is what the servers will call their conversation. */
+/** Normalizes a group conversation's name to the form that the servers use, as the nicks may be typed in any order. */
 function ownNameFor({ nick }: ChatModel, name: string): string {
   return isGroup(name) ? conversationName(nicksIn(name), nick) : name;
 }
 
-/** Deletes lines only after the person was told how many, and has entered the same command again. */
+/** Posts a destructive command, as confirmed only if the user has seen the warning and entered the same command again. */
 function askFirst(
   model: ChatModel,
   command: Extract<Command, { readonly confirmed: boolean }>,
@@ -239,7 +239,7 @@ function askFirst(
   });
 }
 
-/** Runs an action. One that needs a review first shows that, and runs when the person enters it again. */
+/** Executes an action. If it needs a review, shows the review instead, and executes the action when it is entered again. */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
   const review = model.deletion?.typed === typed ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, deletion: undefined }, action, typed);
@@ -247,7 +247,7 @@ function runAfterReview(model: ChatModel, action: Action, typed: string): Update
   return { model: notice({ ...model, deletion }, review.advice), effects: [ask(review.question)] };
 }
 
-/** Closes a conversation, unless one of its posts has no outcome: nobody would see the outcome. */
+/** Closes a conversation, unless it has a pending post, whose outcome the user would then never see. */
 function closeConversation(model: ChatModel, name: string): ChatModel {
   const isPosting = findRoom(model, name)?.echoes.some(({ state }) => state !== 'committed');
   if (!isPosting) return leaveRoom(model, name);
@@ -263,11 +263,11 @@ function switchTo(model: ChatModel, name: string): ChatModel {
   return showRoom(openRoom(model, name), name);
 }
 
-/** Asks the servers. Their answers are printed. */
+/** Sends a query that the user entered. The answer is printed. */
 function askServer(model: ChatModel, question: Question): Updated {
   if (question.type === 'search') return startSearch(model, question.text);
   if (question.type === 'why') {
-    // Without a place, the question is about the message that `/goto` highlighted.
+    // Without an argument, `/why` is about the highlighted message.
     const { highlighted } = model.current;
     const isOpen = question.index === 0 && question.position === 0;
     return { model, effects: [ask(isOpen && highlighted ? { ...question, index: highlighted } : question)] };
@@ -301,7 +301,7 @@ function retry(model: ChatModel, which: string): Updated {
   }, without);
 }
 
-/** Takes back uploads, or else posts of this room that were never sent. @param which as for `retry` */
+/** Cancels uploads or, if there are none, this room's unsent posts. @param which as for `retry` */
 function cancel(model: ChatModel, which: string): Updated {
   const { echoes } = model.current;
   const queued: readonly { readonly id: string }[] =
@@ -312,7 +312,7 @@ function cancel(model: ChatModel, which: string): Updated {
   return noEffects(notice(model, `/cancel: ${chosen || none}`));
 }
 
-/** @returns the chosen items in order; or a text that says what can be chosen; '' if there is nothing to choose from */
+/** Selects items as for `retry`. @returns the items in order; a usage hint if `which` is invalid; '' if the list is empty */
 function choose<Item>(items: readonly Item[], which: string): readonly Item[] | string {
   if (items.length === 0) return '';
   if (which === 'all') return items;
@@ -361,14 +361,14 @@ function copy(model: ChatModel, index: number): Updated {
   return { model: pick(model, undefined), effects: [{ type: 'copy', text: copiedOf(line.text) }] };
 }
 
-/** Without a line that is named or picked, it is about the last file in view. */
+/** Saves the file of the given or selected message, or else the last file in view. */
 function save(model: ChatModel, asked: number, path: string): Updated {
   const line = namedOrLast(model.current, asked, (one) => one.file !== undefined);
   if (!line?.file) return noEffects(errorNotice(model, 'there is no such file in view'));
   return { model: pick(model, undefined), effects: [{ type: 'save', file: line.file, path }] };
 }
 
-/** The line that is named or picked, or else the last one in view of which this is true. */
+/** The given or selected message, or else the last one up to the bottom of the view. It must satisfy the predicate. */
 function namedOrLast(room: RoomModel, asked: number, is: (line: MessageEvent) => boolean): MessageEvent | undefined {
   const { lines, scrolled, highlighted } = room;
   const named = asked || highlighted;
@@ -376,7 +376,7 @@ function namedOrLast(room: RoomModel, asked: number, is: (line: MessageEvent) =>
   return candidates.findLast((line): line is MessageEvent => line?.type === 'message' && is(line));
 }
 
-/** Without a line that is named or picked, it is about the last long one in view. */
+/** Expands or collapses the given or selected message, or else the last long message in view. */
 function toggleFold(model: ChatModel, asked: number): ChatModel {
   const { scrolled, unfolded } = model.current;
   const line = namedOrLast(model.current, asked, ({ text }) => folded(text) !== undefined);
@@ -390,7 +390,7 @@ function toggleFold(model: ChatModel, asked: number): ChatModel {
   }));
 }
 
-/** @param back 1 for the last link of the room, or of the line that is picked */
+/** Opens a link. @param back counts links backwards, from 1, starting at the selected message or at the end of the room */
 function openLink(model: ChatModel, back: number): Updated {
   const { lines, highlighted = 0 } = model.current;
   let left = back;
@@ -410,9 +410,7 @@ export function follow(model: ChatModel, address: string): Updated {
   return /^synod:/i.test(address) ? goToPlace(model, address) : { model, effects: [{ type: 'open-link', address }] };
 }
 
-/**
- * Removes all lines but failed posts: the others can be fetched again, but the text of a failed post is stored nowhere else.
- */
+/** Clears the timeline except for failed posts: messages can be refetched, but a failed post's text is stored nowhere else. */
 function clear(room: RoomModel): RoomModel {
   return { ...markAllRead(scrollToEnd(room)), lines: List.of(room.failed), earlier: 'maybe', divider: undefined };
 }

@@ -1,4 +1,4 @@
-/** The last search, and what it has found. Pure. */
+/** The state and results of the latest search. Pure. */
 
 import { linkTo } from '../commands/place';
 import { searchFor } from '../commands/queries';
@@ -9,14 +9,14 @@ import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 
 export interface Search extends Omit<FoundEvent, 'type' | 'id'> {
-  /** Whether an answer is awaited. */
+  /** Whether a query is pending. */
   readonly isAsked: boolean;
 }
 
-/** The most lines that are kept of one search. */
+/** Max results kept for one search. */
 const MAX_LINES = 1000;
 
-/** The id of the question for the lines before a position. An answer to an earlier search has another one. */
+/** The query ID for one page of results. It includes the text and position, so that stale answers can be ignored. */
 function idOf({ text, before }: Pick<Search, 'text' | 'before'>): string {
   return `search ${before} ${text}`;
 }
@@ -30,7 +30,7 @@ export function hasMore({ before, lines }: Search): boolean {
   return before > 0 && lines.length < MAX_LINES;
 }
 
-/** Asks for older lines, if there may be any. */
+/** Fetches the next page of older results, if there may be one. */
 export function searchOn(model: ChatModel): Updated {
   const { search } = model;
   if (!search || search.isAsked || !hasMore(search)) return noEffects(model);
@@ -53,7 +53,7 @@ export function foundItems({ search, preferences }: ChatModel): readonly FoundLi
   return withoutIgnored(preferences.ignored, search?.lines ?? []);
 }
 
-/** Shows a line among those around it. */
+/** Jumps to a search result in its room. */
 export function openFound(model: ChatModel, { room, position }: FoundLine): Updated {
   return goToPlace(model, linkTo(room, position, model.nick));
 }

@@ -1,7 +1,6 @@
 /**
- * How far a room has been read, and how many messages are unread. Unread are the messages of others after the last one that was
- * on the screen, including those that are not loaded. If it is not known how far a room was read, nothing counts as unread.
- * Pure.
+ * A room's read position and unread counts. Other people's messages after the last one displayed are unread, even if they are not
+ * loaded. While the read position is unknown, nothing counts as unread. Pure.
  */
 import type { MessageEvent } from '../session/events';
 import { concerns, isOfOthers, type Viewer } from '../text/relevance';
@@ -24,7 +23,7 @@ export function markReadTo(room: RoomModel, index: number, viewer: Viewer): Room
   return { ...room, readThrough: index, ...(room.unread > 0 && countsAfterReading(room, from, index, viewer)) };
 }
 
-/** The counts after the messages from `from` to `through` were read. Looks only at these if possible. */
+/** The unread counts after reading the messages in (from, through]. Subtracts them if all are loaded, and recounts otherwise. */
 function countsAfterReading(room: RoomModel, from: number, through: number, viewer: Viewer): Counts {
   const { lines, unread, mentions } = room;
   let [next, read, readMentions] = [from + 1, 0, 0];
@@ -42,14 +41,14 @@ function countsAfterReading(room: RoomModel, from: number, through: number, view
 }
 
 /**
- * The read position after a new message at the end of the room.
- * @param room without the message
- * @param isSeen whether the person sees the message arrive
+ * The read position and unread counts after a new message at the end of the room.
+ * @param room the room before the message was added
+ * @param isSeen whether the user sees the message arrive
  */
 export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Viewer, isSeen: boolean): ReadPosition {
   const { unread, mentions, divider } = room;
   const { index, earlier } = event;
-  // Lines from before the first line of a room do not count as unread.
+  // Without a read position, everything before the room's first live message counts as read.
   const readThrough = room.readThrough ?? (earlier === true ? undefined : index - 1);
   const isKnown = readThrough === undefined || index <= readThrough;
   if (isKnown) return { unread, mentions, readThrough, divider };
@@ -67,7 +66,7 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   };
 }
 
-/** Counts again, after lines were inserted or the list of ignored people has changed. */
+/** Recomputes the unread counts, after messages were inserted or the list of ignored people has changed. */
 export function recountUnread(room: RoomModel, viewer: Viewer): RoomModel {
   const { readThrough } = room;
   if (readThrough === undefined || (lastLogLine(room)?.index ?? 0) <= readThrough) return room;
@@ -76,8 +75,8 @@ export function recountUnread(room: RoomModel, viewer: Viewer): RoomModel {
 }
 
 /**
- * Applies how far the person has read, here or on another device.
- * @param isFirst whether this is the first read marker: then all that is unread was unread when the chat opened
+ * Applies a read marker from the servers, which this device or another one may have set.
+ * @param isFirst whether this is the first marker since startup, which replaces the local read position even if it is lower
  * @param isShown whether the room is on the screen, where the divider must not vanish
  */
 export function applyReadMarker(
@@ -93,7 +92,7 @@ export function applyReadMarker(
   return { ...room, ...counts, readThrough: index, divider };
 }
 
-/** Whether the divider stands before this line, because it is the first unread message of others. */
+/** Whether the divider belongs before the entry at offset `at`: it is the first message of others after the divider's index. */
 export function isFirstUnread({ lines, divider }: RoomModel, at: number, viewer: Viewer): boolean {
   const line = lines.at(at);
   if (divider === undefined || line?.type !== 'message' || line.index <= divider) return false;

@@ -1,7 +1,7 @@
 /**
- * How a view drives the model. It starts with `opening`. Then it makes one change at a time: `onEvent` for what the session
- * reports, `enter` for a line of input, `showRoom`, `scrollTo` and so on. After each it calls `afterChange`, carries out the
- * effects, and draws the new model. Pure.
+ * The model's interface for views. A view starts with `opening`, then applies one change at a time: `onEvent` for a session
+ * event, `enter` for user input, `showRoom`, `scrollTo` and so on. After each change it calls `afterChange`, performs the
+ * effects, and renders the new model. Pure.
  */
 
 import { MAX_STRING_BYTES } from '../../chat/limits';
@@ -30,12 +30,12 @@ import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 import { NOTHING_POSTED } from './run-command';
 
-/** How the chat opens. */
+/** Options for the initial model. */
 export interface Opening {
   readonly nick: string;
   /** The room to join first and to show. */
   readonly room: string;
-  /** Whether nobody asked for that room. Then only somebody who is in no room joins it. */
+  /** Whether `room` is a default rather than the user's choice. If so, it is joined only if the user is in no room. */
   readonly isDefaultRoom?: boolean;
   /** More rooms to join. */
   readonly otherRooms?: readonly string[];
@@ -43,10 +43,10 @@ export interface Opening {
   readonly link?: string | undefined;
   /** Notices to show first. */
   readonly greeting: readonly string[];
-  /** The cluster starts together with the chat, which takes a while. */
+  /** Whether the cluster is being started together with the chat, so that the first connection takes longer. */
   readonly startsCluster?: boolean;
   readonly preferences?: Preferences;
-  /** Those that `/set` lists; all, if not given. */
+  /** The preferences that `/set` lists; by default all. */
   readonly preferenceNames?: readonly PreferenceName[];
   /** The drafts that were saved last time. */
   readonly drafts?: Drafts;
@@ -56,7 +56,7 @@ export interface Opening {
 
 export function opening(how: Opening, time: number): Updated {
   const { room, greeting, link, drafts = [], isDefaultRoom = false, otherRooms = [] } = how;
-  // Rooms open when they are joined. Conversations from last time open at once.
+  // Rooms are opened once they are joined. Direct conversations saved by the previous run are reopened immediately.
   const names = [room, ...drafts.map(({ name }) => name).filter(isConversation)];
   const opened = showRoom(names.reduce(openRoom, emptyModel(how, time)), room);
   const joining: Updated = {
@@ -102,8 +102,8 @@ function emptyModel(how: Opening, time: number): ChatModel {
 }
 
 /**
- * Does what follows any change: fetches the lines of a room that has none, and marks visible lines as read.
- * @param cause what the session has reported, if that made the change
+ * Runs after every change: fetches missing messages for the current room, and marks visible messages as read.
+ * @param cause the session event that caused the change, if any
  */
 export function afterChange(
   before: ChatModel,
@@ -115,7 +115,7 @@ export function afterChange(
   const mayLackLines =
     link.state === 'online' && (current.name !== before.current.name || before.link.state !== 'online');
   const fetched = mayLackLines ? fetchFirstLines(changed) : { model: changed, effects: [] };
-  // Lines from before a join come one by one. They are marked as read only when the join itself has come.
+  // History from before a join arrives one message at a time. Mark it as read only once the join event has arrived.
   const isComing = cause?.type === 'message' && cause.earlier === true;
   const quoted = andThen(fetched, (model) => fetchQuoted(before, model));
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
@@ -124,12 +124,12 @@ export function afterChange(
   );
 }
 
-/** A second has passed. @param nextTryMs until the client looks for the cluster again, if that is planned */
+/** Called once a second. @param nextTryMs time until the client's next attempt to reconnect, if one is scheduled */
 export function onTick(model: ChatModel, nextTryMs: number | undefined): Updated {
   return askMarkersAgain({ ...model, nextTry: nextTryMs === undefined ? undefined : model.time + nextTryMs });
 }
 
-/** Asks for read markers when the view gets the focus: the person may have read on elsewhere. */
+/** Syncs read markers when the view gains or loses the focus, because the user may also read on another device. */
 export function onFocus(model: ChatModel, focused: boolean): Updated {
   const next = { ...model, focused };
   if (!focused) return tellReadNow(next);

@@ -1,4 +1,4 @@
-/** The files that the person is sending. The view reads them, and gives them to the session. Pure. */
+/** Tracks the progress of the user's uploads. The view, not the model, reads the files and passes them to the session. Pure. */
 import { formatBytes } from '../../lib/format';
 import type { UploadEvent } from '../session/events';
 import type { ChatModel } from './model';
