@@ -1,4 +1,4 @@
-/** What a line of input asks for, and the helpers with which commands make that. */
+/** The actions that user input is parsed into, and helpers that construct them. */
 
 import type { Command } from '../../chat/commands';
 import type { LineKind } from '../../chat/features/messages';
@@ -6,49 +6,49 @@ import { isConversation } from '../../chat/names';
 import type { Invitation } from '../session/invitations';
 import type { Question } from '../session/queries';
 
-/** What a line of input asks for. */
+/** The result of parsing one line of input. */
 export type Action =
-  /** A command for the log. */
+  /** Post a command to the log. */
   | { readonly type: 'command'; readonly command: Command }
   /** Switch to a room that is open, or to a conversation. */
   | { readonly type: 'switch'; readonly room: string }
-  /** A question to the server. */
+  /** Send a query to the server. */
   | { readonly type: 'ask'; readonly question: Question }
-  /** Own posts. `which`: '' for the last one, `all`, or a number counted from the last one. */
+  /** Retry or cancel the user's posts. `which`: '' for the last one, `all`, or a number counted back from the last one. */
   | { readonly type: 'retry' | 'cancel'; readonly which: string }
-  /** Help. `about`: the name of a command, `operators` for their commands, or '' for all others. */
+  /** Show help. `about`: the name of a command, the topic that lists the admins' commands, or '' for all other commands. */
   | { readonly type: 'help'; readonly about: string }
   | { readonly type: 'window'; readonly command: WindowCommand }
-  /** Make a code for a new device. */
+  /** Create an invitation code for a new device. */
   | { readonly type: 'invite'; readonly invitation: Invitation }
   | { readonly type: 'quit' }
-  /** The line is wrong. The message says why. */
+  /** The input is invalid, and `message` says why. */
   | { readonly type: 'problem'; readonly message: string };
 
-/** A command for the window itself. Line modes only know `ignore` and `unignore`. */
+/** A command that the UI handles locally. The line-oriented modes support only `ignore` and `unignore`. */
 export type WindowCommand =
-  /** Changes a setting. The value '' shows it; the key '' shows all. */
+  /** Changes a setting. An empty value shows the setting, and an empty key shows all settings. */
   | { readonly type: 'set'; readonly key: string; readonly value: string }
-  /** Adds a nick to the ignored ones; '' lists them. */
+  /** Adds a nick to the ignore list. An empty nick shows the list. */
   | { readonly type: 'ignore'; readonly nick: string }
   | { readonly type: 'unignore'; readonly nick: string }
   | { readonly type: 'clear' }
-  /** Shows again what the last search has found. */
+  /** Shows the results of the last search again. */
   | { readonly type: 'found' }
-  /** Sends a file to this room. `path`: as it was typed. */
+  /** Uploads a file to the current room. `path` is as the user typed it. */
   | { readonly type: 'upload'; readonly path: string }
-  /** Saves the file of a line. `index` 0: the one that is meant. `path`: '' for the folder of downloads. */
+  /** Saves a message's file. `index` 0: the selected message, or the last with a file. `path` '': the downloads folder. */
   | { readonly type: 'save'; readonly index: number; readonly path: string }
-  /** Shows a place in the past. `place`: as it was typed. */
+  /** Jumps to a message in the history. `place` is as the user typed it. */
   | { readonly type: 'goto'; readonly place: string }
-  /** Opens a link of this room, counted from its end. */
+  /** Opens a link in the current room. `back` counts links backwards, from 1. */
   | { readonly type: 'open'; readonly back: number }
-  /** Copies a line, or shows all or less of a long one. `index` 0: the one that is meant. */
+  /** Copies a message, or expands or collapses a long one. `index` 0: the selected message, or the last suitable one. */
   | { readonly type: 'copy' | 'fold'; readonly index: number };
 
 export const JOIN_FIRST = 'join a room first: /join NAME';
 
-/** Posts a text in a room or, for `@nick` or `@bob,carol`, to these people. @param target the line that it answers; 0: the one that is meant */
+/** Posts to a room, or to `@nick` or `@bob,carol`. @param target the index of the message to reply to; 0: the selected or last one */
 export function say(room: string, text: string, kind: LineKind, target?: number): Action {
   const said = { text, kind, ...(target !== undefined && { target }) };
   if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...said });
@@ -83,7 +83,7 @@ export function inRoom(room: string, action: (room: string) => Action): Action {
   return room === '' ? problem(JOIN_FIRST) : action(bareRoom(room));
 }
 
-/** @param what the thing that a room has and a conversation has not */
+/** Like `inRoom`, but refuses direct conversations. @param what the feature that they lack, for the error message */
 export function ofRoom(what: string, room: string, action: (room: string) => Action): Action {
   return isConversation(room) ? problem(`a conversation has no ${what}`) : inRoom(room, action);
 }
@@ -93,7 +93,7 @@ export function bareNick(nick: string): string {
   return nick.replace(/^@/, '');
 }
 
-/** For a command that `off` takes back. @param typed the word after its other arguments */
+/** Parses the optional `off` that reverses a command. @param typed the word after the command's other arguments */
 export function onOrOff(name: string, typed: string, action: (on: boolean) => Action): Action {
   return typed === '' || typed === 'off'
     ? action(typed === '')

@@ -1,4 +1,4 @@
-/** Commands for the operators of the whole cluster. */
+/** Slash commands for the admins of the whole chat. */
 
 import { AUDIT_ROOM } from '../../chat/names';
 import { ask, problem } from './actions';

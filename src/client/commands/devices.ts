@@ -1,4 +1,4 @@
-/** The command for a person's own devices. */
+/** `/devices`: manages the user's own devices, passwords and tokens. */
 import { type Action, ask, invite, post, problem } from './actions';
 import type { CommandEntry } from './entry';
 

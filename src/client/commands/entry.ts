@@ -1,4 +1,4 @@
-/** How a command is described: how it is typed, its object in `--json`, its help, and what it does. */
+/** The description of a slash command: its syntax, its `--json` form, its help text and its action. */
 import type { Fields, ValuesOf } from '../../lib/schema';
 import type { MessageEvent } from '../session/events';
 import type { Action } from './actions';
@@ -13,40 +13,40 @@ export interface CommandEntry {
    */
   readonly usage: string;
   readonly help: string;
-  /** Only operators may use the command, so `/help` lists it separately. */
+  /** Set if only admins may use the command. `/help` lists such commands separately. */
   readonly operators?: true;
-  /** Modes without this command, and what to do there instead. */
+  /** The modes in which the command is unavailable, and the advice to show there instead. */
   readonly missing?: { readonly in: readonly Mode[]; readonly instead: string };
   /**
    * @param first,second the arguments; '' if one was left out
    * @param room the current room, '' for none
    */
   action(first: string, second: string, room: string): Action;
-  /** Its object in `--json`, unless that follows from a command of the chat. */
+  /** The command's `--json` form. Omitted if the form is derived from the schema of a log command. */
   readonly json?: JsonForm;
   readonly onLine?: LineAction;
 }
 
-/** How a command about one line is offered in windows. Its `index` 0 stands for the line that was picked. */
+/** How the interactive clients offer a command as an action on a message. The index 0 stands for the selected message. */
 export interface LineAction {
-  /** What its button says. */
+  /** The label of the action's button. */
   readonly title: string;
-  /** Alt and this letter begin it. */
+  /** The letter of the shortcut, pressed together with Alt. */
   readonly key: string;
-  /** What is typed for the person then; undefined: nothing has to be, and the command runs at once. */
+  /** Returns the text with which to prefill the draft. If undefined, the command needs no input and runs immediately. */
   readonly start?: (line: MessageEvent) => string;
-  /** Whose lines it is mostly for. With `own`, the person's last line is meant unless one was picked. */
+  /** With `own`, the action defaults to the user's own last message if none is selected. */
   readonly of?: 'own';
 }
 
 export interface JsonForm {
   readonly type: string;
   readonly fields: Fields;
-  /** @param fields checked fields @param room the room that the fields name, or else the current one */
+  /** @param fields the validated fields @param room the room that the fields name, or else the current one */
   action(fields: Readonly<Record<string, unknown>>, room: string): Action;
 }
 
-/** Describes a JSON object. `action` gets its fields with their types. */
+/** Defines a `--json` request type. `action` receives the validated fields with their inferred types. */
 export function jsonForm<const Described extends Fields>(
   type: string,
   fields: Described,

@@ -1,4 +1,4 @@
-/** Reads lines of input, typed ones and JSON, and writes the text of `/help`. */
+/** Parses user input, typed or JSON, into actions, and builds the text of `/help`. */
 
 import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
@@ -12,10 +12,10 @@ import { COMMANDS, findCommand, helpOf, meaningOf, OPERATORS, unknown } from './
 /** Arguments that may be many words. */
 const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE|PATH)$/;
 
-/** What follows the slash of a path, a pattern or a comment. */
+/** Matches a word after a leading slash that suggests a path, a regex or a code comment. Such input is posted as text. */
 const NO_COMMAND = /[^a-z?-]|^(bin|boot|dev|etc|home|lib|mnt|opt|proc|root|run|srv|sys|tmp|usr|var)$/i;
 
-/** What a typed line asks for. @param room the current room or conversation, '' for none */
+/** Parses one line of typed input. @param room the current room or conversation; '' for none */
 export function parseInput(line: string, room: string, mode: Mode): Action {
   if (/^\/\/[^\s/]/.test(line)) return say(room, line.slice(1), 'message');
   const [name, typed] = split(line.slice(1));
@@ -63,11 +63,11 @@ function split(text: string): readonly [string, string] {
 
 export interface JsonRequest {
   readonly action: Action;
-  /** Comes back in the answer; '' for none. */
+  /** The caller's request ID, echoed in the response; '' for none. */
   readonly id: string;
 }
 
-/** The longest id, in UTF-16 units. It is stored until the answer comes. */
+/** Max length of a request ID, in UTF-16 units. It is bounded because the ID is kept until the response arrives. */
 export const MAX_ID_UNITS = 256;
 const MAX_QUOTED_UNITS = 32;
 
@@ -92,7 +92,7 @@ export const JSON_FORMS: readonly JsonForm[] = [
   ),
 ];
 
-/** Reads a line that is a JSON object, or one that is typed as in a window. @param room the current room */
+/** Parses a line of `--json` input: a JSON object, or else ordinary typed input. @param room the current room */
 export function parseJsonInput(line: string, room: string): JsonRequest {
   if (!line.trimStart().startsWith('{')) return { action: parseInput(line, room, 'json'), id: '' };
   let value: Readonly<Record<string, unknown>>;
@@ -132,10 +132,10 @@ function refuse(message: string, id = ''): JsonRequest {
 
 // ---- Help -------------------------------------------------------------------------------------------------------
 
-/** A command or a key, and what it does. */
+/** A row of help: a command or a key, and its description. */
 export type HelpRow = readonly [what: string, does: string];
 
-/** @param about the name of a command, `operators` for the commands that only they may use, or '' for all others */
+/** @param about the name of a command, the topic that lists the admins' commands, or '' for all other commands */
 export function helpLines(about: string, mode: Mode): readonly string[] {
   const entry = findCommand(about);
   if (entry) return [withUsage(entry), `  ${absence(entry, mode) ?? helpOf(entry)}`];
@@ -144,7 +144,7 @@ export function helpLines(about: string, mode: Mode): readonly string[] {
   return [...rows.map(([command, help]) => `${command.padEnd(width)}  ${help}`), last];
 }
 
-/** Each command with its explanation, and a last remark. @param operators whether to list only what operators may do */
+/** The rows of a help page and its closing remark: for the admins' commands if the flag is set, otherwise for all others. */
 export function helpOn(operators: boolean, mode: Mode): { readonly rows: readonly HelpRow[]; readonly last: string } {
   const shown = COMMANDS.filter((each) => (each.operators ?? false) === operators && !absence(each, mode));
   return {
@@ -162,7 +162,7 @@ function withUsage({ name, usage }: CommandEntry): string {
   return `/${name} ${usage}`.trimEnd();
 }
 
-/** What to say about a command that a mode does not have; undefined if it has it. */
+/** The error text for a command that is unavailable in this mode; undefined if it is available. */
 function absence({ name, missing }: CommandEntry, mode: Mode): string | undefined {
   return missing?.in.includes(mode) ? `there is no /${name} here: ${missing.instead}` : undefined;
 }

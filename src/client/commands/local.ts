@@ -1,4 +1,4 @@
-/** Commands for the window or the page itself: settings, and which lines are shown. */
+/** Slash commands that the terminal UI or web app handles locally: settings, and which messages are shown. */
 import { bareNick, needs, onOrOff, window } from './actions';
 import { type CommandEntry, onlyInWindow } from './entry';
 

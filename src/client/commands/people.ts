@@ -1,4 +1,4 @@
-/** `/people`: who is here, and all that `synod invite` and `synod people` do. */
+/** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
 import { optional, text } from '../../lib/schema';
 import type { Question } from '../session/queries';
@@ -16,7 +16,7 @@ export const PEOPLE: CommandEntry = {
   action: people,
 };
 
-/** What `/help operators` says about it. */
+/** The rows that the admins' page of `/help` shows for managing people and bots. */
 export const PEOPLE_FOR_OPERATORS = [
   ['/people list', 'list everybody, with role and last visit'],
   ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
@@ -33,8 +33,8 @@ export const PEOPLE_FOR_OPERATORS = [
 ] as const;
 
 /**
- * What an admin is shown before an action that ends the tokens of somebody's webhooks and bots. They then enter it again.
- * @returns undefined: the action ends none
+ * The query and warning to show an admin before an action that revokes the tokens of somebody's webhooks and bots. The admin must
+ * then enter the action again. @returns undefined if the action revokes none
  */
 export function reviewBefore(action: Action): { readonly question: Question; readonly advice: string } | undefined {
   const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;
@@ -47,7 +47,7 @@ export function reviewBefore(action: Action): { readonly question: Question; rea
   };
 }
 
-/** Those that do not follow from a command of the chat. */
+/** The `--json` forms of `/people` that are not derived from the schema of a log command. */
 export const PEOPLE_JSON: readonly JsonForm[] = [
   jsonForm('people', { mask: optional(text) }, ({ mask = '' }) => here(mask)),
   jsonForm('accounts', { after: optional(text) }, ({ after = '' }) => list(after)),

@@ -1,9 +1,9 @@
-/** Places in the history of a room, as people type them and as links. */
+/** Parses and formats references to a point in a room's history: positions, indexes, times and `synod://` links. */
 
 import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
 import { toDate } from '../../lib/format';
 
-/** `position`: a position in the log. `index`: the index of a line in its room. `time`: milliseconds since the epoch. */
+/** `position`: a position in the log. `index`: the index of a message in its room. `time`: milliseconds since the epoch. */
 export type Place =
   | { readonly type: 'position'; readonly position: number; readonly room?: string }
   | { readonly type: 'index'; readonly index: number }
@@ -19,15 +19,15 @@ export interface Link {
 const MAX_QUOTED_CHARS = 60;
 
 /**
- * A link to a line. It is valid for everybody, because rooms and positions are the same for all.
- * @param nick the own one: a link into a conversation names its people, as in `synod://ann+bob/1042`
+ * A link to a message. It works for everybody, because room names and log positions are global.
+ * @param nick the user's own nick. A link into a direct conversation names all participants, as in `synod://ann+bob/1042`
  */
 export function linkTo(room: string, position: number, nick = ''): string {
   const names = isConversation(room) ? [nick, ...nicksIn(room)] : [room];
   return `synod://${names.map(encodeURIComponent).join('+')}/${position}`;
 }
 
-/** What the room of a link is called for somebody; undefined: it is a conversation of others. */
+/** Converts a link's room to this user's name for it; undefined if it is a conversation between other people. */
 export function linkedRoom(room: string, nick: string): string | undefined {
   const people = room.split('+');
   if (people.length < 2) return room.replace(/^#/, '');
@@ -35,7 +35,7 @@ export function linkedRoom(room: string, nick: string): string | undefined {
   return own < 0 ? undefined : conversationName(people.filter((_, at) => at !== own));
 }
 
-/** @param now milliseconds since the epoch @returns undefined if it is not a place */
+/** Parses a `/goto` argument. @param now milliseconds since the epoch @returns undefined if the text is invalid */
 export function parsePlace(text: string, now: number): Place | undefined {
   if (text.startsWith('synod://')) return parseLink(text);
   const line = /^(#?)(\d{1,15})$/.exec(text);
@@ -48,7 +48,7 @@ export function parsePlace(text: string, now: number): Place | undefined {
   return time === undefined ? undefined : { type: 'time', time };
 }
 
-/** The error for a text that is not a place. */
+/** The error message for a text that `parsePlace` rejects. */
 export function placeProblem(text: string): string {
   const typed = [...text];
   const quoted = typed.length > MAX_QUOTED_CHARS ? `${typed.slice(0, MAX_QUOTED_CHARS).join('')}…` : text;
@@ -67,11 +67,11 @@ function placeIn(encoded: string, position: number): Link | undefined {
   try {
     return { type: 'position', position, room: decodeURIComponent(encoded) };
   } catch {
-    return undefined; // A percent sign without a valid code.
+    return undefined; // The room name has invalid percent-encoding.
   }
 }
 
-/** A time in the reader's time zone. A time of day that is later than now is one of yesterday. */
+/** Parses a date or time in the user's time zone. A bare time of day that is later than now refers to yesterday. */
 function timeOf(text: string, now: number): number | undefined {
   const words = /^(?:(today|yesterday|\d{4}-\d{2}-\d{2})(?: +|$))?(?:(\d{1,2}):(\d{2})(?::(\d{2}))?)?$/i.exec(text);
   const [, day = '', hour, minute = '0', second = '0'] = words ?? [];
@@ -84,13 +84,13 @@ function timeOf(text: string, now: number): number | undefined {
   return Math.max(0, at.getTime());
 }
 
-/** Some time on that day; undefined if the day does not exist. */
+/** Parses a day and returns an arbitrary timestamp within it; undefined if the day does not exist. */
 function dayOf(day: string, now: number): number | undefined {
   const date = toDate(now);
   if (day === '' || day === 'today') return now;
   if (day === 'yesterday') return date.setDate(date.getDate() - 1);
   const [year = 0, month = 0, dayOfMonth = 0] = day.split('-').map(Number);
-  // Noon exists on every day, even when the clocks change.
+  // Use noon, which exists on every day, even when daylight saving time begins.
   const found = toDate(now);
   found.setHours(12);
   found.setFullYear(year, month - 1, dayOfMonth);

@@ -1,4 +1,4 @@
-/** Commands that ask the servers: about people and rooms, for earlier lines, and about the log itself. */
+/** Slash commands that query the servers: about people, rooms, past messages, and the log itself. */
 
 import { count, optional, text } from '../../lib/schema';
 import type { Question } from '../session/queries';
@@ -6,9 +6,9 @@ import { type Action, ask, bareNick, inRoom, problem, window } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 import { PEOPLE } from './people';
 
-/** The most lines that can be asked for at once. */
+/** Max messages that one query may request. */
 export const MAX_HISTORY = 500;
-/** How many lines a search shows, unless it asks for another number. */
+/** The default number of results per page of a search. */
 const DEFAULT_FOUND = 20;
 
 export const LOOK_UPS: readonly CommandEntry[] = [
@@ -79,14 +79,14 @@ export function searchFor(text: string, before = 0): Question {
   return { type: 'search', room: '', text, before, limit: DEFAULT_FOUND };
 }
 
-/** Programs page through a room with this. People scroll instead, so it has no slash command. */
+/** The `--json` request with which programs page through a room. It has no slash command, because people scroll instead. */
 export const HISTORY_JSON = jsonForm(
   'history',
   { room: optional(text), before: optional(count), limit: optional(count) },
   (fields, room) => ask({ type: 'history', room, ...pageOf(fields, MAX_HISTORY) }),
 );
 
-/** @param place a position (`1042`), the index of a line (`#12`), or '' */
+/** @param place a log position (`1042`), the index of a message (`#12`), or '' */
 function askWhy(place: string, room: string): Action {
   const [, mark, digits] = /^(#?)([1-9]\d{0,14})$/.exec(place) ?? [];
   if (place !== '' && digits === undefined)
@@ -96,7 +96,7 @@ function askWhy(place: string, room: string): Action {
   return inRoom(room, (name) => ask({ type: 'why', room: name, index, position }));
 }
 
-/** @param lines how many lines to ask for if `limit` is missing */
+/** Fills in defaults and clamps the page size. The second parameter is the page size to use if `limit` is missing. */
 function pageOf(
   { before = 0, limit }: { readonly before?: number | undefined; readonly limit?: number | undefined },
   lines: number,

@@ -1,4 +1,4 @@
-/** Commands that say who may come into a room and who may do what there, and what becomes of it. */
+/** Slash commands that manage a room: invitations, options, moderation, renaming and deletion. */
 
 import { isConversation } from '../../chat/names';
 import type { RoomRule } from '../../chat/rooms';
@@ -6,7 +6,7 @@ import { text } from '../../lib/schema';
 import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
-/** The rules, as people call them. */
+/** Maps the room option names that users type to their internal names. */
 export const RULES: ReadonlyMap<string, RoomRule> = new Map([
   ['private', 'invite-only'],
   ['moderated', 'moderated'],
@@ -73,9 +73,9 @@ export const ROOM_RULES: readonly CommandEntry[] = [
   },
 ];
 
-/** The log has one command for a room and one for the whole chat. Only the second one has a reason. */
+/** `/mute`, which maps to one log command for a room and another for the whole chat. Only the latter takes a reason. */
 function mute(nick: string, rest: string, room: string): Action {
-  // `/unmute` puts `off` first, so the two words may come in either order.
+  // `everywhere` and `off` may come in either order, because the alias `/unmute` puts `off` first.
   const [, options = '', text = ''] = /^((?:(?:everywhere|off)(?:\s+|$))*)(.*)$/s.exec(rest) ?? [];
   const [who, on] = [bareNick(nick), !options.includes('off')];
   if (options.includes('everywhere')) return post({ type: 'mute', who, on, text });
@@ -85,7 +85,7 @@ function mute(nick: string, rest: string, room: string): Action {
   return inRoom(room, (place) => post({ type: 'silence', room: place, who, on }));
 }
 
-/** A command about somebody in this room, for its operators. */
+/** Defines a moderators' command of the form `/name NICK [off]`, which applies to the current room. */
 function ofRoomOperators(name: string, type: 'appoint' | 'let-speak', help: string): CommandEntry {
   const action = (who: string, off: string, room: string) =>
     onOrOff(name, off, (on) => inRoom(room, (place) => post({ type, room: place, who: bareNick(who), on })));

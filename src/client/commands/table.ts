@@ -1,4 +1,4 @@
-/** All commands, in the order of `/help`, and their other names. `input.ts` reads lines by this table. */
+/** The table of all slash commands, in the order of `/help`, and their aliases. `input.ts` parses input with this table. */
 import { optional, text } from '../../lib/schema';
 import { type Action, problem } from './actions';
 import { FOR_OPERATORS } from './admin';
@@ -37,20 +37,22 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
 ];
 
-/** The commands that windows offer for a line. */
+/** The commands that the interactive clients offer as actions on a message. */
 export const LINE_COMMANDS = COMMANDS.flatMap(({ onLine, action }) => (onLine ? [{ ...onLine, action }] : []));
 export type LineCommand = (typeof LINE_COMMANDS)[number];
 
-/** The one that a title names. */
+/** Finds a message action by its button's label. */
 export function lineCommand(title: string): LineCommand {
   return LINE_COMMANDS.find((one) => one.title === title) as LineCommand;
 }
 
-/** The topic of `/help` about the commands for operators. No command has this name. */
+/** The `/help` topic that lists the admins' commands. No command may have this name. */
 export const OPERATORS = 'operators';
 
-/** Other names of commands: short ones, and those that people know from other chats. Some stand for a command
- * with arguments: `$` is the first word that was typed. */
+/**
+ * Command aliases: abbreviations, and names familiar from other chats. An alias may expand to a command with arguments, in which
+ * `$` stands for the first argument that the user typed.
+ */
 const ALIASES: Readonly<Record<string, string>> = {
   j: 'join',
   part: 'leave',
@@ -78,22 +80,22 @@ const ALIASES: Readonly<Record<string, string>> = {
   unmute: 'mute $ off',
 };
 
-/** The command's own name. @param name a name of it, or any other word, which is returned as it is */
+/** Resolves an alias to the command's canonical name. Any other word is returned unchanged. */
 export function ownName(name: string): string {
   return meaningOf(name).split(' ')[0] as string;
 }
 
-/** What a name stands for, maybe with arguments. */
+/** Expands an alias to its command, including any arguments. Any other word is returned unchanged. */
 export function meaningOf(name: string): string {
   return (Object.hasOwn(ALIASES, name) && ALIASES[name]) || name;
 }
 
-/** @param name its own name or another one */
+/** @param name the command's name or one of its aliases */
 export function findCommand(name: string): CommandEntry | undefined {
   return COMMANDS.find((command) => command.name === ownName(name));
 }
 
-/** What the command does, and which other names it has. */
+/** A command's help text, followed by its aliases. */
 export function helpOf({ name, help }: CommandEntry): string {
   const others = Object.keys(ALIASES).filter((alias) => ownName(alias) === name);
   return others.length === 0 ? help : `${help}; also ${others.map((alias) => `/${alias}`).join(', ')}`;

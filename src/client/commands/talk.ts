@@ -1,4 +1,4 @@
-/** Everyday commands: go to rooms, say something, and look after own posts. */
+/** Everyday slash commands: join and leave rooms, post, and manage one's own posts. */
 
 import type { Command } from '../../chat/commands';
 import { LEVELS } from '../../chat/levels';
@@ -34,7 +34,7 @@ export const TALK: readonly CommandEntry[] = [
     usage: 'NICK[,NICK…] [TEXT]',
     help: 'write to one person, or to up to seven together; without a text, switch to that conversation',
     action: (named, rest) => {
-      // After a comma there may be a space.
+      // The list of nicks may have spaces after its commas, so split the arguments again.
       const [, nicks = '', text = ''] = /^((?:[^\s,]+,\s*)*\S*)\s*(.*)$/s.exec(`${named} ${rest}`) ?? [];
       const room = `@${nicks.split(/,\s*/).filter(Boolean).map(bareNick).join()}`;
       return text === '' ? { type: 'switch', room } : say(room, text, 'message');
@@ -185,19 +185,19 @@ export const OWN_POSTS: readonly CommandEntry[] = [
   },
 ];
 
-/** For a command with a text, before which the number of a line may stand. @param action gets 0 if none does */
+/** Parses the arguments `[#INDEX] TEXT`. @param action receives the index 0 if none was given */
 function withLine(name: string, typed: string, action: (index: number, text: string) => Action): Action {
   const [, index = '0', text = typed] = /^#([1-9]\d{0,14})(?:\s|$)(.*)$/s.exec(typed) ?? [];
   return text.trim() === '' ? needs(name, 'a TEXT') : action(Number(index), text);
 }
 
-/** For a command that takes only the number of a line. @param action gets 0 without one */
+/** Parses the arguments of a command that takes only `[#INDEX]`. @param action receives the index 0 if none was given */
 function ofLine(name: string, line: string, room: string, action: (room: string, index: number) => Action): Action {
   if (!LINE_NUMBER.test(line)) return problem(`/${name} takes the number of a line, such as #12, or nothing`);
   return inRoom(room, (where) => action(where, Number(line.replace('#', ''))));
 }
 
-/** The emoji may be given by its name. A name that is not known needs both its colons. */
+/** `/react`. The emoji may be given by name. An unknown name is accepted only if it is written with both colons. */
 function react(words: string, room: string): Action {
   const [typed = '', ...rest] = words.split(/\s+/);
   const line = rest.filter((word) => word !== 'off').join(' ');
@@ -237,7 +237,7 @@ const RETENTION_UNITS: Readonly<Record<string, readonly [keyof Retention, number
 };
 const FOREVER: Retention = { ageMs: 0, count: 0, bytes: 0 };
 
-/** `30d`, `1000 lines`, `10MB`, `30d, 10MB`, `forever`; undefined for anything else. */
+/** Parses `30d`, `1000 lines`, `10MB`, a combination such as `30d, 10MB`, or `forever`; undefined for anything else. */
 function parseRetention(typed: string): Retention | undefined {
   const text = typed.trim().toLowerCase();
   if (text === 'forever') return FOREVER;

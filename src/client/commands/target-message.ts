@@ -1,4 +1,4 @@
-/** Commands about a line need not name it. Then each kind of client says which line is meant. */
+/** Resolves the target of a command that does not name a message, using the messages that the client has displayed. */
 import type { MessageEvent } from '../session/events';
 import { correctionIn, isCorrection } from '../text/correction';
 import { type Action, ask, post, problem } from './actions';
@@ -6,20 +6,20 @@ import { type Action, ask, post, problem } from './actions';
 export const NO_LINE = 'there is no line here yet';
 export const UNCONFIRMED = 'your last line is not confirmed yet; try again when it is';
 
-/** What a client knows of the lines of a room. */
+/** What a client must provide about a room's displayed messages. */
 export interface LinesAtHand {
-  /** The index of the line that the person has picked. */
+  /** The index of the message that the user has selected. */
   readonly picked: number | undefined;
-  /** Whether the person's last line is not among them yet. Then "my last line" would be the wrong one. */
+  /** Whether the user's latest post is still unconfirmed, in which case `lastOwn` would return the wrong message. */
   readonly isPosting: boolean;
-  /** The index of the last line in view. */
+  /** The index of the last message in view. */
   last(): number | undefined;
   lastOwn(): MessageEvent | undefined;
 }
 
 /**
- * An action with the index of the line that is meant, in place of 0. `s/old/new/` becomes an edit.
- * @param typed the line that was entered; '' if it may be no correction
+ * Replaces the message index 0 in an action with that of the default target, and turns `s/old/new/` into an edit.
+ * @param typed the input as entered; '' to disable `s/old/new/`
  */
 export function withLineMeant(action: Action, typed: string, linesIn: (room: string) => LinesAtHand): Action {
   const anyIn = (room: string, make: (index: number) => Action) => {
