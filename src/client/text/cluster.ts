@@ -1,4 +1,4 @@
-/** What the servers report, in words: how a line was agreed on, how the servers are, how many may still fail. */
+/** Formats server reports for display: how a message was committed, the state of the servers, and how many more may fail. */
 import { isConversation } from '../../chat/names';
 import { counted } from '../../lib/format';
 import type { GlanceState } from '../../protocol/wire/client';
@@ -11,7 +11,7 @@ export function whyLines(event: WhyEvent): readonly string[] {
   const { position, room, round, time, ballot, leader } = event;
   const where = `position ${position} was agreed on in round ${round}, at ${clockOf(time, 'seconds')} by the log's clock`;
   const chosen = ballot === '' ? [] : [`ballot ${ballot}, led by server ${leader}`];
-  // Nobody else can open a link into a conversation of two.
+  // Offer no link for a direct conversation, because nobody outside it could open the link.
   const link = isConversation(room) ? [] : [`link: ${linkTo(room, position)}`];
   return [where, ...chosen, ...link, resendsInWords(event)];
 }
@@ -22,7 +22,7 @@ function resendsInWords({ resends, afterMs = 0 }: WhyEvent): string {
   return `${again}, acknowledged ${afterMs} ms after it was posted`;
 }
 
-/** The answer to `/status`. @param width of the screen. A table that is wider becomes sentences */
+/** The answer to `/status`. @param width the screen width; if the table does not fit, each server gets a sentence instead */
 export function clusterLines(event: ClusterEvent, width = Number.POSITIVE_INFINITY): readonly string[] {
   const { server, leader, ballot, servers } = event;
   const led = leader === 0 ? 'no leader' : `leader ${leader}, ballot ${ballot}`;
@@ -94,7 +94,7 @@ function inWords(many: number): string {
   return WORDS[many] ?? String(many);
 }
 
-/** A table as lines of text, beginning with the heads. Each column is as wide as its widest cell. */
+/** Formats a table as lines of text, headings first. Each column is as wide as its widest cell. */
 export function table(heads: readonly string[], rows: readonly (readonly (string | number)[])[]): readonly string[] {
   const widths = heads.map((head, column) => Math.max(head.length, ...rows.map((row) => String(row[column]).length)));
   const line = (cells: readonly (string | number)[]) =>

@@ -1,4 +1,4 @@
-/** Where a text has code. This needs no parser, and so costs nothing for the many lines that are never drawn. */
+/** Detects code blocks without the Markdown parser, so that the many messages that are never rendered stay cheap. */
 
 import { splitAtCode } from '../../chat/mentions';
 
@@ -6,14 +6,14 @@ export function hasCodeBlock(text: string): boolean {
   return text.includes('```') && text.includes('\n');
 }
 
-/** Whether a draft ends within a block of code. Then Enter begins another line. */
+/** Whether a draft ends inside an unclosed code block. If so, Enter inserts a line break instead of posting. */
 export function isInCodeBlock(draft: string): boolean {
   const last = splitAtCode(draft).slice(-2);
   const [, fence] = /^(`{3,4})/.exec(last[0] ?? '') ?? [];
   return last.length === 2 && fence !== undefined && !last[0]?.slice(fence.length).endsWith(fence);
 }
 
-/** A text as a block of code. Its fence is longer than any within it. */
+/** Wraps a text in a code block, with a fence that is longer than any run of backticks in the text. */
 export function asCodeBlock(text: string): string {
   const longest = (text.match(/`+/g) ?? []).reduce((most, { length }) => Math.max(most, length), 2);
   const fence = '`'.repeat(longest + 1);

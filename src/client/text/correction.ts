@@ -1,4 +1,4 @@
-/** `s/old/new/`, which corrects one's last line. */
+/** The `s/old/new/` shorthand, which edits the user's last message. */
 import type { CommandOf } from '../../chat/commands';
 import type { RecentLine } from './recent';
 
@@ -9,8 +9,8 @@ export function isCorrection(typed: string): boolean {
 }
 
 /**
- * @param lastOwn finds the writer's last line in the room
- * @returns undefined: the text is no correction of that line, and is posted as it is
+ * @param lastOwn finds the user's last message in the room
+ * @returns the edit command; undefined if the text is not a correction that applies to that message
  */
 export function correctionIn(
   typed: string,

@@ -15,19 +15,19 @@ export function isSameDay(time: number, other: number): boolean {
   );
 }
 
-/** `Tuesday, 24 November 2026`, in every locale. */
+/** Formats a date as `Tuesday, 24 November 2026`, regardless of the locale. */
 export function dayInWords(time: number): string {
   const date = toDate(time);
   return `${WEEKDAYS[date.getDay()]}, ${date.getDate()} ${MONTHS[date.getMonth()]} ${date.getFullYear()}`;
 }
 
-/** `2026-11-24` */
+/** Formats a date as `2026-11-24`. */
 export function dateOf(time: number): string {
   const date = toDate(time);
   return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
 }
 
-/** `09:10` or `09:10:30`. */
+/** Formats a time of day as `09:10` or `09:10:30`. */
 export function clockOf(time: number, to: 'minutes' | 'seconds' = 'minutes'): string {
   const date = toDate(time);
   const parts = [date.getHours(), date.getMinutes(), ...(to === 'seconds' ? [date.getSeconds()] : [])];

@@ -3,11 +3,11 @@
 import { EMOJI_NAMES } from '#emoji-names';
 import { splitAtCode } from '../../chat/mentions';
 
-/** Names side by side that are not part of a time or an address. */
+/** Matches one or more adjacent `:name:` codes, unless they are part of a time or a URL. */
 const SHORT_NAMES = /(?<![\p{L}\p{N}:/])(?::[a-z0-9_+-]+:)+(?![\p{L}\p{N}:/])/gu;
-/** A name, with a skin tone as Slack writes it: one, or one for each of two people. */
+/** Matches one `:name:` with an optional skin tone in Slack's syntax: one tone, or one for each of two people. */
 const SHORT_NAME = /:([^:]+):(?::skin-tone-([2-6])(?:-([2-6]))?:)?/g;
-/** What takes a skin tone. The hands between two people take none. */
+/** Matches the parts of an emoji that take a skin tone, except for the handshake that joins two people. */
 const SKIN = /(?!(?<=\u200d)🤝)(\p{Emoji_Modifier_Base})\ufe0f?/gu;
 
 /** Replaces short names in a text. Unknown names, and those in code, stay as they are. */
@@ -17,7 +17,7 @@ export function withEmoji(text: string): string {
     .join('');
 }
 
-/** @param names nothing but short names: `:tada::clap::skin-tone-3:` */
+/** Converts short names to emoji. @param names a string of only short names, such as `:tada::clap::skin-tone-3:` */
 export function emojiOf(names: string): string {
   return names.replace(SHORT_NAME, (_, name: string, first?: string, second = first) => {
     const emoji = byName().get(name) ?? `:${name}:`;
@@ -50,7 +50,7 @@ export function emojiNamed(part: string, most: number): readonly NamedEmoji[] {
 
 const table = new Map<string, string>();
 
-/** Emoji by name, in alphabetical order. The page has none until it has loaded them. */
+/** Emoji by name, in alphabetical order. In the web app the map is empty until the names have been loaded. */
 function byName(): ReadonlyMap<string, string> {
   const words = table.size > 0 ? [] : EMOJI_NAMES.trim().split(/\s+/);
   for (let at = 0; at + 1 < words.length; at += 2) table.set(words[at] as string, words[at + 1] as string);

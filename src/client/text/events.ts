@@ -1,4 +1,4 @@
-/** Events in words, for the window and for `--plain`. Text of others is made harmless for a terminal. */
+/** Formats events as text, for the terminal UI and `--plain`. Untrusted text is sanitized for the terminal. */
 
 import type { Attachment } from '../../chat/attachments';
 import { wordsOf } from '../../chat/kinds';
@@ -28,7 +28,7 @@ import { inertLine, inertWithTabs } from './sanitize';
 
 /** The longest quotation, in UTF-16 units. */
 const QUOTED_UNITS = 60;
-/** How much of a found line is shown, and how much of that before the first match. */
+/** Length of a search result's excerpt, and how much of it precedes the first match, in UTF-16 units. */
 const EXCERPT_UNITS = 240;
 const EXCERPT_BEFORE = 60;
 
@@ -49,7 +49,7 @@ export function outageText({ reason, from, to, afterMs, lost, resent, doubled }:
   return `${why}, ${where}; ${[losses, ...again].join(', ')}`;
 }
 
-/** What happened in a room, with the time of day. Only a block of code takes more than one line. @param answered the line that it answers, if that is known */
+/** Formats a message or event with its time, on one line unless it has a code block. @param answered a reply's parent, if known */
 export function logLine(
   event: MessageEvent | RoomEvent,
   ignored: readonly string[] = [],
@@ -60,7 +60,7 @@ export function logLine(
   return `${clockOf(event.time)} ${whereOf(event)} ${eventText(event)}`;
 }
 
-/** Further lines get a mark, so that none can pass for another message. */
+/** Prefixes continuation lines with `| `, so that they cannot be mistaken for, or forge, another message. */
 function withMargin(text: string): string {
   return inertWithTabs(text).replaceAll('\n', '\n| ');
 }
@@ -84,12 +84,12 @@ function messageLine(
   return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
 }
 
-/** Stands behind the nick of a bot or a hook. */
+/** The suffix after the nick of a bot or a webhook. */
 export function botMark({ bot }: Pick<MessageEvent, 'bot'>): string {
   return bot ? ' (bot)' : '';
 }
 
-/** The text of a line, whether it was edited or deleted, and its file. */
+/** A message's text for display, with a note if it was edited or deleted, and with its file. */
 export function shownText({
   text,
   edited,
@@ -97,12 +97,12 @@ export function shownText({
   file,
 }: Pick<MessageEvent, 'text' | 'edited' | 'deleted' | 'file'>): string {
   if (deleted) return '(deleted)';
-  // An IRC client posts a file by its link.
+  // Omit the file's link if the text already contains it, as it does when an IRC client posts a file.
   const link = file && !text.includes(file.id) ? ` (${fileWords(file, text)}) ${file.url ?? ''}`.trimEnd() : '';
   return `${text}${edited ? ' (edited)' : ''}${link}`;
 }
 
-/** The start of a line that is answered, on one line. @param line undefined: it is not at hand */
+/** A one-line excerpt of the message that a reply refers to. The message is undefined if it is not loaded. */
 export function quotation(index: number, line: MessageEvent | undefined, ignored: readonly string[] = []): string {
   if (!line || isIgnored(ignored, line.nick)) return `line ${index}`;
   const text = line.deleted
@@ -117,19 +117,19 @@ export function quotation(index: number, line: MessageEvent | undefined, ignored
   return `${line.nickNow ?? line.nick}: ${text}`;
 }
 
-/** How far the servers are with what the person has deleted. */
+/** Reports on how many servers the user's deletions have been erased from disk. */
 export function erasedText({ erased, servers }: ErasedEvent): string {
   const rest = erased < servers ? '; the others erase it as soon as they can' : '';
   return `what you deleted is erased on ${erased} of ${counted(servers, 'server')}${rest}`;
 }
 
-/** A line for a list of many. */
+/** Truncates a long message for display in a list. */
 function shortened(line: MessageEvent): MessageEvent {
   const short = folded(line.text);
   return short ? { ...line, text: `${short.start} … (${short.rest})` } : line;
 }
 
-/** A thread, each line with its number and date. */
+/** Formats a thread, each message with its index and date. */
 export function threadLines({ room, lines, more }: ThreadEvent, ignored: readonly string[]): readonly string[] {
   const head = `a thread in ${roomLabel(room)}: ${counted(lines.length, 'line')}${more ? ', and more' : ''}`;
   const rows = withoutIgnored(ignored, lines).map((line) => {
@@ -140,7 +140,7 @@ export function threadLines({ room, lines, more }: ThreadEvent, ignored: readonl
   return [inertLine(head), ...rows];
 }
 
-/** What somebody did, such as joining a room, in words. */
+/** Formats a room event, such as a join, as a sentence. */
 export function eventText(event: RoomEvent): string {
   const { event: kind, nick, text } = event;
   if (kind === 'away') return inertLine(`${nick} is away: ${text}`);
@@ -148,14 +148,14 @@ export function eventText(event: RoomEvent): string {
   return inertLine(wordsOf(kind, event));
 }
 
-/** What the link of an invitation does. */
+/** The explanation shown with an invitation link. */
 export function invitationWords({ what, nick }: Pick<InvitedEvent, 'what' | 'nick'>): string {
   const works = `it works once, within ${what === 'invite' ? 'ten minutes' : 'a week'}, in a browser or as synod chat LINK`;
   const ended = what === 'recover' ? `all devices and passwords of ${nick} have stopped working; ` : '';
   return inertLine(`${ended}whoever uses this link is ${what === 'invite' ? 'you' : nick}; ${works}`);
 }
 
-/** What to do with a new code. What has to be copied is on a line of its own. */
+/** The instructions shown with a new code, link or token. Whatever the user must copy is on a line of its own. */
 export function invitationLines(invited: InvitedEvent): readonly string[] {
   const { what, nick, code, link, token } = invited;
   if (token) return [inertLine(`whoever has this token is ${nick}; it is shown only now`), token];
@@ -168,14 +168,14 @@ export function invitationLines(invited: InvitedEvent): readonly string[] {
   return [invitationWords(invited), link, ...(what === 'invite' ? [`or, with a key file: ${byCode}`] : [])];
 }
 
-/** Says that lines were not delivered. */
+/** The error text for messages that were skipped in delivery. */
 export function missingText({ room, after, before, missing }: DiscontinuityEvent): string {
   const [are, them] = missing === 1 ? ['is', 'it'] : ['are', 'them'];
   const where = `between lines ${after} and ${before}`;
   return `${counted(missing, 'line')} of ${roomLabel(room)} ${are} missing ${where}, though the log has ${them}`;
 }
 
-/** How much a search has found, and what it has not looked at. @param shown how many of its lines are not of ignored nicks */
+/** The headline of search results: their count, and what was not searched. @param shown the count without ignored people */
 export function foundWords({ room, text, lines, before, indexed }: Omit<FoundEvent, 'type'>, shown: number): string {
   const many = shown === 0 ? 'no line' : counted(shown, 'line');
   const rest = [
@@ -187,7 +187,7 @@ export function foundWords({ room, text, lines, before, indexed }: Omit<FoundEve
   return inertLine(`${partial}${many}${room && ` in ${roomLabel(room)}`} for ${text}${rest.filter(Boolean).join('')}`);
 }
 
-/** A found line around its first match, on one line and safe to print. The parts at odd places are matches. */
+/** A sanitized one-line excerpt of a search result around its first match, in parts. Those at odd indexes are the matches. */
 export function foundParts({ text, matches, file }: FoundLine, unitsBefore = EXCERPT_BEFORE): readonly string[] {
   const first = Math.max(0, (matches[0]?.[0] ?? 0) - unitsBefore);
   const start = first === 0 ? 0 : first + text.slice(first, first + unitsBefore).indexOf(' ') + 1;
@@ -206,20 +206,20 @@ export function foundParts({ text, matches, file }: FoundLine, unitsBefore = EXC
   return parts.map((part) => inertLine(part.toWellFormed().replace(/\s+/g, ' ')));
 }
 
-/** A found line with its date. @param mark what becomes of a match */
+/** Formats a search result with its date. @param mark highlights a match */
 export function foundLine(line: FoundLine, mark = (match: string) => `«${match}»`): string {
   const text = foundParts(line).map((part, at) => (at % 2 === 1 ? mark(part) : part));
   return `${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} <${inertLine(line.nickNow ?? line.nick)}${botMark(line)}> ${text.join('')}`;
 }
 
-/** What a search has found. Lines of ignored people are only counted. */
+/** Formats search results. Messages from ignored people are counted but not shown. */
 export function foundLines(found: FoundEvent, ignored: readonly string[]): readonly string[] {
   const lines = withoutIgnored(ignored, found.lines);
-  // The positions can be used with /why.
+  // Each result starts with its log position, which the user can pass to /why.
   return [foundWords(found, lines.length), ...lines.map((line) => `  ${line.position}: ${foundLine(line)}`)];
 }
 
-/** The name and the size of a file. @param text of its line: the name is not said twice */
+/** Formats a file's name and size. @param text the message's text; the name is omitted if it is the same */
 export function fileWords({ name, bytes }: Attachment, text = ''): string {
   return `${name === text ? '' : `${name}, `}${formatBytes(bytes)}`;
 }
@@ -232,7 +232,7 @@ export function auditLines({ lines }: HistoryEvent): readonly string[] {
   return [head, ...rows];
 }
 
-/** A line with its date. */
+/** Formats a message with its date. */
 export function datedLine(line: MessageEvent): string {
   return `${dateOf(line.time)} ${messageLine(line)}`;
 }
@@ -243,7 +243,7 @@ export function answerLines(answer: AnswerEvent): readonly string[] {
   return answerWords(answer, answer.name, inWords).map(inertLine);
 }
 
-/** What waits for the person. */
+/** Formats the inbox: unread direct conversations, then mentions. */
 export function inboxLines({ conversations, lines }: InboxEvent, ignored: readonly string[]): readonly string[] {
   const waiting = conversations.filter(({ room }) => !isIgnored(ignored, room.slice(1)));
   const rows = [
@@ -259,8 +259,8 @@ export function inboxLines({ conversations, lines }: InboxEvent, ignored: readon
 }
 
 /**
- * Which of so many colours a nick has. That follows from the nick, unless somebody who came earlier has that colour.
- * @param nicks of the people in the room, in the order of joining
+ * Picks a nick's colour by hashing the nick. If an earlier member of the room has that colour, the next free one is used.
+ * @param nicks the room's members, in the order of joining
  */
 export function colourNumber(nick: string, nicks: readonly string[], colours: number): number {
   const taken = new Set<number>();

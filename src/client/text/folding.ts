@@ -1,12 +1,12 @@
-/** A long message shows only its start, until somebody asks for the rest. */
+/** Collapses long messages: only their start is shown until the user expands them. */
 import { counted } from '../../lib/format';
 
-/** A message with more lines or UTF-16 units than this is folded, … */
+/** A message with more lines or UTF-16 units than this is collapsed. */
 const MOST = { lines: 16, units: 2000 };
-/** … to so many. */
+/** How much of a collapsed message is shown. */
 const SHOWN = { lines: 10, units: 1000 };
 
-/** @returns undefined if the text is short. `rest`: how much is not shown, in words */
+/** The visible `start` of a long text, and a label for the hidden `rest`, such as "12 more lines". undefined for a short text. */
 export function folded(text: string): { readonly start: string; readonly rest: string } | undefined {
   if (text.length <= MOST.units && text.split('\n', MOST.lines + 1).length <= MOST.lines) return undefined;
   const start = text

@@ -1,17 +1,17 @@
 /** Finds links in a text. Pure. */
 import { inert } from './sanitize';
 
-/** Stand around a link in what `markLinks` returns. Text of others cannot contain them. */
+/** The markers that `markLinks` puts around a link. They are control characters, so sanitized text cannot contain them. */
 export const [LINK_START, LINK_END] = ['\u0001', '\u0002'];
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own marks
 export const MARKED = /\u0001([^\u0002]*)\u0002/g;
 
-/** The schemes that are harmless to open. Behind them: letters and digits of any script, and marks of ASCII but <, > and ". */
+/** Matches URLs with a scheme that is safe to open, followed by letters, digits and ASCII punctuation except <, > and ". */
 const LINK = /(?<![\p{L}\p{N}])(?:(?:https?|synod):\/\/|mailto:)[\p{L}\p{N}[][\p{L}\p{N}\p{M}!#-;=?-~]*/giu;
-/** At the end of an address, these belong to the sentence around it. */
+/** Trailing characters that belong to the surrounding sentence rather than to the URL. */
 const PUNCTUATION = ".,;:!?'`*";
 
-/** A terminal gets the whole address with each of its rows. Anything longer is text. */
+/** Longer URLs are shown as plain text, because a terminal hyperlink repeats the whole URL for each row that it spans. */
 const MAX_LINK_UNITS = 4096;
 
 export function markLinks(text: string): string {
@@ -23,7 +23,7 @@ export function markLinks(text: string): string {
   });
 }
 
-/** The length of an address without the punctuation after it, and without a bracket that was opened before it. */
+/** The length of a URL without trailing punctuation and unmatched closing parentheses. */
 function lengthOf(found: string): number {
   let length = found.length;
   let extra = found.split(')').length - found.split('(').length;
@@ -35,19 +35,19 @@ function lengthOf(found: string): number {
   return length;
 }
 
-/** Text of others in parts: every second one is a link. */
+/** Sanitizes untrusted text and splits it at links. The parts at odd indexes are the links. */
 export function splitAtLinks(text: string): readonly string[] {
   return markLinks(inert(text)).split(MARKED);
 }
 
-/** The addresses in a text, in order. */
+/** The URLs in a text, in order. */
 export function linksIn(text: string): readonly string[] {
   return splitAtLinks(text)
     .filter((_, at) => at % 2 === 1)
     .map(addressOf);
 }
 
-/** In ASCII, which every program takes. */
+/** Percent-encodes a link's non-ASCII characters, so that any program can open it. */
 export function addressOf(link: string): string {
   return link.replace(/[^!-~]+/g, encodeURIComponent);
 }

@@ -1,6 +1,6 @@
 /**
- * The Markdown of a message, as blocks and spans that the window and the page draw. Nothing ever becomes HTML. People paste logs and
- * paths into a chat, so whatever is not clearly meant as Markdown stays as it was typed (ADR 38).
+ * Parses a message's Markdown into blocks and spans, which the terminal UI and the web app render. No HTML is ever produced.
+ * People paste logs and paths into a chat, so anything that is not clearly meant as Markdown stays as it was typed (ADR 38).
  */
 import MarkdownIt from 'markdown-it';
 import { linksIn } from './links';
@@ -10,39 +10,39 @@ export interface Span {
   readonly bold?: boolean;
   readonly italic?: boolean;
   readonly code?: boolean;
-  /** Where it leads, with a harmless scheme. */
+  /** The link's target. It always has a scheme that is safe to open. */
   readonly href?: string | undefined;
 }
 
 export type Block = (
   | { readonly type: 'text'; readonly spans: readonly Span[] }
-  /** `language`: the word behind its fence; '' for none. */
+  /** A code block. `language`: the word after the opening fence; '' for none. */
   | { readonly type: 'code'; readonly text: string; readonly language: string }
   | { readonly type: 'quote'; readonly blocks: readonly Block[] }
   /** One item of a list. `mark`: `-`, `2.` and so on, as it was typed. */
   | { readonly type: 'item'; readonly mark: string; readonly blocks: readonly Block[] }
 ) & {
-  /** Whether an empty line comes before it. */
+  /** Whether an empty line precedes the block. */
   readonly isSpaced?: boolean;
 };
 
 type Token = ReturnType<Parser['parse']>[number];
 type Parser = InstanceType<typeof MarkdownIt>;
 
-/** The parser drops what is nested deeper. Such a text is read without quotations and lists. */
+/** The parser drops content nested deeper than this, so such a text is parsed again without quotations and lists. */
 const MAX_DEPTH = 12;
-/** So is a text with more UTF-16 units than this. Emphasis and links are read in so many of them. */
+/** A longer text is parsed without quotations and lists, and emphasis and links are parsed only up to this many UTF-16 units. */
 const MAX_RICH_UNITS = 16_384;
-/** Most lines have nothing of Markdown. */
+/** A quick test that lets most messages, which contain no Markdown, skip the parser. */
 const MAY_BE_MARKED = /[*_`[]|^[ \t]*(?:[>+-]|\d+[.)])/m;
-/** `>= 5`, `>_<` */
+/** Matches lines that start with `>` but are not quotations, such as `>= 5` and `>_<`. */
 const NO_QUOTATION = /^[ \t]*>[=_<.:]/m;
-/** After this, `*` and `_` belong to a word, a product or a path. */
+/** After one of these characters, `*` and `_` are part of a word, a multiplication or a path, and do not start emphasis. */
 const GLUED = /[\w/\\.]$/;
 
 let made: { readonly flat: Parser; readonly nested: Parser } | undefined;
 
-/** They are made for the first line that needs them, so that the page starts sooner. */
+/** Creates the parsers on first use, so that the web app starts faster. */
 function parsers() {
   made ??= { flat: newParser([]), nested: newParser(['blockquote', 'list']) };
   return made;
@@ -52,7 +52,7 @@ function newParser(more: readonly string[]): Parser {
   const parser = new MarkdownIt('zero', { maxNesting: MAX_DEPTH });
   const [fence] = parser.enable('fence').block.ruler.getRules('');
   parser.enable(['backticks', 'emphasis', 'link', ...more]).disable('inline');
-  // Compilers underline with tildes.
+  // Accept only backtick fences, not `~~~`, because pasted compiler output underlines errors with tildes.
   parser.block.ruler.at(
     'fence',
     (state, line, end, isAsking) =>
@@ -60,7 +60,7 @@ function newParser(more: readonly string[]): Parser {
       fence?.(state, line, end, isAsking) === true,
     { alt: ['paragraph', 'blockquote', 'list'] },
   );
-  // Marks within an address are part of it.
+  // Treat `*` and `_` inside a URL as part of the URL, not as formatting.
   parser.inline.ruler.before('backticks', 'address', (state, isAsking) => {
     if (isAsking || !state.src.startsWith('://', state.pos)) return false;
     const [address = ''] = /^[^\s`]*[^\s`*.,;:!?)]/.exec(state.src.slice(state.pos, state.posMax)) ?? [];
@@ -71,7 +71,7 @@ function newParser(more: readonly string[]): Parser {
   parser.normalizeLink = (address) => address;
   parser.validateLink = (address) =>
     !/\s/.test(address) && linksIn(address).length === 1 && /^(https?|synod|mailto):/i.test(address);
-  // A line without the mark of a quotation or the indent of a list is an answer to it, and no part of it.
+  // Disable Markdown's lazy continuation: a line without `>` or a list's indent ends the block, as it is usually a reply to it.
   parser.block.ruler.before(
     'paragraph',
     'unmarked',
@@ -79,7 +79,7 @@ function newParser(more: readonly string[]): Parser {
       isAsking && (state.parentType === 'blockquote' || (state.sCount[line] as number) < state.blkIndent),
     { alt: ['blockquote', 'paragraph'] },
   );
-  // A backslash at the start of a word hides marks. Elsewhere it is part of a path or a pattern, and in ¯\_(ツ)_/¯ it is an arm.
+  // A backslash escapes formatting only at the start of a word. Elsewhere it is literal, as in paths, regexes and ¯\_(ツ)_/¯.
   parser.inline.ruler.before('backticks', 'backslash', (state, isAsking) => {
     const pair = state.src.slice(state.pos, state.pos + 2);
     if (!/^\\[*`_]$/.test(pair)) return false;
@@ -101,7 +101,7 @@ export function blocksOf(typed: string): readonly Block[] {
   return new Reader(text.split('\n'), tokens.values()).blocks();
 }
 
-/** What `/copy` takes of a message: its code if it has blocks of code, or else all of it. */
+/** The text that `/copy` copies from a message: its code blocks if it has any, or else the whole text. */
 export function copiedOf(text: string): string {
   const codeIn = (blocks: readonly Block[]): readonly string[] =>
     blocks.flatMap((block) => ('blocks' in block ? codeIn(block.blocks) : block.type === 'code' ? [block.text] : []));
@@ -109,7 +109,7 @@ export function copiedOf(text: string): string {
   return code.length > 0 ? code.join('\n') : text;
 }
 
-/** The words of a message without its marks, on one line: for an excerpt. */
+/** A message as one line of plain text without Markdown syntax, for excerpts. */
 export function plainOf(text: string): string {
   const wordsOf = (block: Block): string => {
     if (block.type === 'code') return block.text;
@@ -119,7 +119,7 @@ export function plainOf(text: string): string {
   return blocksOf(text).map(wordsOf).join(' ').replace(/\s+/g, ' ');
 }
 
-/** In Slack a fence may share its line with text or code. This mends a message with one block that was written so. */
+/** Moves code fences onto their own lines, as Slack lets them share a line with text. Only for messages with one code block. */
 function withFencesAlone(text: string): string {
   const [before = '', code = '', after, more] = text.split('```', 4);
   const isOneBlock = after !== undefined && more === undefined && code.includes('\n') && !text.includes('````');
@@ -139,7 +139,7 @@ class Reader {
     private readonly tokens: Iterator<Token>,
   ) {}
 
-  /** Reads up to the end of the quotation, list or item that was begun. */
+  /** Reads blocks up to the end of the enclosing quotation, list or list item. */
   blocks(): readonly Block[] {
     const blocks: Block[] = [];
     for (let next = this.tokens.next(); !next.done; next = this.tokens.next()) {
@@ -170,7 +170,7 @@ class Reader {
   }
 }
 
-/** What stands behind a fence is the first line of the code, unless it can be the name of a language. */
+/** Treats the text after an opening fence as the first line of the code, unless it looks like the name of a language. */
 function codeOf(info: string, text: string): { readonly text: string; readonly language: string } {
   if (info === '' || (text !== '' && /^[a-z][a-z\d+#.-]{0,15}$/.test(info))) return { text, language: info };
   return { text: text === '' ? info : `${info}\n${text}`, language: '' };
@@ -180,7 +180,7 @@ type Style = Omit<Span, 'text'>;
 
 function spansOf(tokens: readonly Token[]): readonly Span[] {
   const spans: Span[] = [];
-  /** The style within each mark that is open. A mark that counts as text repeats the one before. */
+  /** A stack with the style inside each open marker. A marker that is treated as literal text pushes the current style again. */
   const styles: Style[] = [{}];
   let lastStyle: Style | undefined;
   const add = (text: string, style: Style) => {

@@ -1,4 +1,4 @@
-/** What a browser shows for a line. The page and the gateway that pushes write the same, so that the two are one on the screen. */
+/** Builds the browser notification for a message. Shared by the web app and the push gateway, so that their copies coalesce. */
 import { isConversation, isGroup, nicksIn } from '../../chat/names';
 import { clipped } from '../../chat/text';
 import { linkTo } from '../commands/place';
@@ -6,7 +6,7 @@ import type { MessageEvent } from '../session/events';
 import { plainOf } from './markdown';
 import { inertLine } from './sanitize';
 
-/** Even with three bytes for each, and the longest names, a push has less than 4,096 bytes. */
+/** Length limits in UTF-16 units. They keep a push payload below 4,096 bytes, even at 3 bytes per unit and with the longest names. */
 const BODY_UNITS = 300;
 const TITLE_UNITS = 100;
 const LINK_UNITS = 2000;
@@ -16,30 +16,30 @@ export interface Note {
   readonly title: string;
   readonly body: string;
   readonly time: number;
-  /** As the reader calls it. */
+  /** The room's name as the recipient sees it. */
   readonly room: string;
   readonly index: number;
-  /** To the line. */
+  /** A link to the message; '' if it would be too long. */
   readonly link: string;
 }
 
-/** What a service worker gets by a push: a line, or the tags of those that no longer call. */
+/** The push payload for the service worker: a notification to show, or the tags of notifications to close. */
 export type PagePush = Note | { readonly close: readonly string[] };
 
 /**
- * Whether a subscription is one of Safari. There a tag replaces nothing, each push has to show something, and what is shown cannot be
- * closed for half a minute. So whatever is sent to take a notification away would stay on the screen itself.
+ * Whether a push subscription belongs to Safari. There, tags do not replace notifications, every push must show one, and it
+ * cannot be closed for half a minute. A push sent to dismiss a notification would therefore stay on the screen itself.
  */
 export function isOfSafari(endpoint: string): boolean {
   return /^https:\/\/[\w.-]+\.push\.apple\.com\//.test(endpoint);
 }
 
-/** With the time, because a log that was restored gives out positions again. */
+/** The tag that identifies a message's notification. It includes the time, because a restored log reuses positions. */
 export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'>): string {
   return `${position}-${time}`;
 }
 
-/** @param reader their nick */
+/** @param reader the recipient's nick */
 export function noteOf(line: MessageEvent, reader: string): Note {
   const { room, index, position, time, nick, text, file, action, invitation } = line;
   const others = nicksIn(room).filter((one) => one !== nick);

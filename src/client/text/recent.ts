@@ -1,11 +1,11 @@
-/** The last lines that a client without a model has shown: for short quotations, and for commands that name no line. */
+/** A cache of recently shown messages for clients without a `ChatModel`. Used for quotations and as default command targets. */
 
 import { fold } from '../../chat/names';
 import { clipped } from '../../chat/text';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
 
-/** Of a longer text only the start is kept, in UTF-16 units. */
+/** Cached texts are truncated to this many UTF-16 units. */
 const KEPT_UNITS = 4096;
 
 export type RecentLine = MessageEvent & { readonly isCut?: true };
@@ -15,10 +15,10 @@ function kept(line: MessageEvent): RecentLine {
 }
 
 export class RecentLines {
-  /** The oldest first. */
+  /** The cached messages, oldest first. */
   private lines: RecentLine[] = [];
 
-  /** @param most it keeps between this many lines and twice as many, of all rooms together */
+  /** The cache holds between the given number of messages and twice as many, over all rooms together. */
   constructor(private readonly most: number) {}
 
   add(event: MessageEvent | RoomEvent): void {
@@ -28,17 +28,17 @@ export class RecentLines {
     } else if (changesText(event)) {
       this.lines = this.lines.map((line) => (isInSameRoom(line, event) ? kept(afterLater(line, event)) : line));
     } else if (event.event === 'renamed' || event.event === 'room-deleted') {
-      // Another room may get its name.
+      // Drop the room's messages, because another room may reuse the name.
       this.lines = this.lines.filter((line) => !isInSameRoom(line, event));
     }
   }
 
-  /** The line that an event has as its target. */
+  /** The cached message that a reply, edit or reaction refers to. */
   targetOf(event: MessageEvent | RoomEvent): MessageEvent | undefined {
     return this.lines.findLast((line) => line.index === event.target && isInSameRoom(line, event));
   }
 
-  /** The last line of a room that was not deleted. @param author only of this person */
+  /** The room's last message that was not deleted. @param author if given, only this person's messages count */
   last(room: string, author?: number): RecentLine | undefined {
     const isWanted = (line: MessageEvent) => !line.deleted && (author === undefined || line.author === author);
     return this.lines.findLast((line) => isWanted(line) && fold(line.room) === fold(room));
@@ -47,7 +47,7 @@ export class RecentLines {
 
 type InRoom = Pick<RoomEvent, 'room' | 'conversation'>;
 
-/** A conversation is named after the other person, who may have had another nick. */
+/** Compares direct conversations by ID rather than by name, because their name changes with the other person's nick. */
 export function isInSameRoom(one: InRoom, other: InRoom): boolean {
   return one.conversation === undefined ? fold(one.room) === fold(other.room) : one.conversation === other.conversation;
 }

@@ -1,4 +1,4 @@
-/** Why a connection was refused, in words. */
+/** Formats the reason why a connection was refused. */
 import type { Refusal, RefusalReason } from '../../protocol/transport/security';
 
 const OF_THE_OTHER: Readonly<Partial<Record<RefusalReason, string>>> = {
@@ -8,7 +8,7 @@ const OF_THE_OTHER: Readonly<Partial<Record<RefusalReason, string>>> = {
   'broken off': 'it broke off',
 };
 
-/** @param self what the text calls this process, if the other end refuses it */
+/** @param self how the text refers to this process when the other end refuses it */
 export function refusalInWords({ address, bound, why }: Refusal, self = 'this process'): string {
   if (bound) return `refused a connection to ${address}: ${OF_THE_OTHER[why]}`;
   switch (why) {

@@ -1,4 +1,4 @@
-/** Which lines matter to a person: those of others, those that mention them, and none of people whom they ignore. */
+/** Classifies messages for a user: their own, those that mention them, and those from people whom they ignore. */
 
 import type { Badge } from '../../chat/feature';
 import { badgesOf, type LineMarks } from '../../chat/kinds';
@@ -8,34 +8,34 @@ import { fold, isConversation } from '../../chat/names';
 import type { WindowCommand } from '../commands/actions';
 import type { MessageEvent } from '../session/events';
 
-/** The least time between two notifications, milliseconds. */
+/** Min interval between two notifications, in milliseconds. */
 export const CALL_PAUSE_MS = 2000;
 
-/** The person who reads the lines. */
+/** The user who reads the messages. */
 export interface Viewer {
   readonly session: string;
   readonly nick: string;
-  /** Nicks whose lines are hidden. */
+  /** Nicks whose messages are hidden. */
   readonly ignored: readonly string[];
-  /** Words that mention the person as their nick does. */
+  /** Extra words that count as a mention, like the user's nick. */
   readonly highlights: readonly string[];
-  /** The position of the log at which they came. `@here` means them in later lines. */
+  /** The log position at which the user came online. `@here` counts as a mention only in later messages. */
   readonly onlineAfter?: number | undefined;
 }
 
-/** Whether the viewer posted the line. For their other sessions, the nick decides. */
+/** Whether the viewer posted the message. Messages from their other sessions are recognized by the nick. */
 export function isOwn({ session, nick }: Pick<Viewer, 'session' | 'nick'>, line: MessageEvent): boolean {
   return line.session === session || line.nick === nick;
 }
 
-/** Whether the line is from somebody else whom the viewer does not ignore. */
+/** Whether the message is from somebody else whom the viewer does not ignore. */
 export function isOfOthers(viewer: Viewer, line: MessageEvent): boolean {
   return !isOwn(viewer, line) && !isIgnored(viewer.ignored, line.nick);
 }
 
 type Mentioned = Pick<Viewer, 'nick' | 'highlights' | 'onlineAfter'>;
 
-/** Whether the line is in a conversation, or mentions this person. */
+/** Whether the message is a direct message or mentions the viewer. */
 export function concerns(line: MessageEvent, viewer: Mentioned): boolean {
   return isConversation(line.room) || mentions(line, viewer);
 }
@@ -47,19 +47,19 @@ function mentions(
   return hasWord(text, [nick, ...highlights]) || (position > onlineAfter && isForAllHere(text));
 }
 
-/** Whether a line of others mentions this person. In a conversation every line is for them, so none stands out. */
+/** Whether to highlight somebody else's message as a mention. Never for direct messages, which all address the viewer. */
 export function isMention(line: MessageEvent, viewer: Viewer): boolean {
   return !isConversation(line.room) && isOfOthers(viewer, line) && mentions(line, viewer);
 }
 
-/** Whether a new line of somebody else is worth a notification, in a room with this level. */
+/** Whether somebody else's new message should trigger a notification in a room with this notification level. */
 export function calls(line: MessageEvent, viewer: Mentioned, level: Level): boolean {
   return level === 'all' || (level === 'mentions' && mentions(line, viewer));
 }
 
 // ---- Ignored people ---------------------------------------------------------------------------------------------
 
-/** The folded nicks of each list, so that they are not folded again for each line. */
+/** Caches the case-folded nicks of each ignore list, so that they are not folded again for every message. */
 const foldedNicks = new WeakMap<readonly string[], ReadonlySet<string>>();
 
 /** Whether a nick is on the list. Ignores upper and lower case. */
@@ -82,7 +82,7 @@ function folded(ignored: readonly string[]): ReadonlySet<string> {
   return nicks;
 }
 
-/** The list after `/ignore` or `/unignore`, or an answer if the list does not change. @param own the person's nick */
+/** Applies `/ignore` or `/unignore`: returns the new list, or a reply to show if it is unchanged. @param own the user's nick */
 export function ignoredAfter(
   ignored: readonly string[],
   { type, nick }: Extract<WindowCommand, { readonly type: 'ignore' | 'unignore' }>,
@@ -102,7 +102,7 @@ export function ignoredInWords(ignored: readonly string[]): string {
   return ignored.length === 0 ? 'nobody is ignored' : `ignored: ${ignored.join(', ')}`;
 }
 
-/** What a person sees below a line. @param person their number; 0 if it does not matter which are their own */
+/** The badges, such as reactions, shown below a message. @param person the user's ID, to mark their own; 0 to mark none */
 export function badgesFor(line: LineMarks, ignored: readonly string[], person = 0): readonly Badge[] {
   return badgesOf(line, { person, ignores: (nick) => isIgnored(ignored, nick) });
 }

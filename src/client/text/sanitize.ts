@@ -1,4 +1,4 @@
-/** Makes text of others harmless for a terminal: it cannot move the cursor, change colours or reorder a line. */
+/** Sanitizes untrusted text for a terminal, so that it cannot move the cursor, change colours or reorder a line. */
 
 /**
  * Escape sequences: OSC, DCS, PM, APC and SOS up to their end or the end of the line; CSI; and any other escape with its
@@ -19,7 +19,7 @@ export function inertWithTabs(text: string): string {
   return text.toWellFormed().replace(SEQUENCES, '').replace(CONTROLS, '');
 }
 
-/** The same, but a tab becomes spaces up to the next stop. */
+/** Sanitizes a text, and also expands each tab to spaces up to the next tab stop. */
 export function inert(text: string): string {
   const harmless = inertWithTabs(text);
   if (!harmless.includes('\t')) return harmless;
@@ -32,7 +32,7 @@ export function inert(text: string): string {
   return harmless.split('\n').map(expanded).join('\n');
 }
 
-/** Like `inert`, but on one line: line breaks become ⏎. */
+/** Sanitizes a text and puts it on one line: line breaks become ⏎. */
 export function inertLine(text: string): string {
   return inert(text).replaceAll('\n', ' ⏎ ');
 }
