@@ -1,4 +1,4 @@
-/** Checks what a program passes, which need not be TypeScript, and makes commands of it. All throw a SynodError `bad-option`. */
+/** Validates arguments at run time, as callers may not use TypeScript, and builds commands. Throws SynodError `bad-option`. */
 import { type Command, type CommandOf, PUBLIC_COMMANDS } from '../../chat/commands';
 import { isConversation } from '../../chat/names';
 import { fromJson, SchemaError } from '../../lib/schema';

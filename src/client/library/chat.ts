@@ -1,4 +1,4 @@
-/** The types of a chat. A room is named without `#`; a conversation by `@` and the nicks of the others: `@bob,carol`. */
+/** The library's public types. A room is named without `#`; a direct conversation by `@` and the other nicks: `@bob,carol`. */
 
 import type { Attachment } from '../../chat/attachments';
 import type { AnswerCommand, PublicCommand } from '../../chat/commands';
@@ -13,125 +13,128 @@ type AsJson<One> = One extends { readonly type: infer Type; readonly fields: inf
   : never;
 type WithType<One> = One extends { readonly kind: infer Kind } ? { readonly type: Kind } & Omit<One, 'kind'> : never;
 
-/** What can be done besides posting: `{ type: 'react', room: 'ops', index: 7, emoji: '👍' }`. */
+/** A command for `Chat.send`, such as `{ type: 'react', room: 'ops', index: 7, emoji: '👍' }`. */
 export type ChatCommand = AsJson<PublicCommand>;
 
 interface Logged extends Happened {
   readonly room: string;
-  /** Only in a conversation. As a room, `@#` and this number means the same people, whatever they are called by then. */
+  /** The ID of a direct conversation. The room name `@#<ID>` addresses the same people even if their nicks change. */
   readonly conversation?: number;
-  /** Its place in the log, which orders everything that happens in the cluster. */
+  /** The event's position in the log, which orders everything that happens in the cluster. */
   readonly position: number;
-  /** Milliseconds since 1970, by the servers' clocks. */
+  /** Milliseconds since the Unix epoch, by the servers' clocks. */
   readonly time: number;
-  /** Whether you did it, in this program or in another one. */
+  /** Whether your account caused the event, from this program or any other client. */
   readonly isOwn: boolean;
 }
 
-/** A line that somebody has posted. Those of `history` come with what later events have made of them, such as `reactions`. */
+/** A posted message. In messages from `history`, later edits, deletions and `reactions` are already applied. */
 export interface Message extends Logged, LineMarks {
   readonly type: 'message';
-  /** Counts the lines of its room: 1, 2, 3, … */
+  /** The message's number within its room: 1, 2, 3, … */
   readonly index: number;
   /** Posted with `/me`: `* alice waves`. */
   readonly isAction: boolean;
-  /** No program should answer it. */
+  /** Whether the message is a notice, to which programs should not reply. */
   readonly isNotice: boolean;
-  /** Posted by a bot or a webhook. Two bots that answer each other never stop. */
+  /** Whether a bot or a webhook posted the message. Check this before replying, or two bots may answer each other for ever. */
   readonly isFromBot: boolean;
-  /** Whether it has your nick outside of code, or `@here`. */
+  /** Whether the text contains your nick outside of code, or `@here`. */
   readonly mentionsYou: boolean;
-  /** The file that was sent with it. */
+  /** The attached file, if any. Pass it to `Chat.download`. */
   readonly file?: Attachment | undefined;
 }
 
-/** Something else that happened in a room, with the details of its `type`: `reaction`, `edit`, `join`, `locked`, … */
+/** An event other than a message. Its fields depend on its `type`: `reaction`, `edit`, `join`, `locked`, … */
 export type RoomEvent = Logged & WithType<DetailedOther>;
 export type ChatEvent = Message | RoomEvent;
 
 export interface PostOptions {
-  /** The index of the line that it answers. */
+  /** The index of the message to reply to. */
   readonly target?: number;
   readonly isNotice?: boolean;
 }
 
 /**
- * What a consumer answers to an event. The answers are gathered until the loop asks for the next event. There may be 16, with 64 KB together.
- * Those for the event's own conversation reach its people even if their nicks have changed.
+ * The methods with which a consumer answers an event. Answers are buffered until the loop requests the next event: at most 16,
+ * with 64 KB in total. Answers in the event's own direct conversation reach its participants even if their nicks have changed.
  *
- * @throws SynodError `bad-option`, or `too-late` if the loop has gone on
+ * @throws SynodError `bad-option`, or `too-late` if the loop has already moved on to the next event
  */
 export interface Answers {
-  /** Answers the message, or the line that the event is about; or else just posts in its room. */
+  /** Replies to the message, or to the message that the event refers to. If there is none, posts in the event's room. */
   reply(text: string, options?: Omit<PostOptions, 'target'>): void;
   post(room: string, text: string, options?: PostOptions): void;
   send(command: Extract<ChatCommand, { readonly type: AnswerCommand['type'] }>): void;
 }
 
 export interface ConsumeOptions {
-  /** An answer was refused: `muted`, `text-too-long`, … The servers name only the first one for an event. The consumer goes on all the same. By default this is a warning of the process. */
+  /**
+   * Called if an answer is refused (`muted`, `text-too-long`, …); the servers report only the first refusal per event. The
+   * consumer continues. By default, a process warning is emitted.
+   */
   readonly onRefused?: (error: SynodError, event: ChatEvent) => void;
 }
 
 export interface LockOptions {
-  /** Where it is shown. By default where the lock is already, or else in your first room. */
+  /** The room in which the lock is shown. Defaults to the lock's current room, or else to your first room. */
   readonly room?: string;
   readonly why?: string;
-  /** How long the lock stays taken if this program dies, milliseconds: 1,000 to 3,600,000, by default 30,000. */
+  /** How long the lock stays held if this program dies, in milliseconds: 1,000 to 3,600,000. The default is 30,000. */
   readonly leaseMs?: number;
-  /** With false, it is refused if somebody else holds it. */
+  /** Whether to wait if somebody else holds the lock. If false, `lock` rejects with `locked` instead. The default is true. */
   readonly wait?: boolean;
-  /** Ends the wait. */
+  /** Aborts waiting for the lock. */
   readonly signal?: AbortSignal;
 }
 
 /** A lock that you hold. Its lease is renewed until you release it. */
 export interface Lock {
-  /** Greater than that of every earlier holder. What the lock guards can refuse lower ones, such as that of a program that was paused. */
+  /** The fencing token, greater than that of every earlier holder. A guarded resource can use it to reject a stale holder. */
   readonly fence: number;
-  /** Stop the work when this is aborted. If no renewal is confirmed, that happens while a third of the lease is left. */
+  /** Aborted when the lock is lost; stop the work then. If renewals fail, this happens while a third of the lease is left. */
   readonly signal: AbortSignal;
-  /** Call it when the work has stopped. Never rejects, and may be called twice. */
+  /** Releases the lock. Call it once the work has stopped. Idempotent, and never rejects. */
   release(): Promise<void>;
 }
 
 export interface UploadOptions {
-  /** Is posted with the file. Without it, the text of its line is its name. */
+  /** The text of the message that carries the file. Defaults to the file's name. */
   readonly text?: string;
-  /** The index of the line that it answers. */
+  /** The index of the message to reply to. */
   readonly target?: number;
-  /** Gets how many of its bytes a majority has. */
+  /** Called with the number of bytes that a majority of the servers has stored so far. */
   readonly onProgress?: (sent: number) => void;
   readonly signal?: AbortSignal;
 }
 
 export interface Found {
-  /** Newest first. `matches`: where the text has the words, each from one offset up to another. */
+  /** The results, newest first. `matches`: the [start, end) offsets of the search terms in `text`. */
   readonly messages: readonly (Message & { readonly matches: readonly (readonly [number, number])[] })[];
-  /** Pass it to the next search for older messages; 0: there are none. */
+  /** Pass this as `before` to the next search to get older results; 0 if there are none. */
   readonly before: number;
-  /** False while the server builds its index. Then the latest messages are left out. */
+  /** False while the server is still building its search index, in which case the latest messages were not searched. */
   readonly isComplete: boolean;
 }
 
 /**
- * All your rooms and conversations. Iterate over it to read what has happened in them since you connected, your own lines included: each
- * event once, in the same order for everybody. If its server fails, the chat continues with another one after a short pause.
+ * A connection to all your rooms and conversations. Iterate over it to read their events since you connected, including your own
+ * messages: each event once, in the same order for everybody. If its server fails, the chat fails over after a short pause.
  *
- * While you handle an event, the next ones wait. Once many wait, nothing more is read from the cluster.
+ * Events are buffered while you handle one. When the buffer fills up, the chat pauses reading from the cluster.
  */
 export interface Chat extends AsyncIterable<ChatEvent> {
   readonly nick: string;
 
   /**
-   * Reads from where the consumer with this name has stopped, in this program or an earlier one; a new one begins now. The answers to an
-   * event get into the log together with the new position. So each event is answered exactly once, wherever the program is killed. If the
-   * loop throws or breaks, its event comes again next time.
+   * Reads events as a named, durable consumer, resuming at its stored position; a new consumer starts at the end of the log.
+   * Answers to an event are committed atomically with the new position, so each event is answered exactly once, even if the
+   * program is killed. If the loop throws or breaks, the current event is delivered again next time.
    *
-   * Of several copies one works. The others stand by, and take over when it has not moved for two seconds. So the body of the loop may run
-   * more than once for an event, and only its answers count once.
+   * If several instances use the same name, one is active. The others stand by, and take over if it makes no progress for two
+   * seconds. The loop's body may therefore run more than once for an event; only its answers take effect exactly once.
    *
-   * @throws SynodError `no-such-consumer` if it was removed meanwhile, or why the chat has ended
+   * @throws SynodError `no-such-consumer` if the consumer is removed meanwhile, or the error that ended the chat
    */
   consume(name: string, options?: ConsumeOptions): AsyncIterable<ChatEvent & Answers>;
 
@@ -146,24 +149,25 @@ export interface Chat extends AsyncIterable<ChatEvent> {
   post(room: string, text: string, options?: PostOptions): Promise<Message>;
 
   /**
-   * Reacts, edits, deletes, joins, or does what else a member can do. Resolves once that is in the log, exactly once.
+   * Sends any other command that a member may use, such as react, edit, delete or join. Resolves once it is committed, exactly
+   * once.
    *
-   * @throws SynodError `bad-option`, or as `post` does
+   * @throws SynodError `bad-option`, or the same errors as `post`
    */
   send(command: ChatCommand): Promise<void>;
 
   /**
-   * Takes a lock, after all who have asked before.
+   * Acquires a lock. Waiters are served first come, first served.
    *
-   * @throws SynodError `locked` with `wait: false`, `aborted`, or as `post` does
+   * @throws SynodError `locked` with `wait: false`, `aborted`, or the same errors as `post`
    */
   lock(name: string, options?: LockOptions): Promise<Lock>;
 
   /**
-   * Posts a file, and resolves as `post` does, with the position of its line. It goes on where it was if a server fails.
+   * Uploads a file and posts it. Resolves with its message's position once that is committed. Resumes if a server fails.
    *
-   * @param content `await openAsBlob(path)` of `node:fs` reads a file part by part
-   * @throws SynodError `file-too-large`, `over-quota` or `disk-full` before a byte is sent; `cancelled`; or as `post` does
+   * @param content use `await openAsBlob(path)` from `node:fs` to stream a file from disk
+   * @throws SynodError `file-too-large`, `over-quota` or `disk-full` before any data is sent; `cancelled`; or as `post` does
    */
   upload(
     room: string,
@@ -173,16 +177,16 @@ export interface Chat extends AsyncIterable<ChatEvent> {
   ): Promise<{ readonly position: number }>;
 
   /**
-   * The bytes of a message's file, part by part.
+   * Streams the contents of a message's file in chunks.
    *
-   * @throws SynodError `no-such-file` if it was deleted
+   * @throws SynodError `no-such-file` if the file was deleted
    */
   download(file: Attachment): AsyncIterable<Uint8Array>;
 
   /**
-   * The last lines of a room, oldest first.
+   * Fetches the latest messages of a room, or those before an index, oldest first.
    *
-   * @param options `before`: an index. `limit`: 20 by default, at most 500; long lines come in smaller pages
+   * @param options `before`: a message index. `limit`: 20 by default, at most 500; a page of long messages may have fewer
    */
   history(room: string, options?: { readonly before?: number; readonly limit?: number }): Promise<readonly Message[]>;
 
@@ -195,15 +199,15 @@ export interface Chat extends AsyncIterable<ChatEvent> {
    */
   search(text: string, options?: { readonly before?: number; readonly limit?: number }): Promise<Found>;
 
-  /** Asks how things are: `query('names', 'ops')`, `query('rooms')`, `query('locks')`, … */
+  /** Queries the current state of the chat: `query('names', 'ops')`, `query('rooms')`, `query('locks')`, … */
   query<What extends QueryKind>(what: What, name?: string): Promise<readonly RowOf<What>[]>;
 
-  /** Shows the others for some seconds that you are writing. */
+  /** Shows you as typing in a room for a few seconds. */
   typing(room: string): void;
 
   /**
-   * Ends the connection; you stay in your rooms. Loops end, and the signals of locks are aborted. Waits up to 10 seconds for posts without
-   * an outcome. Never rejects, and may be called twice.
+   * Closes the connection; you stay in your rooms. Iterations end, and the signals of held locks are aborted. Waits up to 10
+   * seconds for pending posts. Idempotent, and never rejects.
    */
   close(): Promise<void>;
 }

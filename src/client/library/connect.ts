@@ -11,23 +11,23 @@ import { SynodError } from './error';
 import { openChat } from './open-chat';
 
 interface WithToken {
-  /** What `synod bot add` or `/devices token` has printed. It has the cluster's address, too. No file is read or written. */
+  /** The token printed by `synod bot add` or `/devices token`. It includes the cluster's address, so no file is read or written. */
   readonly token: string | undefined;
 }
 
 interface WithKey {
-  /** The file with the client's key, `keys/client.key` of the cluster. It has the cluster's address, too. */
+  /** The path of the cluster's client key file, `keys/client.key`. The file includes the cluster's address. */
   readonly key: string;
-  /** Your nick. Whoever uses another one is another person, with a key of their own. */
+  /** Your nick. Connecting with a different nick makes you a different person, with a separate personal key. */
   readonly nick: string;
-  /** The file with your personal key, which is made if it is missing. By default the one that `synod identity` names. */
+  /** The path of your personal key file, which is created if it is missing. Defaults to the one that `synod identity` shows. */
   readonly identity?: string;
 }
 
 export type ConnectOptions = (WithToken | WithKey) & {
-  /** How long to look for a server, milliseconds; 10,000 by default. */
+  /** How long to wait for a server, in milliseconds. The default is 10,000. */
   readonly timeoutMs?: number;
-  /** Aborts the attempt, and later closes the chat. */
+  /** Aborts connecting. Once connected, aborting it closes the chat. */
   readonly signal?: AbortSignal;
 };
 

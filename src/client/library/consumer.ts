@@ -1,7 +1,7 @@
 /**
- * Hands out the events behind a consumer's position, and moves that position together with the answers (ADR 44). An `advance` has all
- * answers to the events that it moves over, and the log refuses it unless the consumer is at its start. So no order of copies, kills and
- * repeats can lose or double an answer, and the rest of this file only saves work.
+ * Delivers the events after a consumer's position, and commits the new position atomically with the answers (ADR 44). The
+ * `advance` command is a compare-and-swap on the position, and carries all answers to the events that it passes. No interleaving
+ * of instances, crashes and retries can therefore lose or duplicate an answer. The rest of this file only avoids wasted work.
  */
 import { ANSWERS, type AnswerCommand, type Command } from '../../chat/commands';
 import { numberedName } from '../../chat/names';
@@ -13,10 +13,10 @@ import type { Answers, Chat, ChatEvent, ConsumeOptions } from './chat';
 import { errorOf, SynodError } from './error';
 import { EventQueue } from './event-queue';
 
-/** Events without answers move the position after this time, or when they are so many. */
+/** If events get no answers, the position is committed lazily: after this delay, or once this many events are uncommitted. */
 const LAZY_MS = 500;
 const MAX_UNCOMMITTED = 1000;
-/** A copy that stands by looks at the position this often, and takes over if it is the same so many times. */
+/** A standby instance polls the position at this interval, and takes over after this many polls without progress. */
 const LOOK_MS = 500;
 const STILL_LOOKS = 4;
 
@@ -25,18 +25,18 @@ export interface ConsumerSource extends Pick<Chat, 'send' | 'query'> {
   readonly machine: Machine;
   readonly textBytes: number;
   post(command: Command): Promise<AckEvent | ErrorEvent>;
-  /** Fills the queue with the events after a position. @returns a function that ends this */
+  /** Starts filling the queue with the events after a position. @returns a function that stops reading */
   read(after: number, queue: EventQueue): () => void;
 }
 
 export class Consumer {
   private readonly queue = new EventQueue();
   private readonly lazily: Alarm;
-  /** Where the consumer is if all that was sent is accepted. */
+  /** The consumer's position, assuming that every `advance` sent so far is accepted. */
   private position = 0;
   /** The position of the last event whose handler has ended. */
   private handled = 0;
-  /** The events that were handed out, and that the consumer is not known to have passed. */
+  /** Events given to the loop but not known to be committed. They are requeued if another instance takes over. */
   private uncommitted: ChatEvent[] = [];
   private isOvertaken = false;
   private isStopped = false;
@@ -62,7 +62,7 @@ export class Consumer {
       }
     } catch (error) {
       if (!this.isStopped) throw error;
-      // If the chat has failed, this throws why.
+      // If the consumer was stopped because the chat failed, `peek` throws that failure.
       await this.queue.peek();
     } finally {
       this.stop();
@@ -95,7 +95,8 @@ export class Consumer {
     if (!isDue) this.lazily.within(LAZY_MS);
     const error = isDue ? await this.advance(gathered.answers) : undefined;
     if (error && error.code !== 'consumer-moved') {
-      // Only the position tells a refused answer from an `advance` that did not count.
+      // The error may concern one answer or the whole `advance`. The stored position tells which: it moved only in the first
+      // case.
       if ((await this.lookUp()) < event.position) throw errorOf(error);
       this.onPassed(event.position);
       this.isOvertaken = false;
@@ -105,7 +106,7 @@ export class Consumer {
     if (!this.isOvertaken) for (const refusal of gathered.refusals) onRefused(refusal, event);
   }
 
-  /** Moves over all that was handled. It need not wait for the one before, as the commands of a session stay in order. */
+  /** Commits the position of the last handled event. Calls may overlap, because a session's commands are applied in order. */
   private async advance(answers: readonly AnswerCommand[]): Promise<ErrorEvent | undefined> {
     const { name: consumer, position: from, handled: to } = this;
     this.lazily.clear();
@@ -121,11 +122,11 @@ export class Consumer {
     this.uncommitted = this.uncommitted.filter((event) => event.position > position);
   }
 
-  /** Another copy has moved the consumer. Skips what that one handles, until it stands still before an event. */
+  /** Stands by after another instance has moved the position. Skips the events that it handles, and returns when it stalls. */
   private async standBy(): Promise<void> {
     this.lazily.clear();
     this.position = await this.lookUp();
-    // The other copy may not be as far as this one was.
+    // Requeue the uncommitted events, because the other instance may not have got as far as this one.
     this.queue.putBack(this.uncommitted.splice(0));
     this.handled = 0;
     for (let looks = 0; looks < STILL_LOOKS; ) {
@@ -146,7 +147,7 @@ export class Consumer {
     this.isOvertaken = false;
   }
 
-  /** Where the consumer is, after all that was sent. */
+  /** Queries the consumer's stored position. The answer reflects every `advance` sent before. */
   private async lookUp(): Promise<number> {
     const [found] = await this.source.query('consumers', this.name);
     if (!found) throw new SynodError('no-such-consumer', `the consumer ${this.name} was removed`);
@@ -154,7 +155,7 @@ export class Consumer {
   }
 }
 
-/** The answers to one event. One that cannot be sent counts as refused: if it threw, a message could stop the bot at each start. */
+/** Buffers the answers to one event. An unsendable answer is recorded as refused: a throw could crash the bot on every restart. */
 class Gathered {
   readonly answers: AnswerCommand[] = [];
   readonly refusals: SynodError[] = [];
@@ -166,7 +167,7 @@ class Gathered {
     private readonly textBytes: number,
   ) {
     const target = event.type === 'message' ? event.index : event.target;
-    // By the time of the answer, somebody else may have the nick.
+    // Address a direct conversation by its ID, because the nick may belong to somebody else when the answer is committed.
     const lasting = (room: string) =>
       room === event.room && event.conversation ? numberedName(event.conversation) : room;
     this.methods = {

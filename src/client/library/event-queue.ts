@@ -1,4 +1,4 @@
-/** The events of a session, as the library shows them. They wait here until the program reads them. */
+/** Converts session events to the library's event types, and buffers them until the program reads them. */
 
 import { hasWord, isForAllHere } from '../../chat/mentions';
 import { utf8Length } from '../../chat/text';
@@ -9,10 +9,10 @@ import type { SynodError } from './error';
 
 type Me = Pick<ChatSession, 'nick' | 'person'>;
 
-/** A queue holds so many events, or so many bytes of their texts. */
+/** The capacity of a queue, in events and in bytes of their texts. */
 export const MAX_UNREAD = 10_000;
 export const MAX_UNREAD_BYTES = 64 * 2 ** 20;
-/** When it is this full, nothing more should be read from the cluster. */
+/** The fraction of the capacity at which reading from the cluster is paused. */
 const PAUSE_SHARE = 0.1;
 
 export class EventQueue {
@@ -20,11 +20,11 @@ export class EventQueue {
   private bytes = 0;
   private isOver = false;
   private failure: SynodError | undefined;
-  /** Functions that wake the loops which wait for an event. */
+  /** Callbacks that wake the loops waiting for an event. */
   private readonly waiting: (() => void)[] = [];
   private onRoom: () => void = () => {};
 
-  /** How full it is, by events or by bytes, whichever is more. Above 1 it is beyond its limit. */
+  /** The fraction of the capacity in use, by events or by bytes, whichever is higher. Above 1 the queue is over its limit. */
   get fill(): number {
     return Math.max(this.events.length / MAX_UNREAD, this.bytes / MAX_UNREAD_BYTES);
   }
@@ -36,14 +36,14 @@ export class EventQueue {
     this.wake();
   }
 
-  /** These come again, before all others. */
+  /** Returns events to the front of the queue, so that they are delivered again. */
   putBack(events: readonly ChatEvent[]): void {
     if (this.isOver) return;
     this.events.unshift(...events);
     for (const { text } of events) this.bytes += utf8Length(text);
   }
 
-  /** Waits for an event, and leaves it here. @returns undefined at the end @throws why it has failed */
+  /** Waits for the next event without removing it. @returns undefined if the queue has ended @throws the failure given to `end` */
   async peek(): Promise<ChatEvent | undefined> {
     while (this.events.length === 0 && !this.isOver) await new Promise<void>((resolve) => this.waiting.push(resolve));
     if (this.events.length === 0 && this.failure) throw this.failure;
@@ -57,7 +57,7 @@ export class EventQueue {
     return event;
   }
 
-  /** @returns a promise if too many events wait: nothing should be read from the cluster until it resolves */
+  /** Backpressure: if the queue is too full, returns a promise. Reading from the cluster should pause until it resolves. */
   untilRoom(): Promise<void> | undefined {
     if (this.fill < PAUSE_SHARE || this.isOver) return undefined;
     return new Promise((resolve) => {
@@ -70,7 +70,7 @@ export class EventQueue {
     this.onRoom();
   }
 
-  /** Drops what waits, and takes no more. Only the first call counts. @param failure what loops get instead of their end */
+  /** Closes the queue and discards its events. Only the first call has an effect. @param failure thrown to the reading loops */
   end(failure?: SynodError): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -86,7 +86,7 @@ export class EventQueue {
   }
 }
 
-/** @returns undefined: it is not in the log */
+/** Converts a session event to a library event; undefined if it is not an event of the log, such as a change of presence. */
 export function chatEventOf(happened: ClientEvent, me: Me): ChatEvent | undefined {
   if (happened.type === 'message') return messageOf(happened, me);
   if (happened.type !== 'presence' || happened.room === '' || happened.again) return undefined;

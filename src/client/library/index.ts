@@ -1,4 +1,4 @@
-/** The package's entry, `synod`: a client for programs. `docs/LIBRARY.md` is the guide. */
+/** The entry point of the `synod` package: a client library for programs. See `docs/LIBRARY.md` for a guide. */
 export type { Attachment } from '../../chat/attachments';
 export type {
   Answers,

@@ -1,4 +1,4 @@
-/** Makes a chat from a session. */
+/** Implements the library's `Chat` on top of a `ChatSession`. */
 
 import { hostname } from 'node:os';
 import { type Attachment, safeName } from '../../chat/attachments';
@@ -43,7 +43,7 @@ export interface OpenOptions
   readonly signal: AbortSignal | undefined;
 }
 
-/** How long `close` waits for the outcome of posts, and how long for the end of a session if there are none. Milliseconds. */
+/** Timeouts of `close`, in milliseconds: with pending posts, and without any. */
 const CLOSE_MS = 10_000;
 const GOODBYE_MS = 1000;
 
@@ -66,10 +66,10 @@ class OpenChat implements Chat {
   private state: 'opening' | 'open' | 'over' = 'opening';
   private readonly unread = new EventQueue();
   private readonly consumers = new Set<Consumer>();
-  /** The sessions with which consumers read, until they have ended. */
+  /** The extra sessions through which consumers read. Each is removed when it has ended. */
   private readonly readers = new Set<ChatSession>();
   private readonly leases = new Set<Lease>();
-  /** How many posts and questions have no answer. */
+  /** How many commands and queries are pending. */
   private awaited = 0;
   /** How many loops iterate over the chat. */
   private loops = 0;
@@ -100,7 +100,7 @@ class OpenChat implements Chat {
     this.loops += 1;
     try {
       while (await this.unread.peek()) {
-        // Another loop may have taken it.
+        // Another loop over the same chat may have taken the event since `peek`.
         const event = this.unread.shift();
         if (event) yield event;
       }
@@ -249,7 +249,7 @@ class OpenChat implements Chat {
     return new ChatSession((all) => new Client({ ...options, ...own, ...all, transport, machine: thisMachine }), hooks);
   }
 
-  /** A consumer reads with a session of its own. That can stop reading while the other one waits for an outcome, however long the backlog is. */
+  /** Opens a separate session for a consumer, so that backpressure from its backlog cannot block outcomes on the main session. */
   private read(after: number, queue: EventQueue): () => void {
     const onEvent = (happened: ClientEvent) => {
       const event = chatEventOf(happened, this.session);
@@ -277,7 +277,7 @@ class OpenChat implements Chat {
     return answer as Exclude<Answer, ErrorEvent>;
   }
 
-  /** Reads from the cluster until the answer is there, however many events wait. */
+  /** Awaits a request with backpressure suspended, because its answer may be queued behind any number of unread events. */
   private async reading<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
     const asked = ask();
     this.awaited += 1;
@@ -303,13 +303,13 @@ class OpenChat implements Chat {
 
   private keep(event: ChatEvent): void {
     this.unread.add(event);
-    // So many can wait if a post has no outcome, or if the program does not read.
+    // The queue can overflow despite backpressure, which is off while a request is pending or no loop reads the chat.
     if (this.unread.fill <= 1) return;
     const most = `${MAX_UNREAD} events, or ${MAX_UNREAD_BYTES / 2 ** 20} MB,`;
     this.unread.end(new SynodError('too-slow', `more than ${most} waited to be read`));
   }
 
-  /** Positions, indexes and fencing numbers mean something else in another log, so the program has to begin anew. */
+  /** Ends the chat if the log was replaced or rolled back, as the program's positions, indexes and fencing tokens are then invalid. */
   private endInOtherLog(event: ClientEvent): void {
     if (event.type !== 'error' || !isOtherLog(event.code)) return;
     const what = event.code === 'log-put-back' ? 'put back to an older copy of its log' : 'set up anew';
@@ -333,7 +333,7 @@ class OpenChat implements Chat {
     this.session.drop();
   }
 
-  /** Ends loops and locks. @param failure undefined: the program has closed the chat */
+  /** Ends all loops, consumers and leases. @param failure undefined if the program closed the chat itself */
   private finish(failure: ErrorEvent | undefined): void {
     if (this.state === 'over') return;
     this.state = 'over';
@@ -344,7 +344,7 @@ class OpenChat implements Chat {
     for (const reader of this.readers) void goodbye(reader);
   }
 
-  /** The session is over, and each post has its outcome. */
+  /** Cleans up once the session has ended, at which point every post has an outcome. */
   private async onEnd(why: ErrorEvent): Promise<void> {
     this.onRefused(errorOf(why));
     this.finish(why);
