@@ -1,4 +1,4 @@
-/** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` begins a cluster from such a folder. */
+/** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` creates a cluster from one. */
 
 import { existsSync } from 'node:fs';
 import { copyCluster } from '../../backup/copy';
@@ -20,7 +20,7 @@ import { identityOf, openFolderOf } from '../folders';
 import { isOnThisHost } from '../maintain/verify';
 import { type SecurityFlags, statusKeys } from '../security';
 
-/** Numbers that are given out within one millisecond run a little ahead of the clock. */
+/** Tolerance for fencing numbers that are ahead of the clock, as they are when several are issued within one millisecond. */
 const CLOCK_SLACK_MS = 60_000;
 
 export interface BackupFlags extends ConfigFlags, SecurityFlags {
@@ -119,7 +119,7 @@ export async function restore(folder: string, flags: RestoreFlags): Promise<stri
   return [...lines, ...undone, ...lockAdvice(lastNumber), `${others} start the cluster`].join('\n');
 }
 
-/** A backup cannot know who took a lock after it was made, or with which fencing number. So the operator has to see to both. */
+/** Advice for the operator after a restore: a backup has no record of the locks and fencing numbers issued after it was made. */
 function lockAdvice(lastNumber: number): readonly string[] {
   const nowMs = thisMachine.clock.wallMs();
   const isAhead = lastNumber > nowMs + CLOCK_SLACK_MS;
@@ -134,14 +134,14 @@ function lockAdvice(lastNumber: number): readonly string[] {
   ];
 }
 
-/** A host may not know itself by the name that the others use. But its folder has the key of only one server. */
+/** Finds this host's servers. A single key file is the best evidence, as a host may not know the name that others use for it. */
 function serversHere(config: ClusterConfig): readonly ServerConfig[] {
   const withKey = config.servers.filter(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
   if (withKey.length === 1) return withKey;
   return config.servers.filter((server) => existsSync(server.dataDir) || isOnThisHost(server));
 }
 
-/** What a backup has, for people. */
+/** A human-readable summary of a backup's contents. */
 export function contentOf({ chat, file, volumes }: Snapshot): string {
   const all = [...chat.roomsByKey.values()].filter(({ key, isDeleted }) => key !== AUDIT_ROOM && !isDeleted);
   const conversations = all.filter(({ key }) => isConversation(key)).length;

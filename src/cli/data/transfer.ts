@@ -1,4 +1,4 @@
-/** `synod export` prints a backup as JSON Lines. `synod import` makes a backup of such lines, or of a Slack export. */
+/** `synod export` prints a backup as JSON Lines. `synod import` builds a backup from that format or from a Slack export. */
 
 import { exportBackup } from '../../backup/export/export';
 import { withBackup } from '../../backup/folder';
@@ -10,7 +10,7 @@ import { type IdentityFlags, signerFor } from '../chat/identity';
 import { type ConfigFlags, configOf, tell } from '../context';
 import { contentOf } from './backup';
 
-/** So much is printed at once, in UTF-16 units. */
+/** The size of the output buffer, in UTF-16 units. */
 const PRINTED_AT_ONCE = 64 * 1024;
 
 export interface ImportFlags extends ConfigFlags, IdentityFlags {
