@@ -34,7 +34,8 @@ export const PEOPLE_FOR_OPERATORS = [
 
 /**
  * The query and warning to show an admin before an action that revokes the tokens of somebody's webhooks and bots. The admin must
- * then enter the action again. @returns undefined if the action revokes none
+ * then enter the action again.
+ * @returns undefined if the action revokes none
  */
 export function reviewBefore(action: Action): { readonly question: Question; readonly advice: string } | undefined {
   const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;

@@ -96,7 +96,7 @@ function askWhy(place: string, room: string): Action {
   return inRoom(room, (name) => ask({ type: 'why', room: name, index, position }));
 }
 
-/** Fills in defaults and clamps the page size. The second parameter is the page size to use if `limit` is missing. */
+/** Applies the default page size if `limit` is missing, and clamps the size to between 1 and `MAX_HISTORY`. */
 function pageOf(
   { before = 0, limit }: { readonly before?: number | undefined; readonly limit?: number | undefined },
   lines: number,

@@ -58,7 +58,7 @@ function withLines(room: RoomModel, change: (line: Line) => Line): RoomModel {
   return lines.every((line, at) => line === room.lines.at(at)) ? room : { ...room, lines: List.of(lines) };
 }
 
-// ---- Lists of lines -----------------------------------------------------------------------------------------------
+// ---- Lists of messages --------------------------------------------------------------------------------------------
 
 /** Shows a thread. */
 export function showListing(model: ChatModel, listing: ThreadEvent): ChatModel {

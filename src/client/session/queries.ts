@@ -60,7 +60,7 @@ export type HistoryPage = Omit<Extract<Question, { readonly type: 'history' }>, 
  * @returns the query's ID; undefined if the query could not be queued
  */
 export type AskHistory = (page: HistoryPage, onEvents: OnEvents) => number | undefined;
-/** @param later later events that refer to messages of the page, such as edits and reactions */
+/** @param later the events that refer to the fetched messages, such as edits and reactions */
 type OnEvents = (events: readonly WireEvent[], later: readonly WireEvent[]) => void;
 
 /** Options for a query. */

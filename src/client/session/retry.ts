@@ -5,7 +5,7 @@ export class Retry {
   private dueMs = Number.POSITIVE_INFINITY;
   private pauseMs: number;
 
-  /** @param firstMs the first delay; each later delay is twice as long, up to the maximum in the next parameter */
+  /** @param firstMs the first delay; each later delay is twice as long, up to the given maximum */
   constructor(
     private readonly firstMs: number,
     private readonly mostMs: number,
