@@ -5,7 +5,7 @@ import {
   type DurableWrite,
   type Effect,
   type PaxosMessage,
-  type QuestionId,
+  type RequestId,
   Replica,
   type StoredState,
   seededRandom,
@@ -59,8 +59,8 @@ class Server {
     this.soon(() => this.replica.propose([Buffer.from(word)], performance.now()));
   }
 
-  receive(from: number, message: PaxosMessage, question?: QuestionId): void {
-    this.soon(() => this.replica.step(from, message, performance.now(), question));
+  receive(from: number, message: PaxosMessage, requestId?: RequestId): void {
+    this.soon(() => this.replica.step(from, message, performance.now(), requestId));
   }
 
   crash(): void {
@@ -86,7 +86,7 @@ class Server {
         return;
       case 'loopback':
         return this.receive(this.id, effect.message);
-      case 'ask': // A real server uses the number to find who asked. Here any number will do.
+      case 'request': // A real server uses the number to find who asked. Here any number will do.
         return servers.get(effect.to)?.receive(this.id, effect.message, 0);
       case 'reply':
         return servers.get(effect.to)?.receive(this.id, effect.message);

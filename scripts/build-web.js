@@ -64,7 +64,7 @@ function rulesIn(node) {
 const COMMON = { bundle: true, metafile: true, minify: true, charset: 'utf8', target: 'es2022' };
 
 /** What `import()` loads becomes a part of its own, and so does what parts share. */
-async function buildPage(outdir) {
+async function buildWebApp(outdir) {
   const { metafile } = await esbuild.build({
     ...COMMON,
     entryPoints: [path.join(page, 'main.tsx'), ...filesIn(path.join(page, 'static'))],
@@ -116,7 +116,7 @@ function buildWorker(outdir) {
   return esbuild.build({
     ...COMMON,
     entryPoints: [path.join(page, 'worker/main.ts')],
-    define: { PAGE: JSON.stringify({ version: hash.digest('base64url'), files }) },
+    define: { WEB_APP: JSON.stringify({ version: hash.digest('base64url'), files }) },
     plugins: [withoutNode],
     outfile: path.join(outdir, 'service-worker.js'),
   });
@@ -128,4 +128,4 @@ async function compress(file) {
   writeFileSync(`${file}.gzip`, gzipSync(content, { level: 9 }));
 }
 
-void buildPage(process.argv[2]);
+void buildWebApp(process.argv[2]);

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ChatWindow } from '../test/e2e/chat-window';
 import { Cluster } from '../test/e2e/cluster';
 import { screenSvg } from './screen-svg';
-import { shootPage } from './web-pictures';
+import { shootWebApp } from './web-pictures';
 
 const FOLDER = path.join(__dirname, '..', 'docs', 'screens');
 const TYPING_MS = 300;
@@ -42,7 +42,7 @@ async function run(): Promise<void> {
     await Promise.all([...windows.values()].map((window) => window.dispose()));
     await cluster.stop();
   }
-  await shootPage(FOLDER);
+  await shootWebApp(FOLDER);
 }
 
 const KEY_F2 = '\u001bOQ';

@@ -61,7 +61,7 @@ const CHART = `<svg viewBox="0 0 440 170" width="440" style="display: block; bac
     .join('')}
 </svg>`;
 
-export async function shootPage(folder: string): Promise<void> {
+export async function shootWebApp(folder: string): Promise<void> {
   const [cluster, browser] = await Promise.all([Cluster.create({ servers: 1 }), launchBrowser()]);
   try {
     const visit = await livedIn(cluster, browser);

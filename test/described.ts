@@ -36,16 +36,16 @@ export function tableOfKinds(): string {
 export function fieldsOf(schema: Schema<unknown>): string {
   const { holds } = schema;
   if (holds.kind === 'checked' || holds.kind === 'converted') return fieldsOf(holds.inner);
-  if (holds.kind !== 'record') return wordsOf(schema);
+  if (holds.kind !== 'record') return formatSchema(schema);
   return Object.entries(holds.fields)
     .map(([name, field]) => {
-      const words = wordsOf(field);
+      const words = formatSchema(field);
       return words === 'number' || words === name ? name : `${name}: ${words}`;
     })
     .join(', ');
 }
 
-function wordsOf(schema: Schema<unknown>): string {
+function formatSchema(schema: Schema<unknown>): string {
   const { holds } = schema;
   const named = NAMED.get(schema);
   if (named) return named;
@@ -66,7 +66,7 @@ function wordsOf(schema: Schema<unknown>): string {
       return 'message';
     case 'checked':
     case 'converted':
-      return wordsOf(holds.inner);
+      return formatSchema(holds.inner);
     case 'custom':
       return holds.name;
   }

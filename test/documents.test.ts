@@ -4,7 +4,7 @@ import path from 'node:path';
 import { z } from 'zod';
 import { ChatRecord, readRecords } from '../src/backup/export/records';
 import { Entry, GroupCommand } from '../src/chat/commands';
-import { Answer } from '../src/chat/queries';
+import { QueryResult } from '../src/chat/queries';
 import { parseJsonInput } from '../src/client/commands/input';
 import { LIMIT_SETTINGS, TIMEOUT_SETTINGS } from '../src/config/limits';
 import { clusterSchema } from '../src/config/schema';
@@ -98,7 +98,7 @@ const TABLES: readonly (readonly [string, string])[] = [
   ['routing frames to a server', tableOf(ToServer)],
   ['requests', tableOf(ClientRequest)],
   ['messages to a client', tableOf(ServerMessage)],
-  ['answers to queries', tableOf(Answer)],
+  ['answers to queries', tableOf(QueryResult)],
   ['kinds of events', tableOfKinds()],
   ['messages between servers', tableOf(PeerMessage)],
   ['entries of the log', tableOf(Entry)],

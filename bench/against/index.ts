@@ -114,7 +114,7 @@ class Side {
   static async start(folder: string, load: SideSettings): Promise<Side> {
     const execArgv = ['-r', 'ts-node/register/transpile-only'];
     const side = new Side(fork(path.join(folder, SIDE), { cwd: folder, execArgv }), load);
-    side.pids = (await side.ask<SideReady>(load)).pids;
+    side.pids = (await side.sendRequest<SideReady>(load)).pids;
     return side;
   }
 
@@ -122,7 +122,7 @@ class Side {
     const cpuMsBefore = this.each(cpuMsOf);
     // Clusters have their data there.
     const writtenBefore = writtenBytesOn(tmpdir());
-    const { posted, ...figures } = await this.ask<TurnReport>(turn);
+    const { posted, ...figures } = await this.sendRequest<TurnReport>(turn);
     const cpuMs = this.each(cpuMsOf) - cpuMsBefore;
     this.posted += posted;
     this.writtenBytes += (writtenBytesOn(tmpdir()) - writtenBefore) / this.pids.length;
@@ -141,7 +141,7 @@ class Side {
     await this.ended.catch(() => {});
   }
 
-  private async ask<Answer>(message: SideSettings | Turn): Promise<Answer> {
+  private async sendRequest<Result>(message: SideSettings | Turn): Promise<Result> {
     const answered = once(this.child, 'message');
     this.child.send(message);
     const [answer] = await Promise.race([answered, this.ended]);

@@ -20,10 +20,10 @@ import { freePorts } from '../lib/ports';
 import { gatewayCommandOf, type Launch, RealCluster } from '../lib/real-cluster';
 import { familyOf } from '../lib/usage';
 import { ircSeat } from './irc-seat';
-import { pageSeat } from './page-seat';
+import { webSeat } from './web-seat';
 import type { Seat, Visitor } from './people';
 
-export const WAYS = ['irc', 'password', 'page'] as const;
+export const WAYS = ['irc', 'password', 'web'] as const;
 export type Way = (typeof WAYS)[number];
 
 export interface Chat {
@@ -78,7 +78,7 @@ export class Synod extends RealCluster implements Chat {
     const sharedLink = new GatewayLink(where);
     const secret = Buffer.from(readFileSync(path.join(config.keys, 'irc.secret'), 'utf8').trim(), 'hex');
     const register = async (nick: string) => {
-      const key = way === 'page' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
+      const key = way === 'web' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
       const connect = connectOver({ ...where, sharedLink });
       const session = new ChatSession((hooks) => connect({ nick, key, guest: false }, hooks), { onEvent: () => {} });
       this.keys.set(nick, key);
@@ -92,7 +92,7 @@ export class Synod extends RealCluster implements Chat {
 
   enter(visitor: Visitor): Seat {
     const key = this.keys.get(visitor.nick);
-    if (key && this.way === 'page') return pageSeat(this.port + 1, visitor, signerOfKey(key));
+    if (key && this.way === 'web') return webSeat(this.port + 1, visitor, signerOfKey(key));
     return ircSeat(this.port, visitor, key && PASSWORD);
   }
 

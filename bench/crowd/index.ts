@@ -105,7 +105,7 @@ async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
     });
     if (chat instanceof Synod) figures['servers taken for dead'] = chat.silentServers;
     // Browsers reconnect by themselves, and resend what is unconfirmed. IRC clients cannot.
-    const victims = ['leader', 'balancer', ...(settings.way === 'page' ? (['gateway'] as const) : [])] as const;
+    const victims = ['leader', 'balancer', ...(settings.way === 'web' ? (['gateway'] as const) : [])] as const;
     for (const whom of chat instanceof Synod ? victims : []) {
       const talking = people.talk(4);
       await sleep(2000);
@@ -114,7 +114,7 @@ async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
       await talking;
       await people.settle();
     }
-    if (chat instanceof Synod && settings.way !== 'page') {
+    if (chat instanceof Synod && settings.way !== 'web') {
       const { cutOff } = people.faults;
       await timed('until all are back after a restart of the gateway', async () => {
         await chat.restartGateway('SIGTERM');

@@ -20,7 +20,7 @@ import { FLOODS, type FloodKind } from './floods';
 /** What it says before, so that there are pages to read: lines, and their bytes. */
 const SAID = { lines: 150, bytes: 3500 };
 /** Questions that one who reads keeps under way. */
-const ASKED = 32;
+const PIPELINED = 32;
 /** Posts that it is ahead of the last acknowledgement, and in one frame. */
 const AHEAD = 1500;
 const GROUP = 8;
@@ -101,7 +101,7 @@ function heard([route, payload]: Frames): Promise<void> | undefined {
   if (frame?.type === 'attached') attachment = frame.attachment;
   if (!flooding) return undefined;
   if (kind === 'unread') return new Promise(() => {});
-  if (kind === 'pages' && frame?.type === 'data') ask();
+  if (kind === 'pages' && frame?.type === 'data') sendQuery();
   if (kind === 'posts' && frame?.type === 'data' && payload) {
     const message = codec.decodeMessage(payload);
     if (!('bad' in message) && message.type === 'acks') {
@@ -114,13 +114,13 @@ function heard([route, payload]: Frames): Promise<void> | undefined {
 function begin(): void {
   flooding = true;
   acked = 1 + SAID.lines;
-  const act = { nothing: compute, posts: posts(), unread: ask, pages: () => {}, frames, garbage: garbage() }[kind];
+  const act = { nothing: compute, posts: posts(), unread: sendQuery, pages: () => {}, frames, garbage: garbage() }[kind];
   if (kind === 'pages') {
-    const askMany = () => {
-      for (let asked = 0; asked < ASKED; asked += 1) ask();
+    const queryMany = () => {
+      for (let requested = 0; requested < PIPELINED; requested += 1) sendQuery();
     };
-    askMany();
-    setInterval(askMany, 1000);
+    queryMany();
+    setInterval(queryMany, 1000);
   }
   const turn = () => {
     isFull = false;
@@ -137,7 +137,7 @@ function send(frame: Uint8Array, payload: Uint8Array = NOTHING): void {
   dealer.send([frame, payload]);
 }
 
-function ask(): void {
+function sendQuery(): void {
   send(encodeClient({ type: 'data', attachment }), codec.encodeRequest({ type: 'read', after: 0 }));
 }
 

@@ -74,8 +74,8 @@ async function measure(cluster: BenchCluster): Promise<void> {
       ['plain', 5],
       ['changed', 3],
     ] as const) {
-      const question = { type: 'history', room: ROOM, before: page * PAGE_LINES + 1, limit: PAGE_LINES } as const;
-      times[which].push(await next('history', () => client.ask(question)));
+      const query = { type: 'history', room: ROOM, before: page * PAGE_LINES + 1, limit: PAGE_LINES } as const;
+      times[which].push(await next('history', () => client.sendQuery(query)));
       await sleep(PAGE_PAUSE_MS);
     }
   }

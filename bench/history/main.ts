@@ -143,7 +143,7 @@ async function readPages(cluster: BenchCluster, messages: number): Promise<reado
       onHistory = (event) => {
         if (event.type === 'history') resolve();
       };
-      client.ask({ type: 'history', room, before, limit: PAGE_LINES });
+      client.sendQuery({ type: 'history', room, before, limit: PAGE_LINES });
     });
     if (page >= FIRST_PAGES) times.push(performance.now() - startedAt);
     // As one who turns pages: who asks for more than its share a second waits for it.

@@ -47,30 +47,30 @@ async function run(): Promise<void> {
     };
     await fill(cluster.config, { messages, size: 100, rooms: 100, folder, progress, onTexts });
     await cluster.serve();
-    const [asker, poster] = ['asker', 'poster'].map(
+    const [reader, poster] = ['asker', 'poster'].map(
       (nick) => new ChatSession(({ onEvent }) => cluster.client(nick, onEvent), { onEvent: () => {} }),
     ) as [ChatSession, ChatSession];
-    await Promise.all([asker, poster].map((one) => one.post({ type: 'join', room: one.nick })));
+    await Promise.all([reader, poster].map((one) => one.post({ type: 'join', room: one.nick })));
     const serverMb = () => ((cluster.totalMb() - cluster.balancerMb()) / servers).toFixed(0);
     const [startedMs, beforeMb] = [performance.now(), serverMb()];
     // Each index is asked for by a search, or is due by itself.
-    while ((await search(asker, 'tulip')).indexed !== undefined) progress('building the index');
+    while ((await search(reader, 'tulip')).indexed !== undefined) progress('building the index');
     say(
       `${messages.toLocaleString('en')} lines: the index is built after ${((performance.now() - startedMs) / 1000).toFixed(0)} s`,
     );
     for (let cpuMs = -1000; cluster.cpuMs().servers > cpuMs + 300; await sleep(2000)) cpuMs = cluster.cpuMs().servers;
     const two = sample.split(' ').slice(1, 3).reverse().join(' ');
-    await measureSearches(asker, text, { 'a rare word': 'tulip', 'an absent word': 'zeppelin', 'two words': two });
-    await measurePosts(asker, poster, two);
+    await measureSearches(reader, text, { 'a rare word': 'tulip', 'an absent word': 'zeppelin', 'two words': two });
+    await measurePosts(reader, poster, two);
     say(`memory of a server: ${beforeMb} MB at the start, ${serverMb()} MB at the end`);
-    for (const one of [asker, poster]) one.drop();
+    for (const one of [reader, poster]) one.drop();
   } finally {
     await cluster.stop();
   }
 }
 
 async function search(session: ChatSession, text: string) {
-  const found = await session.ask({ type: 'search', room: '', text, before: 0, limit: 20 });
+  const found = await session.sendQuery({ type: 'search', room: '', text, before: 0, limit: 20 });
   if (found.type === 'error') throw new Error(found.message);
   return found;
 }
@@ -82,20 +82,20 @@ async function timeOf(act: () => unknown): Promise<number> {
 }
 
 /** @param file has all lines, for ripgrep */
-async function measureSearches(asker: ChatSession, file: string, queries: Record<string, string>): Promise<void> {
+async function measureSearches(reader: ChatSession, file: string, queries: Record<string, string>): Promise<void> {
   const hasRipgrep = !spawnSync('rg', ['--version']).error;
   for (const [what, text] of Object.entries(queries)) {
     const [own, theirs]: [number[], number[]] = [[], []];
     const words = text.split(' ');
     const patterns = [words, words.toReversed()].flatMap((order) => ['-e', order.join('.*')]);
     for (let turn = 0; turn < TURNS; turn += 1) {
-      own.push(await timeOf(() => search(asker, text)));
+      own.push(await timeOf(() => search(reader, text)));
       if (hasRipgrep && turn % 10 === 0) theirs.push(await timeOf(() => spawnSync('rg', ['-ic', ...patterns, file])));
       // A person gets only half of the index's time.
       await sleep(2 * (own.at(-1) ?? 0) + 10);
     }
     const ripgrep = hasRipgrep ? `; ripgrep ${quantile(theirs, 0.5).toFixed(1)} ms` : '';
-    say(`${what}: ${(await search(asker, text)).lines.length} lines in ${quantile(own, 0.5).toFixed(1)} ms${ripgrep}`);
+    say(`${what}: ${(await search(reader, text)).lines.length} lines in ${quantile(own, 0.5).toFixed(1)} ms${ripgrep}`);
   }
 }
 

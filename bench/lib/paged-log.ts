@@ -37,6 +37,6 @@ function pageOf(
       if (event.type === 'history') resolve(event);
       if (event.type === 'error') reject(new Error(`the lines of ${room} cannot be read: ${event.message}`));
     });
-    client.ask({ type: 'history', room, before, limit: MAX_PAGE_LINES });
+    client.sendQuery({ type: 'history', room, before, limit: MAX_PAGE_LINES });
   });
 }

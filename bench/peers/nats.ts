@@ -32,9 +32,9 @@ async function startNats(nodes: PeerNodes, program: string, { size }: PeerSettin
     ]);
   }
   const connectTo = (id: number) => connect({ servers: `127.0.0.1:${basePort + 2 * id}`, reconnect: false });
-  const first = async <T>(ask: (connection: NatsConnection) => Promise<T>) => {
+  const first = async <T>(sendRequest: (connection: NatsConnection) => Promise<T>) => {
     const connection = await connectTo(0);
-    return ask(connection).finally(() => connection.close());
+    return sendRequest(connection).finally(() => connection.close());
   };
   const leader = async () => ids.map(name).indexOf(await first(leaderOf));
   await nodes.until(() => first(createStream));

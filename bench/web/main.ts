@@ -12,7 +12,7 @@ import { BenchCluster } from '../lib/cluster';
 import { endWith } from '../lib/command';
 import { quantile } from '../lib/figures';
 import { freePorts } from '../lib/ports';
-import { firstLoadBytes, PAGE } from './first-load';
+import { firstLoadBytes, WEB_APP } from './first-load';
 
 const SLOWER = 6;
 const STARTS = 5;
@@ -40,10 +40,10 @@ const rounded = (all: readonly number[], share: number) =>
 endWith(run());
 
 async function run(): Promise<void> {
-  const all = readdirSync(PAGE).filter((name) => name.endsWith('.br'));
+  const all = readdirSync(WEB_APP).filter((name) => name.endsWith('.br'));
   print(`first load: ${firstLoadBytes('br')} bytes with Brotli, ${firstLoadBytes('gzip')} with gzip`);
   print(
-    `with all that is loaded later: ${all.reduce((sum, name) => sum + statSync(path.join(PAGE, name)).size, 0)} with Brotli`,
+    `with all that is loaded later: ${all.reduce((sum, name) => sum + statSync(path.join(WEB_APP, name)).size, 0)} with Brotli`,
   );
   const browser = await launchBrowser();
   const cluster = await BenchCluster.create({ servers: 3, storage: 'disk' });

@@ -20,7 +20,7 @@ import { randomInt } from '../lib/prng';
 import type { Requester } from '../protocol/transport/transport';
 import { decodeBatch, encodeEntry } from '../protocol/wire/batch';
 import { createPeerCodec, type PeerCodec, type PeerEnvelope, type ServerStatus } from '../protocol/wire/peer';
-import { MAX_QUESTION } from '../server/perform';
+import { MAX_REQUEST_ID } from '../server/perform';
 import { BACKUP } from '../server/reports/backup-requests';
 import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
 import { openStored } from '../store/data-folder/stored';
@@ -40,7 +40,7 @@ const POLL_MS = 20;
 export interface CopyOptions {
   readonly cluster: string;
   /** By id. */
-  readonly servers: ReadonlyMap<number, Pick<Requester, 'ask'>>;
+  readonly servers: ReadonlyMap<number, Pick<Requester, 'sendRequest'>>;
   readonly machine: Machine;
   /** Puts no mark into the log, and copies what the server that is farthest knows to be committed. */
   readonly withoutMajority: boolean;
@@ -141,7 +141,7 @@ class Copy {
   }
 
   private async latestSnapshot(source: Source): Promise<Snapshot | undefined> {
-    const { file } = await source.ask({ type: 'FindSnapshot' }, 'LatestSnapshot');
+    const { file } = await source.sendRequest({ type: 'FindSnapshot' }, 'LatestSnapshot');
     if (!file) return undefined;
     await this.fetch(source, file);
     const snapshot = await openStored(this.backup.files, file);
@@ -154,7 +154,7 @@ class Copy {
     // There is no such session, so the entry changes nothing.
     const attachment = `backup ${hexOf(machine.randomBytes(16))}`;
     const mark = encodeEntry({ type: 'detach', session: NO_SESSION, attachment });
-    await source.ask({ type: 'Forward', serial: 0, commands: [mark] }, 'Taken');
+    await source.sendRequest({ type: 'Forward', serial: 0, commands: [mark] }, 'Taken');
     const dueMs = machine.clock.monotonicMs() + MARK_MS;
     const values: Buffer[] = [];
     /** The mark is lost if no round below this one has it. On a slow link, reading them takes longer than MARK_MS. */
@@ -171,7 +171,7 @@ class Copy {
   }
 
   private async valuesFrom(source: Source, from: number): Promise<readonly Buffer[]> {
-    const { values, first } = await source.ask({ type: 'RequestValue', from }, 'Values');
+    const { values, first } = await source.sendRequest({ type: 'RequestValue', from }, 'Values');
     if (from < first) throw new SourceError('cuts off its log faster than it can be read');
     for (const { value } of values) this.fetchedBytes += value.length;
     return values.map(({ value }) => Buffer.from(value));
@@ -183,7 +183,7 @@ class Copy {
     const { name } = file;
     if (!this.whole.has(name) && !(await files.complete(file))) {
       for (let offset = 0; offset < file.bytes; ) {
-        const { bytes, waitMs } = await source.ask({ type: 'FetchPiece', name, offset }, 'FilePiece');
+        const { bytes, waitMs } = await source.sendRequest({ type: 'FetchPiece', name, offset }, 'FilePiece');
         if (bytes.length === 0 && waitMs === 0) throw new SourceError(`does not have ${name}`);
         if (bytes.length > 0) await files.receive(name, offset, bytes);
         offset += bytes.length;
@@ -202,27 +202,27 @@ type Message = PeerEnvelope['message'];
 class Source {
   private readonly codec: PeerCodec;
   /** Begins at random, because all backups ask under the same id. */
-  private question: number;
+  private requestId: number;
   private birth: string | undefined;
 
   constructor(
     readonly id: number,
-    private readonly requester: Pick<Requester, 'ask'>,
+    private readonly requester: Pick<Requester, 'sendRequest'>,
     { cluster, machine }: CopyOptions,
   ) {
     this.codec = createPeerCodec(cluster);
-    this.question = randomInt(freshRandom(machine), 0, MAX_QUESTION);
+    this.requestId = randomInt(freshRandom(machine), 0, MAX_REQUEST_ID);
   }
 
   async status(): Promise<ServerStatus> {
-    return (await this.ask({ type: 'StatusRequest' }, 'StatusReply')).status;
+    return (await this.sendRequest({ type: 'StatusRequest' }, 'StatusReply')).status;
   }
 
-  async ask<Type extends Message['type']>(message: Message, type: Type): Promise<Extract<Message, { type: Type }>> {
-    this.question += 1;
-    const payload = this.codec.encodePeer({ from: BACKUP, birth: '', question: this.question, wallMs: 0, message });
+  async sendRequest<Type extends Message['type']>(message: Message, type: Type): Promise<Extract<Message, { type: Type }>> {
+    this.requestId += 1;
+    const payload = this.codec.encodePeer({ from: BACKUP, birth: '', requestId: this.requestId, wallMs: 0, message });
     for (let repeats = 0; repeats < MOST_REPEATS; repeats += 1) {
-      const bytes = await this.requester.ask(payload, ANSWER_MS);
+      const bytes = await this.requester.sendRequest(payload, ANSWER_MS);
       if (!bytes) throw new SourceError('does not answer');
       if (bytes.length === 0) continue;
       const answer = this.codec.decodePeer(bytes);

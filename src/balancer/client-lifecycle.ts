@@ -122,8 +122,8 @@ export class ClientLifecycle {
     this.slowClients.add(client, nowMs);
     const { peer, account } = client;
     // One is enough for all clients of a link.
-    const isAsked = isChannel(peer) && account.checked === account.sent;
-    if (!isAsked && !this.flow.hasCaughtUp(account)) this.out.token(peer, 'check');
+    const isRequested = isChannel(peer) && account.checked === account.sent;
+    if (!isRequested && !this.flow.hasCaughtUp(account)) this.out.token(peer, 'check');
   }
 
   private refusalOf(hello: Hello, known: Client | undefined): string | undefined {

@@ -1,7 +1,7 @@
 /** Handles servers that register, leave or die, and moves their clients. */
 import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
-import { REFUSAL_WORDS, type RefuseReason } from '../protocol/wire/frames';
+import { REFUSAL_TEXTS, type RefuseReason } from '../protocol/wire/frames';
 import type { Client } from './clients';
 import type { EffectQueue } from './effects';
 import type { BalancerLimits } from './limits';
@@ -53,13 +53,13 @@ export class ServerLifecycle {
    * it now.
    */
   onGone(server: ConnectedServer, why: Departure, nowMs: number): void {
-    const words = {
+    const text = {
       silent: `has been silent for ${this.limits.deadAfterMs} ms`,
       closed: 'closed its connection',
       leaving: 'is leaving',
       differs: 'has a different history than the others',
     };
-    this.out.log('warn', `server ${server.id} ${words[why]}`);
+    this.out.log('warn', `server ${server.id} ${text[why]}`);
     this.servers.remove(server);
     const reason = ({ leaving: 'left', differs: 'differed', silent: 'lost', closed: 'lost' } as const)[why];
     const displaced = this.placement.takeClients(server.id, reason, reason === 'lost' ? nowMs - server.lastHeardMs : 0);
@@ -134,7 +134,7 @@ export class ServerLifecycle {
     const heldBack = this.refusals.pass(nowMs);
     if (heldBack === undefined) return;
     const more = heldBack > 0 ? ` (and ${heldBack} more before)` : '';
-    this.out.log('warn', `refused a server that claims to be server ${id}: ${REFUSAL_WORDS[reason]}${more}`);
+    this.out.log('warn', `refused a server that claims to be server ${id}: ${REFUSAL_TEXTS[reason]}${more}`);
   }
 
   private probe(): void {

@@ -74,10 +74,10 @@ export function safeName(wanted: string): string {
 }
 
 /** @param page the address of the page, with or without something after `#` */
-export function urlOfFile(page: string, { id, name }: Pick<Attachment, 'id' | 'name'>): string {
+export function urlOfFile(webUrl: string, { id, name }: Pick<Attachment, 'id' | 'name'>): string {
   // Whoever finds links in a text takes these for the end of a sentence.
   const escaped = encodeURIComponent(name).replace(/[!'()*]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);
-  return `${page.replace(/\/?(#.*)?$/, '/')}files/${id}/${escaped}`;
+  return `${webUrl.replace(/\/?(#.*)?$/, '/')}files/${id}/${escaped}`;
 }
 
 /** The history keeps the pieces of a file like the lines of a room with this key. No other key begins so. */

@@ -2,7 +2,7 @@
 
 import type { Application } from './application';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeShare, totalOf } from './budgets';
-import type { Asking } from './feature';
+import type { QueryContext } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
 import { refuseInSlowMode } from './legacy-slow-mode';
 import { fold, isConversation } from './names';
@@ -41,7 +41,7 @@ export function noSuchLine({ lines }: Pick<Room, 'lines'>, name: string, index: 
 }
 
 /** The room that a query names, if whoever asks may read it. */
-export function readableRoom({ state, person, name }: Asking): Room | undefined {
+export function readableRoom({ state, person, name }: QueryContext): Room | undefined {
   const key = state.resolveRoom(person, name);
   return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
 }

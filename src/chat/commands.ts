@@ -95,7 +95,7 @@ export function carriedBy<One extends Command | GroupCommand>(
 }
 
 /** Whether a command was refused only because it lacks `confirmed`. The message then says what it would do. */
-export function asksForConfirmation(code: string): boolean {
+export function needsConfirmation(code: string): boolean {
   return code === 'deletes-lines' || code === 'needs-confirmation';
 }
 
@@ -152,7 +152,7 @@ export type Group = Of<typeof Group>;
 const ABOUT_LINE = new Set<string>(GroupCommand.members.flatMap((one) => ('isAboutLine' in one ? [one.type] : [])));
 
 /** The lines of which the commands of a group need to know who wrote them. */
-export function linesAskedBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {
+export function linesNeededBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {
   return commands.flatMap(carriedBy).flatMap((one) => (ABOUT_LINE.has(one.type) && 'index' in one ? [one] : []));
 }
 

@@ -105,7 +105,7 @@ export interface EventDescription<Kind extends string, Details extends Fields, M
   /** Whether it has any bytes in place of a text. */
   readonly isBinary?: true;
   /** One sentence, for wherever it has no form of its own. */
-  words(event: Happened & ValuesOf<Details>): string;
+  format(event: Happened & ValuesOf<Details>): string;
   /** What it changes in the line that is its target. Such an event is shown there, and not by itself. */
   onTarget?(line: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
   /** Whether it stays when its target is erased. Then it must have nothing that somebody wrote. */
@@ -149,12 +149,12 @@ export function line<const Kind extends string, const Details extends Fields>(
   how: 'posted' | 'written',
   details: Details,
 ): EventDescription<Kind, Details, None> & { readonly line: typeof how } {
-  return { kind, details, line: how, words: ({ text }: Happened) => text };
+  return { kind, details, line: how, format: ({ text }: Happened) => text };
 }
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
-export interface Asking {
+export interface QueryContext {
   readonly state: ChatState;
   readonly person: PersonKey;
   /** The key of the device that asks. */
@@ -172,11 +172,11 @@ export interface QueryDescription<What extends string, Row extends Fields> {
   readonly what: What;
   readonly row: Row;
   /** @returns the rows, or why there are none */
-  answer(asking: Asking): readonly ValuesOf<Row>[] | string;
+  answer(context: QueryContext): readonly ValuesOf<Row>[] | string;
   /** How many items `answer` looks at, if that grows with the cluster. Whoever asks pays for them. */
-  scans?(asking: Asking): number;
+  scans?(context: QueryContext): number;
   /** The answer as lines for people. */
-  words(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
+  format(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
 }
 
 export function query<const What extends string, const Row extends Fields>(

@@ -96,8 +96,8 @@ export function decodeDetails(kind: EventKind, json = '{}'): object | undefined 
 // ---- For those who show events ------------------------------------------------------------------------------------
 
 /** What happened, in one sentence. @param event with its details */
-export function wordsOf(kind: EventKind, event: Happened): string {
-  return KINDS.get(kind)?.words(event as never) ?? '';
+export function formatEvent(kind: EventKind, event: Happened): string {
+  return KINDS.get(kind)?.format(event as never) ?? '';
 }
 
 /** Whether events of this kind change an earlier line, and are shown there. */

@@ -22,7 +22,7 @@ const formatPause = (pauseMs: number) => (pauseMs === 0 ? 'as often as you like'
 /** Histories that 0.2.0 wrote still have this event. */
 export const slowModeEvent = event('slow', {
   details: PAUSE,
-  words: ({ nick, pauseMs }) => `${nick} limited how often people may post here: ${formatPause(pauseMs)}`,
+  format: ({ nick, pauseMs }) => `${nick} limited how often people may post here: ${formatPause(pauseMs)}`,
 });
 
 /** @returns the text for the audit room, or the refusal */

@@ -15,9 +15,9 @@ export function findPerson(state: ChatState, who: string): Person | undefined {
 }
 
 /** Says why a person cannot be called by a nick; undefined: they can. @param key theirs; '' for somebody new */
-export function refuseNick(state: ChatState, asked: string, key: PersonKey): Refusal | undefined {
-  const nick = nickName(asked, state.limits);
-  if (nick === undefined) return badNick(asked, state.limits);
+export function refuseNick(state: ChatState, requested: string, key: PersonKey): Refusal | undefined {
+  const nick = nickName(requested, state.limits);
+  if (nick === undefined) return badNick(requested, state.limits);
   if (isKeyText(nick)) return { code: 'bad-nick', message: 'a nick must not look like a key' };
   const conflict = state.nicks.conflictFor(nick, key);
   if (!conflict) return undefined;

@@ -10,13 +10,13 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
-import { type Asking, type DateOf, numbered, type QueryDescription } from './feature';
+import { type QueryContext, type DateOf, numbered, type QueryDescription } from './feature';
 import { FEATURES } from './features';
 
 type Described = (typeof FEATURES)[number]['queries'][number];
 export type QueryKind = Described['what'];
 export type RowOf<What extends QueryKind> = ValuesOf<Extract<Described, { readonly what: What }>['row']>;
-export type Answer = { [What in QueryKind]: { readonly what: What; readonly rows: readonly RowOf<What>[] } }[QueryKind];
+export type QueryResult = { [What in QueryKind]: { readonly what: What; readonly rows: readonly RowOf<What>[] } }[QueryKind];
 
 const BY_NUMBER = numbered(
   FEATURES.map(({ queries }) => queries as readonly unknown[] as QueryDescription<QueryKind, Fields>[]),
@@ -36,23 +36,23 @@ const tables = Array.from(BY_NUMBER, ([number, { what, row }]) => {
   return [number, typed(what, { rows: listOf(record(row)) })] as const;
 });
 
-export const Answer = converted(
+export const QueryResult = converted(
   numberedUnion(new Map(tables)),
-  ({ type, rows }) => ({ what: type, rows }) as Answer,
+  ({ type, rows }) => ({ what: type, rows }) as QueryResult,
   ({ what, rows }) => ({ type: what, rows }),
 );
 
 /** @returns the answer, or why there is none; and how many items were looked at besides its rows */
 export function answerQuery(
   what: QueryKind,
-  asking: Asking,
-): { readonly answer: Answer | string; readonly scanned: number } {
+  context: QueryContext,
+): { readonly answer: QueryResult | string; readonly scanned: number } {
   const { answer, scans } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
-  const rows = answer(asking);
-  return { answer: typeof rows === 'string' ? rows : ({ what, rows } as Answer), scanned: scans?.(asking) ?? 0 };
+  const rows = answer(context);
+  return { answer: typeof rows === 'string' ? rows : ({ what, rows } as QueryResult), scanned: scans?.(context) ?? 0 };
 }
 
 /** An answer as lines for people. @param name what was asked about */
-export function answerWords({ what, rows }: Answer, name: string, dateOf: DateOf): readonly string[] {
-  return QUERIES.get(what)?.words(rows, name, dateOf) ?? [];
+export function formatQueryResult({ what, rows }: QueryResult, name: string, dateOf: DateOf): readonly string[] {
+  return QUERIES.get(what)?.format(rows, name, dateOf) ?? [];
 }

@@ -22,9 +22,9 @@ export const QUERY_FIELDS = {
   hasFile: flag,
   hasLink: flag,
 };
-export type Query = ValuesOf<typeof QUERY_FIELDS>;
+export type ParsedQuery = ValuesOf<typeof QUERY_FIELDS>;
 
-export const ANYTHING: Query = {
+export const ANYTHING: ParsedQuery = {
   ...{ text: '', room: '', onlyJoined: false, from: '' },
   ...{ since: 0, until: 0, hasFile: false, hasLink: false },
 };
@@ -37,7 +37,7 @@ const FILTER = /["“”„][^"“”„]*["“”„]?|(?<!\S)(from|in|before|a
  * @param given what counts unless a filter says otherwise
  * @returns a text: what is wrong with it
  */
-export function parseQuery(typed: string, given: Query): Query | string {
+export function parseQuery(typed: string, given: ParsedQuery): ParsedQuery | string {
   if (typed.length > MAX_QUERY_UNITS || !typed.isWellFormed())
     return `a search has at most ${MAX_QUERY_UNITS} characters of valid Unicode`;
   let query = given;
@@ -53,14 +53,14 @@ export function parseQuery(typed: string, given: Query): Query | string {
 }
 
 /** Says why nothing can be searched for this; undefined: it can. */
-export function refuseQuery({ text, room, from, since, until, hasFile, hasLink }: Query): string | undefined {
+export function refuseQuery({ text, room, from, since, until, hasFile, hasLink }: ParsedQuery): string | undefined {
   const { length } = termsOf(text).flatMap(({ words }) => words);
   if (length > MAX_WORDS) return `a search has at most ${MAX_WORDS} words`;
   const isFiltered = text.trim() === '' && (room || from || since || until || hasFile || hasLink);
   return length > 0 || isFiltered ? undefined : 'there is nothing to search for: only letters, digits and emoji count';
 }
 
-function filterOf(name: string, value: string): Partial<Query> | string {
+function filterOf(name: string, value: string): Partial<ParsedQuery> | string {
   if (name === 'from') return value === '' ? 'from: needs a nick, as in from:bob' : { from: value.replace(/^@/, '') };
   if (name === 'in')
     return value === '' ? 'in: needs a room, as in in:lobby or in:@bob' : { room: value.replace(/^#/, '') };

@@ -1,7 +1,7 @@
 /** What the commands share: the configuration, the log, messages to the user, and the sockets. */
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { refusalInWords } from '../client/text/refusal';
+import { formatRefusal } from '../client/text/refusal';
 import { loadConfig } from '../config/load';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
@@ -80,7 +80,7 @@ export function transportOf(config: ClusterConfig, random: Random, security: Soc
     listening: listeningAddresses(config),
     onDrop: ({ address, direction, reason, bytes }) =>
       onDrop(`dropped a message ${direction} at ${address}: ${reason}, ${bytes} bytes`),
-    onRefusal: (refusal) => onRefusal(refusalInWords(refusal)),
+    onRefusal: (refusal) => onRefusal(formatRefusal(refusal)),
     onName: namesTo(log),
   });
 }

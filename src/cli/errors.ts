@@ -16,7 +16,7 @@ const STORAGE_STATUS: Readonly<Record<StorageErrorCode, number>> = {
   failed: EXIT.disk,
 };
 
-const TRANSPORT_WORDS: Readonly<Record<TransportError['code'], string>> = {
+const TRANSPORT_TEXTS: Readonly<Record<TransportError['code'], string>> = {
   'address-in-use': 'the address is in use; stop the other process, or configure another port',
   'not-permitted': 'no permission to listen there; configure a port above 1023 and an address of this host',
   'bad-address':
@@ -30,7 +30,7 @@ export function toExitError(error: unknown): ExitError | undefined {
   if (error instanceof StorageError) return new ExitError(STORAGE_STATUS[error.code], error.message, { cause: error });
   if (error instanceof HistoryError) return new ExitError(EXIT.data, error.message, { cause: error });
   if (!(error instanceof TransportError)) return ofSystem(error);
-  return new ExitError(EXIT.system, `${error.address}: ${TRANSPORT_WORDS[error.code]}`, { cause: error });
+  return new ExitError(EXIT.system, `${error.address}: ${TRANSPORT_TEXTS[error.code]}`, { cause: error });
 }
 
 /** For a failed call of the system that no command has put into its own words. */

@@ -119,7 +119,7 @@ export const QUEUES_BYTES = 120 * MIB;
 /** All limits, from the few that a configuration sets. */
 export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSettings): Limits {
   const times = (factor: number) => Math.round(factor * electionTimeoutMs);
-  const [questionTimeoutMs, deadAfterMs] = [times(1.25), times(2.5)];
+  const [requestTimeoutMs, deadAfterMs] = [times(1.25), times(2.5)];
   const batchBytes = Math.min(settings.batchBytes, settings.snapshotBytes);
   const textBytes = Math.min(settings.textBytes, batchBytes - OVERHEAD_BYTES);
   const limits: Limits = {
@@ -128,7 +128,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       electionTimeoutMs,
       heartbeatMs: times(1 / 8),
       retransmitMs: times(1 / 4),
-      questionTimeoutMs,
+      requestTimeoutMs,
       batchBytes,
       pageBytes: Math.min(DEFAULT_PAXOS_LIMITS.pageBytes, settings.snapshotBytes),
       roomBytes: 4 * batchBytes,
@@ -163,7 +163,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       opensPerSecond: 1000,
       readings: 256,
       readingsAtOnce: 16,
-      questionsOfClient: 16,
+      queriesOfClient: 16,
       answerBytesPerSec: 16 * MIB,
       answerBytesAtOnce: 2 * MIB,
       restoreShare: 3 / 4,
@@ -171,7 +171,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       restorePauseMs: 40,
       restorePauseEvents: 200,
       pieceBytes: MIB,
-      retryMs: Math.max(2000, 2 * questionTimeoutMs),
+      retryMs: Math.max(2000, 2 * requestTimeoutMs),
       pageEvents: 500,
       pageBytes: MIB / 2,
       touchMs: 10_000,
@@ -204,7 +204,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       groupBytes: GROUP_BYTES,
       frameBytes: FRAME_BYTES,
       textBytes,
-      questionsAtOnce: 4,
+      queriesAtOnce: 4,
       pingMs: 1000,
       silenceMs: 4000,
       resendMs: 3000,
@@ -217,7 +217,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       outboxBytes: 64 * 1024 * 1024,
       maxMessageBytes: MAX_MESSAGE_BYTES,
       maxSockets: 4096,
-      peerQuestions: 64,
+      peerRequests: 64,
       reconnectMs: 20,
       reconnectMaxMs: 500,
       handshakeMs: 5000,
@@ -265,9 +265,9 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   const inFlight = paxos.windowRounds * paxos.batchBytes;
   invariant(2 * inFlight <= server.waitingBytes, 'a slow disk can take everything in flight');
   invariant(server.readingsAtOnce <= server.readings, 'not more readings run than may wait');
-  invariant(server.questionsOfClient < server.readings, 'one client cannot use all readings');
+  invariant(server.queriesOfClient < server.readings, 'one client cannot use all readings');
   // A question is repeated while the first one may still be waiting, and pages are read at the same time.
-  invariant(2 * client.questionsAtOnce + 2 <= server.questionsOfClient, 'a server accepts all questions of a client');
+  invariant(2 * client.queriesAtOnce + 2 <= server.queriesOfClient, 'a server accepts all questions of a client');
   invariant(server.pageBytes <= server.answerBytesAtOnce, 'a server can answer with a whole page at once');
   invariant(server.restoreShare < 1, 'a server has time left while a peer gets its data from it');
   invariant(server.pieceBytes <= largest, 'a piece of a file fits in a message');

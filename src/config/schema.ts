@@ -42,7 +42,7 @@ export function isAddress(text: string): boolean {
 }
 
 /** Whether the page can work at this address. Browsers make keys only with TLS, or on their own machine. */
-export function isPageUrl(text: string): boolean {
+export function isWebAppUrl(text: string): boolean {
   const secure = /^(?:https:\/\/[^#\s]+|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?(?:\/[^#\s]*)?)$/;
   return secure.test(text) && URL.canParse(text);
 }
@@ -190,7 +190,7 @@ export const clusterSchema = z
       storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
       keys: folder.default('keys'),
       access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
-      url: z.string(A_URL).refine(isPageUrl, A_URL).optional(),
+      url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
       door: door.optional(),
       people: people.prefault({}),
       timeouts: timeouts.prefault({}),

@@ -6,7 +6,7 @@ import type { Cancel, Timers } from '../lib/machine';
 import { Output } from './output';
 
 /** What a connection speaks: IRC, or the protocol of the web app. */
-export type Protocol = 'irc' | 'page';
+export type Protocol = 'irc' | 'web';
 
 /** The connection to a client, whatever carries its lines: TCP, TLS or a WebSocket. */
 export interface ClientSocket {

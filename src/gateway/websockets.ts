@@ -44,7 +44,7 @@ export function acceptWebSockets(server: Server, listener: Listener, onClient: O
 }
 
 function serve(socket: WebSocket, { socket: tcp, headers }: IncomingMessage, listener: Listener, onClient: OnClient) {
-  const protocol = socket.protocol === WEB_APP ? 'page' : 'irc';
+  const protocol = socket.protocol === WEB_APP ? 'web' : 'irc';
   const options = { binary: socket.protocol === BINARY_IRC };
   const handlers = onClient({
     address: listener.senders.addressOf(tcp, headers),

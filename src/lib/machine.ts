@@ -79,11 +79,11 @@ export class Alarm {
     if (dueMs >= this.dueMs) return;
     this.cancel?.();
     this.dueMs = dueMs;
-    this.cancel = this.machine.timers.after(ms, () => this.ring());
+    this.cancel = this.machine.timers.after(ms, () => this.fire());
   }
 
   /** Acts now, and no longer at the time that was set. */
-  ring(): void {
+  fire(): void {
     this.clear();
     this.act();
   }

@@ -7,7 +7,7 @@ import { errorCode } from './files';
 const DISK_FULL = 'the disk is full; free some space';
 const TOO_MANY_FILES = 'too many files are open; raise the limit with ulimit -n';
 
-const WORDS: Readonly<Record<string, string>> = {
+const ERROR_TEXTS: Readonly<Record<string, string>> = {
   ENOENT: 'it or its folder does not exist; check the path',
   EEXIST: 'something else is there already; move it away',
   EROFS: 'the file system is read-only; choose a place that can be written to',
@@ -33,7 +33,7 @@ export function isOfDisk(error: unknown): boolean {
 export function systemTrouble(error: unknown, file: string): string | undefined {
   const { code = '', path: failed = file, dest } = error as NodeJS.ErrnoException & { dest?: string };
   if (code === 'EISDIR') return `${dest ?? failed} is a folder; name a file instead, or move it away`;
-  if (code !== 'EACCES' && code !== 'EPERM' && code !== 'ENOTDIR') return WORDS[code];
+  if (code !== 'EACCES' && code !== 'EPERM' && code !== 'ENOTDIR') return ERROR_TEXTS[code];
   const { place, uid, mode } = nearest(failed);
   if (code === 'ENOTDIR') return `${place} is a file; name a folder instead, or move it away`;
   const owner = uid === process.getuid?.() ? 'this user' : uid === 0 ? 'root' : `user ${uid}`;

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import type { Logger } from '../lib/log';
 import { Alarm, type Machine } from '../lib/machine';
 import type { GatewayFigures } from './metrics';
-import { runsOut, type Validity, validityInWords, validityOf } from './validity';
+import { runsOut, type Validity, formatValidity, validityOf } from './validity';
 import { visit } from './visit';
 
 const LOOK_MS = 3_600_000;
@@ -62,7 +62,7 @@ export class Certificates {
     for (const known of this.known.values()) {
       if (!runsOut(known, nowMs) || nowMs - (known.warnedMs ?? 0) < REPEAT_MS) continue;
       known.warnedMs = nowMs;
-      this.log.warn(`the certificate of ${known.name} ${validityInWords(known, nowMs)}; renew it`);
+      this.log.warn(`the certificate of ${known.name} ${formatValidity(known, nowMs)}; renew it`);
     }
     this.alarm.within(LOOK_MS);
   }

@@ -2,7 +2,7 @@
 import { counted, formatDuration } from '../lib/format';
 import type { Checkup, DiskCheck, Reach } from '../protocol/wire/peer';
 import type { Port } from './checkup';
-import { runsOut, type Validity, validityInWords } from './validity';
+import { runsOut, type Validity, formatValidity } from './validity';
 import type { Visit } from './visit';
 
 /** A clock that is further from the others is not kept right by anything, milliseconds. */
@@ -33,7 +33,7 @@ export interface Examination {
 /** What people meet who come through a gateway. */
 export interface GatewayCheck {
   readonly nowMs: number;
-  readonly page?: (Visit & { readonly url: string }) | undefined;
+  readonly webApp?: (Visit & { readonly url: string }) | undefined;
   /** The gateway's own certificate, if it is on this host. */
   readonly own?: (Validity & { readonly file: string }) | undefined;
 }
@@ -64,7 +64,7 @@ export function diagnose({ hosts, ports, problems, electionTimeoutMs, gateway }:
       .filter(({ isServer }) => isServer)
       .flatMap(({ name, disk }) => ofDisk(name, disk, electionTimeoutMs)),
     cluster: ofCluster(problems, hosts),
-    page: gateway?.page ? [ofPage(gateway.page)] : [],
+    webApp: gateway?.webApp ? [ofWebApp(gateway.webApp)] : [],
     tls: gateway ? ofCertificates(gateway) : [],
   };
   return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ subject, ...one })));
@@ -81,7 +81,7 @@ export function showFindings(findings: readonly Finding[]): readonly string[] {
 const SAME_KEYS = 'copy the newest keys/public.json to all hosts';
 
 /** What happened, and what to do. */
-const REACH_WORDS: Readonly<Record<Exclude<Reach, 'open'>, readonly [string, string]>> = {
+const REACH_TEXTS: Readonly<Record<Exclude<Reach, 'open'>, readonly [string, string]>> = {
   closed: ['the connection is refused', 'start it. If it runs, check its address, its "listen" and the firewall'],
   silent: ['no answer', 'check that its host is up, and that firewalls and routes let TCP through in this direction'],
   'unknown-name': ['the name is unknown', 'add the name to DNS or /etc/hosts, or put an IP address into cluster.json'],
@@ -106,7 +106,7 @@ function ofPorts(hosts: readonly Checked[], ports: readonly Port[]): readonly Ve
     return { ...same[0], who: `${names(same)} cannot reach ${ownerOf(same[0].address)}` };
   });
   const verdicts = grouped(byPort, ({ who, reach }) => `${who} ${reach}`).map((same) => {
-    const [what, advice] = REACH_WORDS[same[0].reach];
+    const [what, advice] = REACH_TEXTS[same[0].reach];
     return problem(`${same[0].who} at ${listed(same.map(({ address }) => address))}: ${what}`, advice);
   });
   return orElse(verdicts, `${counted(tries.length, 'connection')} made, from ${names(hosts)}`);
@@ -194,7 +194,7 @@ function ofCluster(problems: readonly string[], hosts: readonly Host[]): readonl
   return [problem(texts.join('; '), 'mend what is named above, and try again. If that is nothing, read their logs')];
 }
 
-function ofPage({ url, status }: NonNullable<GatewayCheck['page']>): Verdict {
+function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict {
   if (status === 101) return ok(`${url} answers, and WebSockets get through`);
   // Only a warning: some networks do not let a host reach its own public address.
   if (typeof status === 'string')
@@ -213,9 +213,9 @@ function ofPage({ url, status }: NonNullable<GatewayCheck['page']>): Verdict {
   );
 }
 
-function ofCertificates({ nowMs, page, own }: GatewayCheck): readonly Verdict[] {
+function ofCertificates({ nowMs, webApp, own }: GatewayCheck): readonly Verdict[] {
   const judge = (name: string, validity: Validity, distrust?: string) => {
-    const text = `the certificate of ${name} ${validityInWords(validity, nowMs)}`;
+    const text = `the certificate of ${name} ${formatValidity(validity, nowMs)}`;
     if (runsOut(validity, nowMs))
       return (validity.untilMs <= nowMs ? problem : warning)(
         text,
@@ -228,7 +228,7 @@ function ofCertificates({ nowMs, page, own }: GatewayCheck): readonly Verdict[] 
     );
   };
   return [
-    ...(page?.certificate ? [judge(page.url, page.certificate, page.distrust)] : []),
+    ...(webApp?.certificate ? [judge(webApp.url, webApp.certificate, webApp.distrust)] : []),
     ...(own ? [judge(own.file, own)] : []),
   ];
 }

@@ -17,7 +17,7 @@ const IN_MEMORY = [0x01021994, 0x858458f6];
 
 export class DiskProbe {
   // Each is under way at most once: on a stuck disk, more would take all threads that Node has for files.
-  private asking: Promise<void> | undefined;
+  private measuring: Promise<void> | undefined;
   private syncing: Promise<void> | undefined;
   private known: (DiskSpace & { readonly isMemory: boolean }) | undefined;
   private syncsMs: number[] = [];
@@ -27,8 +27,8 @@ export class DiskProbe {
 
   /** @returns undefined if the system does not say */
   async space(): Promise<DiskSpace | undefined> {
-    this.asking ??= this.askSpace();
-    await settledWithin(SPACE_MS, this.asking);
+    this.measuring ??= this.measureSpace();
+    await settledWithin(SPACE_MS, this.measuring);
     return this.known;
   }
 
@@ -40,7 +40,7 @@ export class DiskProbe {
     return { ...space, syncUs: Math.round(1000 * medianMs), error: this.error };
   }
 
-  private async askSpace(): Promise<void> {
+  private async measureSpace(): Promise<void> {
     const found = await statfs(this.folder).catch(() => undefined);
     // Some file systems on the network claim exabytes.
     const bytes = (blocks: number) => Math.min(blocks * (found?.bsize ?? 0), Number.MAX_SAFE_INTEGER);
@@ -49,7 +49,7 @@ export class DiskProbe {
       sizeBytes: bytes(found.blocks),
       isMemory: IN_MEMORY.includes(found.type),
     };
-    this.asking = undefined;
+    this.measuring = undefined;
   }
 
   private async trySyncs(): Promise<void> {

@@ -13,7 +13,7 @@ const ADDRESS = /^(?:(\[[\da-f:.]+\]|[\w.-]+):)?([1-9]\d{0,4})$/i;
 /** Gauges of prom-client with names that OpenMetrics keeps for counters. */
 const MISNAMED = ['handles', 'requests', 'resources'].map((what) => `nodejs_active_${what}_total`);
 
-interface Answer {
+interface HttpReply {
   readonly status: number;
   readonly text: string;
   readonly headers?: OutgoingHttpHeaders;
@@ -69,8 +69,8 @@ async function answerTo(
   request: IncomingMessage,
   token: string | undefined,
   watched: Watched,
-  scrape: () => Promise<Answer>,
-): Promise<Answer> {
+  scrape: () => Promise<HttpReply>,
+): Promise<HttpReply> {
   if (request.method !== 'GET' && request.method !== 'HEAD') return line(405, 'use GET', { allow: 'GET, HEAD' });
   const path = request.url?.split('?')[0];
   if (path === '/metrics') return refusalOf(request, token) ?? scrape();
@@ -79,7 +79,7 @@ async function answerTo(
   return line((path === '/healthz' ? isAlive : isReady) ? 200 : 503, state);
 }
 
-function refusalOf({ headers }: IncomingMessage, token: string | undefined): Answer | undefined {
+function refusalOf({ headers }: IncomingMessage, token: string | undefined): HttpReply | undefined {
   if (token === undefined) {
     // A web page can point its own name at 127.0.0.1.
     const isLocal = isLoopback(headers.host?.replace(/:\d+$/, '') ?? 'localhost');
@@ -91,7 +91,7 @@ function refusalOf({ headers }: IncomingMessage, token: string | undefined): Ans
   return line(401, 'send the header Authorization: Bearer TOKEN', { 'www-authenticate': 'Bearer' });
 }
 
-function line(status: number, text: string, headers: OutgoingHttpHeaders = {}): Answer {
+function line(status: number, text: string, headers: OutgoingHttpHeaders = {}): HttpReply {
   return { status, text: `${text}\n`, headers };
 }
 
@@ -104,7 +104,7 @@ function nodeMetrics(): Registry<OpenMetricsContentType> {
   return register;
 }
 
-async function exposition(ofNode: Registry<OpenMetricsContentType>, metrics: readonly Metric[]): Promise<Answer> {
+async function exposition(ofNode: Registry<OpenMetricsContentType>, metrics: readonly Metric[]): Promise<HttpReply> {
   const all = Registry.merge([ofNode as unknown as Registry]);
   // prom-client's own histograms have to be told each observation. A registry needs only `get`.
   for (const metric of metrics) all.registerMetric({ name: metric.name, get: () => metric } as unknown as Collector);

@@ -21,7 +21,7 @@ export function runsOut({ fromMs, untilMs }: Validity, nowMs: number): boolean {
 }
 
 /** Follows "the certificate". */
-export function validityInWords({ untilMs }: Validity, nowMs: number): string {
+export function formatValidity({ untilMs }: Validity, nowMs: number): string {
   return untilMs <= nowMs
     ? `has run out, ${formatDuration(nowMs - untilMs)} ago`
     : `runs out in ${formatDuration(untilMs - nowMs)}`;

@@ -9,7 +9,7 @@
  */
 import { invariant } from '../lib/assert';
 import { type Ballot, compareBallots, type Round, sameBallot } from './ballot';
-import type { QuestionId } from './effects';
+import type { RequestId } from './effects';
 import type { AcceptedValue, BroadcastMessage, Prepare, PromiseMessage, RoundRange } from './messages';
 import { ROUNDS_AHEAD } from './options';
 import type { Parts } from './parts';
@@ -24,12 +24,12 @@ export class Acceptor {
    * Phase 1. Refuses a candidate that lacks rounds which are cut off here: it would not learn what was chosen in them.
    * @returns whether this server has promised the ballot, now or earlier
    */
-  onPrepare(from: number, { ballot, from: start }: Prepare, question: QuestionId): boolean {
+  onPrepare(from: number, { ballot, from: start }: Prepare, requestId: RequestId): boolean {
     const { memory } = this.parts;
     const granted =
       memory.standing === 'voter' && compareBallots(ballot, memory.promised) >= 0 && start >= memory.log.first;
     if (granted) memory.promise(ballot);
-    this.answer(from, question, ballot, start, granted);
+    this.answer(from, requestId, ballot, start, granted);
     return granted;
   }
 
@@ -77,7 +77,7 @@ export class Acceptor {
     else this.votes.rounds.push({ from: round, to: round });
   }
 
-  private answer(from: number, question: QuestionId, ballot: Ballot, start: Round, granted: boolean): void {
+  private answer(from: number, requestId: RequestId, ballot: Ballot, start: Round, granted: boolean): void {
     const { memory, outbox, limits } = this.parts;
     const page = granted ? memory.log.page(start, limits) : { accepted: [], next: -1 };
     const message: PromiseMessage = {
@@ -90,7 +90,7 @@ export class Acceptor {
       committed: memory.committed,
       vector: memory.vector,
     };
-    outbox.afterDurable({ type: 'reply', to: from, question, message });
+    outbox.afterDurable({ type: 'reply', to: from, requestId, message });
   }
 }
 

@@ -22,14 +22,14 @@ export class PreVotes {
   private readonly granted = new Set<ServerId>();
   private readonly refused = new Set<ServerId>();
   /** When to ask each peer again that has not granted its vote. */
-  private readonly askAgainMs = new Map<ServerId, number>();
+  private readonly retryAtMs = new Map<ServerId, number>();
 
   constructor(
     private readonly parts: Parts,
     private readonly ballot: Ballot,
   ) {
     this.granted.add(parts.me);
-    for (const peer of parts.membership.peers) this.ask(peer);
+    for (const peer of parts.membership.peers) this.sendRequest(peer);
   }
 
   get won(): boolean {
@@ -45,28 +45,28 @@ export class PreVotes {
   onGranted(from: ServerId): void {
     this.granted.add(from);
     this.refused.delete(from);
-    this.askAgainMs.delete(from);
+    this.retryAtMs.delete(from);
   }
 
   /** Asks again soon: a server that has just started refuses, and votes a moment later. */
   onRefused(from: ServerId): void {
     if (this.granted.has(from)) return;
     this.refused.add(from);
-    this.askAgainMs.set(from, this.parts.nowMs + this.parts.limits.heartbeatMs);
+    this.retryAtMs.set(from, this.parts.nowMs + this.parts.limits.heartbeatMs);
   }
 
-  askAgain(peer: ServerId): void {
-    if (!this.granted.has(peer)) this.ask(peer);
+  requestAgain(peer: ServerId): void {
+    if (!this.granted.has(peer)) this.sendRequest(peer);
   }
 
   tick(): void {
-    for (const [peer, dueMs] of this.askAgainMs) if (this.parts.nowMs >= dueMs) this.ask(peer);
+    for (const [peer, dueMs] of this.retryAtMs) if (this.parts.nowMs >= dueMs) this.sendRequest(peer);
   }
 
-  private ask(peer: ServerId): void {
+  private sendRequest(peer: ServerId): void {
     const { nowMs, limits, outbox, memory } = this.parts;
-    this.askAgainMs.set(peer, nowMs + limits.questionTimeoutMs);
-    outbox.ask(peer, { type: 'PreVote', ballot: this.ballot, committed: memory.committed });
+    this.retryAtMs.set(peer, nowMs + limits.requestTimeoutMs);
+    outbox.sendRequest(peer, { type: 'PreVote', ballot: this.ballot, committed: memory.committed });
   }
 }
 
@@ -85,7 +85,7 @@ export class PhaseOne {
   private readonly from: Round;
   private readonly promises: Quorum;
   /** For each peer that has not promised yet: the page to ask for, and when to ask again. */
-  private readonly awaited = new Map<ServerId, { from: Round; askAgainMs: number }>();
+  private readonly awaited = new Map<ServerId, { from: Round; retryAtMs: number }>();
 
   /** Promises the ballot to itself. The peers are asked once that promise is durable. */
   constructor(
@@ -101,7 +101,7 @@ export class PhaseOne {
       const held = memory.log.get(round);
       if (held) this.adopt(held);
     }
-    for (const peer of membership.peers) this.ask(peer, this.from);
+    for (const peer of membership.peers) this.sendRequest(peer, this.from);
   }
 
   get won(): boolean {
@@ -120,7 +120,7 @@ export class PhaseOne {
     if (tooFar) return this.parts.ignore('too far ahead');
     this.parts.memory.noteSpoken(position, promise.ballot, 0);
     for (const value of promise.accepted) this.adopt(value);
-    if (promise.next > promise.from) return this.ask(from, promise.next);
+    if (promise.next > promise.from) return this.sendRequest(from, promise.next);
     this.awaited.delete(from);
     this.promises.add(from, incarnation);
   }
@@ -128,7 +128,7 @@ export class PhaseOne {
   /** Refused, but not for a higher ballot. Asks again soon: a server that has just started votes a moment later. */
   onRefused(from: ServerId): void {
     const awaited = this.awaited.get(from);
-    if (awaited) awaited.askAgainMs = this.parts.nowMs + this.parts.limits.heartbeatMs;
+    if (awaited) awaited.retryAtMs = this.parts.nowMs + this.parts.limits.heartbeatMs;
   }
 
   /**
@@ -138,20 +138,20 @@ export class PhaseOne {
     this.promises.discardStale(vector);
     for (const peer of this.parts.membership.peers) {
       if (this.promises.has(peer)) continue;
-      const askAgainMs = this.awaited.get(peer)?.askAgainMs ?? Number.NEGATIVE_INFINITY;
-      this.awaited.set(peer, { from: this.from, askAgainMs });
+      const retryAtMs = this.awaited.get(peer)?.retryAtMs ?? Number.NEGATIVE_INFINITY;
+      this.awaited.set(peer, { from: this.from, retryAtMs });
     }
   }
 
   tick(): void {
-    for (const [peer, { from, askAgainMs }] of this.awaited) if (this.parts.nowMs >= askAgainMs) this.ask(peer, from);
+    for (const [peer, { from, retryAtMs }] of this.awaited) if (this.parts.nowMs >= retryAtMs) this.sendRequest(peer, from);
   }
 
-  private ask(peer: ServerId, from: Round): void {
+  private sendRequest(peer: ServerId, from: Round): void {
     const { nowMs, limits, outbox } = this.parts;
-    this.awaited.set(peer, { from, askAgainMs: nowMs + limits.questionTimeoutMs });
+    this.awaited.set(peer, { from, retryAtMs: nowMs + limits.requestTimeoutMs });
     const message = { type: 'Prepare', ballot: this.ballot, from } as const;
-    outbox.afterDurable({ type: 'ask', to: peer, message });
+    outbox.afterDurable({ type: 'request', to: peer, message });
   }
 
   private adopt(value: AcceptedValue): void {

@@ -8,14 +8,14 @@
  * If a peer has cut off the missing rounds, a `behind` effect says so: this server may need a snapshot.
  */
 import type { Round, ServerId } from './ballot';
-import type { QuestionId } from './effects';
+import type { RequestId } from './effects';
 import type { RequestValue, Values } from './messages';
 import type { Parts } from './parts';
 
 export class CatchUp {
   /** This server has been waiting since `sinceMs` for all rounds below `round`. */
   private goal: { readonly round: Round; readonly sinceMs: number } | undefined;
-  private asked: { readonly peer: ServerId; readonly from: Round; readonly sinceMs: number } | undefined;
+  private requested: { readonly peer: ServerId; readonly from: Round; readonly sinceMs: number } | undefined;
   /** How many questions in a row brought nothing. Decides who is asked next. */
   private failures = 0;
   /** The last `behind` effect: which peer had cut off the missing rounds, the first of them, and when. */
@@ -36,18 +36,18 @@ export class CatchUp {
 
   tick(): void {
     const { memory, nowMs, limits } = this.parts;
-    if (this.asked && nowMs - this.asked.sinceMs >= this.patienceMs(this.asked.peer)) this.onNoProgress();
+    if (this.requested && nowMs - this.requested.sinceMs >= this.patienceMs(this.requested.peer)) this.onNoProgress();
     if (this.behind === 0) this.goal = undefined;
     else if (!this.goal || memory.committed >= this.goal.round) this.setGoal();
-    else if (!this.asked && nowMs - this.goal.sinceMs >= limits.heartbeatMs) this.ask(this.nextPeer());
+    else if (!this.requested && nowMs - this.goal.sinceMs >= limits.heartbeatMs) this.sendRequest(this.nextPeer());
   }
 
   /** Asks a peer whether it knows more. While a connection was down, broadcasts were lost. */
   check(peer: ServerId): void {
-    if (!this.asked) this.ask(peer);
+    if (!this.requested) this.sendRequest(peer);
   }
 
-  onRequest(from: ServerId, request: RequestValue, question: QuestionId): void {
+  onRequest(from: ServerId, request: RequestValue, requestId: RequestId): void {
     const { memory, limits, outbox } = this.parts;
     const { log } = memory;
     const values = request.from < log.first ? [] : log.committedPage(request.from, limits);
@@ -58,13 +58,13 @@ export class CatchUp {
       committed: memory.committed,
       first: log.first,
     };
-    outbox.reply(from, question, message);
+    outbox.reply(from, requestId, message);
   }
 
   /** The caller has already passed the values to the learner. @param news whether more rounds are committed now */
   onAnswer(from: ServerId, answer: Values, news: boolean): void {
-    if (this.asked?.peer !== from || this.asked.from !== answer.from) return this.parts.ignore('late answer');
-    this.asked = undefined;
+    if (this.requested?.peer !== from || this.requested.from !== answer.from) return this.parts.ignore('late answer');
+    this.requested = undefined;
     if (answer.first > this.parts.memory.committed) this.onCutOff(from, answer.first);
     if (!news) {
       if (this.behind > 0) this.onNoProgress();
@@ -72,15 +72,15 @@ export class CatchUp {
     }
     this.failures = 0;
     this.setGoal();
-    if (answer.committed > this.parts.memory.committed) this.ask(from);
+    if (answer.committed > this.parts.memory.committed) this.sendRequest(from);
   }
 
   /** The log continues from a snapshot. Asks at once for the rounds after it. */
   onInstalled(): void {
-    this.asked = undefined;
+    this.requested = undefined;
     this.failures = 0;
     this.setGoal();
-    if (this.behind > 0) this.ask(this.nextPeer());
+    if (this.behind > 0) this.sendRequest(this.nextPeer());
   }
 
   /** Reports the same peer again only after progress. A `new` server reports nothing: it first has to become a voter. */
@@ -89,7 +89,7 @@ export class CatchUp {
     const { cutOff } = this;
     if (memory.standing === 'new') return;
     if (cutOff?.peer === peer && cutOff.missing === memory.committed) return;
-    if (cutOff && nowMs - cutOff.atMs < limits.questionTimeoutMs) return;
+    if (cutOff && nowMs - cutOff.atMs < limits.requestTimeoutMs) return;
     this.cutOff = { peer, missing: memory.committed, atMs: nowMs };
     outbox.emit({ type: 'behind', peer, first });
   }
@@ -97,11 +97,11 @@ export class CatchUp {
   /** A peer whose connection has closed is probably down. If it answers later all the same, its values are used. */
   private patienceMs(peer: ServerId): number {
     const { peers, limits } = this.parts;
-    return peers.get(peer).linked ? limits.questionTimeoutMs : limits.heartbeatMs;
+    return peers.get(peer).linked ? limits.requestTimeoutMs : limits.heartbeatMs;
   }
 
   private onNoProgress(): void {
-    this.asked = undefined;
+    this.requested = undefined;
     this.failures += 1;
     this.setGoal();
   }
@@ -111,11 +111,11 @@ export class CatchUp {
     this.goal = { round: memory.committed + this.behind, sinceMs: nowMs };
   }
 
-  private ask(peer: ServerId | undefined): void {
+  private sendRequest(peer: ServerId | undefined): void {
     if (peer === undefined || this.parts.isOverloaded) return;
     const { memory, nowMs, outbox } = this.parts;
-    this.asked = { peer, from: memory.committed, sinceMs: nowMs };
-    outbox.ask(peer, { type: 'RequestValue', from: memory.committed });
+    this.requested = { peer, from: memory.committed, sinceMs: nowMs };
+    outbox.sendRequest(peer, { type: 'RequestValue', from: memory.committed });
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 import type { Ballot, Round, ServerId } from './ballot';
 import type { Ticket } from './members';
-import type { AcceptedValue, Answer, BroadcastMessage, CrashVector, Question, Spoken, Standing } from './messages';
+import type { AcceptedValue, PaxosReply, BroadcastMessage, CrashVector, PaxosRequest, Spoken, Standing } from './messages';
 
 /** What must survive a crash, besides the accepted values. */
 export interface HardState {
@@ -42,7 +42,7 @@ export interface StoredState {
 }
 
 /** Identifies a question that a peer asked, so that the answer reaches it. The replica only passes it on. */
-export type QuestionId = number;
+export type RequestId = number;
 
 export type Role = 'follower' | 'candidate' | 'leader';
 
@@ -77,9 +77,9 @@ export type Effect =
   /** Pass the message to `step` of this same replica, from its own id. This is how a server counts its own vote. */
   | { readonly type: 'loopback'; readonly message: BroadcastMessage }
   /** Ask one peer. Pass its answer to `step`. If none comes, the replica asks again. */
-  | { readonly type: 'ask'; readonly to: ServerId; readonly message: Question }
+  | { readonly type: 'request'; readonly to: ServerId; readonly message: PaxosRequest }
   /** Answer a question that came by `step`. */
-  | { readonly type: 'reply'; readonly to: ServerId; readonly question: QuestionId; readonly message: Answer }
+  | { readonly type: 'reply'; readonly to: ServerId; readonly requestId: RequestId; readonly message: PaxosReply }
   /** Commands wait to be proposed: call `tick` after this time, even if it is not due yet. */
   | { readonly type: 'wake'; readonly afterMs: number }
   /**

@@ -13,7 +13,7 @@
  */
 import { type Ballot, compareBallots, floorOf, NO_BALLOT, type ServerId, sameBallot } from './ballot';
 import { CandidateTime, PhaseOne, PreVotes } from './candidacy';
-import type { QuestionId, Role, RoleReason } from './effects';
+import type { RequestId, Role, RoleReason } from './effects';
 import { Heartbeats } from './heartbeats';
 import type { Alive, Heartbeat, PreVote, PreVoteReply, PromiseMessage } from './messages';
 import { RETRY_SHARE } from './options';
@@ -98,7 +98,7 @@ export class Election {
 
   /** A peer has entered this generation. It could not answer what it was asked before. */
   onArrived(peer: ServerId): void {
-    this.preVotes?.askAgain(peer);
+    this.preVotes?.requestAgain(peer);
     this.phaseOne?.onRefused(peer);
   }
 
@@ -202,7 +202,7 @@ export class Election {
     if (this.preVotes.won) this.startPhaseOne();
   }
 
-  onPreVote(from: ServerId, { ballot, committed }: PreVote, question: QuestionId): void {
+  onPreVote(from: ServerId, { ballot, committed }: PreVote, requestId: RequestId): void {
     const { memory, outbox } = this.parts;
     const message: PreVoteReply = {
       type: 'PreVoteReply',
@@ -212,7 +212,7 @@ export class Election {
       leader: this.followed,
       committed: memory.committed,
     };
-    outbox.reply(from, question, message);
+    outbox.reply(from, requestId, message);
   }
 
   onPreVoteReply(from: ServerId, { ballot, granted, promised, leader }: PreVoteReply): void {

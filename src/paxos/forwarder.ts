@@ -38,7 +38,7 @@ export class Forwarder {
     const { nowMs, limits } = this.parts;
     if (this.out) {
       if (nowMs >= this.out.dueMs) this.send(leader, this.out.commands);
-    } else if (this.backlog.first || nowMs - this.answeredMs >= limits.questionTimeoutMs) {
+    } else if (this.backlog.first || nowMs - this.answeredMs >= limits.requestTimeoutMs) {
       this.serial += 1;
       this.answeredMs = nowMs;
       this.send(leader, takeBatch([this.backlog], limits.batchBytes));
@@ -60,7 +60,7 @@ export class Forwarder {
   /** Whether the leader answers what this server forwards. */
   get reachesLeader(): boolean {
     const { nowMs, limits } = this.parts;
-    return !this.out || nowMs - this.answeredMs < MOST_TIMEOUTS * limits.questionTimeoutMs;
+    return !this.out || nowMs - this.answeredMs < MOST_TIMEOUTS * limits.requestTimeoutMs;
   }
 
   /** Whether this answers the last batch, and comes from the server that it was sent to. */
@@ -76,7 +76,7 @@ export class Forwarder {
 
   private send(to: ServerId, commands: readonly Uint8Array[]): void {
     const { nowMs, limits } = this.parts;
-    this.out = { commands, to, dueMs: nowMs + limits.questionTimeoutMs };
-    this.parts.outbox.ask(to, { type: 'Forward', serial: this.serial, commands });
+    this.out = { commands, to, dueMs: nowMs + limits.requestTimeoutMs };
+    this.parts.outbox.sendRequest(to, { type: 'Forward', serial: this.serial, commands });
   }
 }

@@ -21,13 +21,13 @@
  * know may be used again: it never voted, and answers to it do not outlive the process that asked.
  */
 import { type Ballot, compareBallots, type ServerId } from './ballot';
-import type { QuestionId } from './effects';
+import type { RequestId } from './effects';
 import type { Recover, RecoverReply, Standing } from './messages';
 import type { Parts } from './parts';
-import { Recovery, RecoveryQuestions, replyTo } from './recovery';
+import { Recovery, RecoveryRequests, replyTo } from './recovery';
 
 /** What one peer knows of this server. */
-interface Answer {
+interface PeerReport {
   /** The standing and the incarnation of the peer itself. */
   readonly standing: Standing;
   readonly incarnation: number;
@@ -37,8 +37,8 @@ interface Answer {
 }
 
 export class Identity {
-  private questions: RecoveryQuestions;
-  private readonly answers = new Map<ServerId, Answer>();
+  private requests: RecoveryRequests;
+  private readonly answers = new Map<ServerId, PeerReport>();
   /** Set while this server asks for the number of its next incarnation: the standing that it will have in it. */
   private becoming: 'outdated' | 'recovering' | undefined;
   /** Set while this server has an incarnation, but may not vote in it yet. */
@@ -51,7 +51,7 @@ export class Identity {
     private readonly behind: () => number,
     private readonly onVoter: () => void,
   ) {
-    this.questions = new RecoveryQuestions(parts, 0);
+    this.requests = new RecoveryRequests(parts, 0);
   }
 
   start(): void {
@@ -59,7 +59,7 @@ export class Identity {
     this.startedMs = nowMs;
     if (membership.peers.length === 0 && memory.standing !== 'recovering') this.becomeVoter();
     else if (memory.incarnation === 0 || this.isOver) this.beginAnew();
-    else if (memory.standing === 'starting') this.questions.askAll();
+    else if (memory.standing === 'starting') this.requests.requestAll();
     else this.recovery = new Recovery(this.parts, this.behind);
   }
 
@@ -67,29 +67,29 @@ export class Identity {
     if (this.mayVote) return;
     // Rounds that were missing may be committed by now.
     this.conclude();
-    if (!this.mayVote) this.openQuestions.tick();
+    if (!this.mayVote) this.openRequests.tick();
   }
 
   /** Another server asks. What it is told here must be durable first. */
-  onRecover(from: ServerId, message: Recover, question: QuestionId): void {
-    this.parts.outbox.afterDurable({ type: 'reply', to: from, question, message: replyTo(this.parts, from, message) });
+  onRecover(from: ServerId, message: Recover, requestId: RequestId): void {
+    this.parts.outbox.afterDurable({ type: 'reply', to: from, requestId, message: replyTo(this.parts, from, message) });
     this.onSign(from);
   }
 
   /** The connection to a peer is new. The peer may know more about this server than the disk does. */
   onLinkUp(peer: ServerId): void {
-    if (this.mayVote) this.questions.ask(peer);
+    if (this.mayVote) this.requests.sendRequest(peer);
     else this.onSign(peer);
   }
 
   /** An answer. The caller has already merged its crash vector. */
   onReply(from: ServerId, reply: RecoverReply): void {
-    if (!this.openQuestions.isAnswer(from, reply)) return this.parts.ignore('late answer');
+    if (!this.openRequests.isAnswer(from, reply)) return this.parts.ignore('late answer');
     if (this.hasForgotten(reply)) return this.beginAnew();
     if (this.mayVote) return;
     const incarnation = reply.vector[this.parts.membership.position(from)] ?? 0;
     if (incarnation < this.parts.incarnationOf(from)) return this.parts.ignore('stale incarnation');
-    this.openQuestions.close(from);
+    this.openRequests.close(from);
     if (this.recovery) this.recovery.onReply(from, reply);
     else
       this.answers.set(from, { standing: reply.standing, incarnation, known: reply.known, promised: reply.promised });
@@ -108,7 +108,7 @@ export class Identity {
     for (const [peer, { incarnation }] of this.answers) {
       if (incarnation >= this.parts.incarnationOf(peer)) continue;
       this.answers.delete(peer);
-      this.questions.askAnew(peer);
+      this.requests.requestAnew(peer);
     }
   }
 
@@ -116,8 +116,8 @@ export class Identity {
     return this.parts.memory.standing === 'voter';
   }
 
-  private get openQuestions(): RecoveryQuestions {
-    return this.recovery?.questions ?? this.questions;
+  private get openRequests(): RecoveryRequests {
+    return this.recovery?.requests ?? this.requests;
   }
 
   /** Whether a later incarnation of this server is known. */
@@ -137,7 +137,7 @@ export class Identity {
   /** A peer is there, and may not have answered yet. */
   private onSign(peer: ServerId): void {
     if (this.recovery) this.recovery.onSign(peer);
-    else if (!this.mayVote && !this.answers.has(peer)) this.questions.askSoon(peer);
+    else if (!this.mayVote && !this.answers.has(peer)) this.requests.requestSoon(peer);
   }
 
   private conclude(): void {
@@ -164,10 +164,10 @@ export class Identity {
   }
 
   /** Whether this server and others that remember something are a majority, and the rest has had its time to answer. */
-  private hasWaited(answers: readonly Answer[]): boolean {
+  private hasWaited(answers: readonly PeerReport[]): boolean {
     const { membership, nowMs, limits } = this.parts;
     const remembering = answers.filter(({ standing, incarnation }) => standing !== 'recovering' && incarnation > 0);
-    return remembering.length + 1 >= membership.majority && nowMs - this.startedMs >= limits.questionTimeoutMs;
+    return remembering.length + 1 >= membership.majority && nowMs - this.startedMs >= limits.requestTimeoutMs;
   }
 
   /** This server forgot something. It stops voting, and asks which incarnations it has had. */
@@ -178,8 +178,8 @@ export class Identity {
     if (standing === 'voter') memory.become('starting', incarnation);
     this.recovery = undefined;
     this.answers.clear();
-    this.questions = new RecoveryQuestions(this.parts, 0);
-    this.questions.askAll();
+    this.requests = new RecoveryRequests(this.parts, 0);
+    this.requests.requestAll();
   }
 
   private startAs(standing: Standing, incarnation: number): void {

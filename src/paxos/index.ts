@@ -109,7 +109,7 @@ export {
   sameBallot,
   showBallot,
 } from './ballot';
-export type { DurableWrite, Effect, HardState, QuestionId, Role, RoleReason, StoredState } from './effects';
+export type { DurableWrite, Effect, HardState, RequestId, Role, RoleReason, StoredState } from './effects';
 export { PaxosError } from './error';
 export { checkReplica } from './invariants';
 export type { Change, Ticket } from './members';

@@ -131,7 +131,7 @@ export const Recover = typed('Recover', {
 });
 export type Recover = Of<typeof Recover>;
 
-export type Question = PreVote | Prepare | RequestValue | Forward | Recover;
+export type PaxosRequest = PreVote | Prepare | RequestValue | Forward | Recover;
 
 // ---- answers --------------------------------------------------------------------------------------------------------
 
@@ -224,7 +224,7 @@ export const RecoverReply = typed('RecoverReply', {
 });
 export type RecoverReply = Of<typeof RecoverReply>;
 
-export type Answer = PreVoteReply | PromiseMessage | Values | Taken | NotLeader | RecoverReply;
+export type PaxosReply = PreVoteReply | PromiseMessage | Values | Taken | NotLeader | RecoverReply;
 
 /**
  * All messages between replicas. They are sent with their index. A new one shifts those that protocol/wire/peer.ts adds behind it, so it
@@ -247,4 +247,4 @@ export const PaxosMessage = union(
   NotLeader,
   RecoverReply,
 );
-export type PaxosMessage = BroadcastMessage | Question | Answer;
+export type PaxosMessage = BroadcastMessage | PaxosRequest | PaxosReply;

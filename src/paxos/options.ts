@@ -13,7 +13,7 @@ export interface PaxosLimits {
   /** An Accept that no majority answered is repeated after this time at the earliest. */
   readonly retransmitMs: number;
   /** A question without an answer is asked again after this time. */
-  readonly questionTimeoutMs: number;
+  readonly requestTimeoutMs: number;
   /** The most rounds that a leader has proposed and not yet committed. */
   readonly windowRounds: number;
   /**
@@ -41,7 +41,7 @@ export const DEFAULT_PAXOS_LIMITS: PaxosLimits = {
   heartbeatMs: 50,
   electionTimeoutMs: 400,
   retransmitMs: 100,
-  questionTimeoutMs: 500,
+  requestTimeoutMs: 500,
   windowRounds: 8,
   pipelineRounds: 2,
   batchBytes: 256 * KIB,

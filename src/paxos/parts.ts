@@ -3,9 +3,9 @@
  * time.
  */
 import type { Round, ServerId } from './ballot';
-import type { Effect, QuestionId, StoredState } from './effects';
+import type { Effect, RequestId, StoredState } from './effects';
 import { Memory } from './memory';
-import type { Answer, BroadcastMessage, Question, Standing } from './messages';
+import type { PaxosReply, BroadcastMessage, PaxosRequest, Standing } from './messages';
 import type { ReplicaOptions } from './options';
 import { Membership } from './quorum';
 
@@ -102,12 +102,12 @@ export class Outbox {
     this.effects.push({ type: 'broadcast', message });
   }
 
-  ask(to: ServerId, message: Question): void {
-    this.effects.push({ type: 'ask', to, message });
+  sendRequest(to: ServerId, message: PaxosRequest): void {
+    this.effects.push({ type: 'request', to, message });
   }
 
-  reply(to: ServerId, question: QuestionId, message: Answer): void {
-    this.effects.push({ type: 'reply', to, question, message });
+  reply(to: ServerId, requestId: RequestId, message: PaxosReply): void {
+    this.effects.push({ type: 'reply', to, requestId, message });
   }
 
   /**

@@ -36,7 +36,7 @@ interface Told {
 }
 
 export class Recovery {
-  readonly questions: RecoveryQuestions;
+  readonly requests: RecoveryRequests;
   private readonly told = new Map<ServerId, Told>();
   /** The highest ballot that a peer has promised. */
   private promised: Ballot = NO_BALLOT;
@@ -52,8 +52,8 @@ export class Recovery {
     /** How many rounds this server is known to be behind. */
     private readonly behind: () => number,
   ) {
-    this.questions = new RecoveryQuestions(parts, parts.memory.incarnation);
-    this.questions.askAll();
+    this.requests = new RecoveryRequests(parts, parts.memory.incarnation);
+    this.requests.requestAll();
   }
 
   onReply(from: ServerId, reply: RecoverReply): void {
@@ -74,14 +74,14 @@ export class Recovery {
     if (tooFar) return this.parts.ignore('too far ahead');
     this.collect(reply);
     // If this server is far behind, it waits for catch-up first, which fetches each committed round only once.
-    if (!isLast) this.questions.turnPage(from, reply.next, this.behind() <= limits.pageRounds);
+    if (!isLast) this.requests.turnPage(from, reply.next, this.behind() <= limits.pageRounds);
   }
 
   /** A peer is there that may have more to tell. */
   onSign(peer: ServerId): void {
     const told = this.told.get(peer);
     const isDone = told?.noted && (told.complete || this.parts.memory.standing === 'new');
-    if (!isDone) this.questions.askSoon(peer);
+    if (!isDone) this.requests.requestSoon(peer);
   }
 
   /** Some servers lost their memory. What they told no longer counts, and they are asked again. */
@@ -89,7 +89,7 @@ export class Recovery {
     for (const [peer, { incarnation }] of this.told) {
       if (incarnation >= this.parts.incarnationOf(peer)) continue;
       this.told.delete(peer);
-      this.questions.askAnew(peer);
+      this.requests.requestAnew(peer);
     }
   }
 
@@ -156,8 +156,8 @@ export class Recovery {
 }
 
 /** The `Recover` questions of one incarnation: what each peer is asked, and when it is asked again. */
-export class RecoveryQuestions {
-  private readonly asked = new Map<ServerId, { from: Round; sentMs: number; isOpen: boolean }>();
+export class RecoveryRequests {
+  private readonly requested = new Map<ServerId, { from: Round; sentMs: number; isOpen: boolean }>();
 
   /** @param incarnation 0: asks only what the peers know of this server */
   constructor(
@@ -165,59 +165,59 @@ export class RecoveryQuestions {
     private readonly incarnation: number,
   ) {}
 
-  askAll(): void {
-    for (const peer of this.parts.membership.peers) this.ask(peer);
+  requestAll(): void {
+    for (const peer of this.parts.membership.peers) this.sendRequest(peer);
   }
 
   /** Asks once this server's incarnation is durable. Leaves out the rounds that are committed here. */
-  ask(to: ServerId): void {
+  sendRequest(to: ServerId): void {
     const { memory, outbox, nowMs } = this.parts;
-    const asked = this.asked.get(to);
+    const requested = this.requested.get(to);
     // A question that is repeated stays the same. The answer to the first one may still be on its way, from a slow
     // disk.
-    const isSame = asked?.isOpen && memory.committed < asked.from + ROUNDS_AHEAD;
-    const from = isSame ? asked.from : Math.max(asked?.from ?? 0, memory.committed);
-    this.asked.set(to, { from, sentMs: nowMs, isOpen: true });
+    const isSame = requested?.isOpen && memory.committed < requested.from + ROUNDS_AHEAD;
+    const from = isSame ? requested.from : Math.max(requested?.from ?? 0, memory.committed);
+    this.requested.set(to, { from, sentMs: nowMs, isOpen: true });
     const message: Recover = { type: 'Recover', incarnation: this.incarnation, from };
-    outbox.afterDurable({ type: 'ask', to, message });
+    outbox.afterDurable({ type: 'request', to, message });
   }
 
   /** Asks at once, unless it did so just now: otherwise two servers that both wait would keep each other busy. */
-  askSoon(peer: ServerId): void {
-    if (this.sinceAskedMs(peer) >= this.parts.limits.heartbeatMs) this.ask(peer);
+  requestSoon(peer: ServerId): void {
+    if (this.sinceRequestMs(peer) >= this.parts.limits.heartbeatMs) this.sendRequest(peer);
   }
 
   /** Asks from the beginning. */
-  askAnew(peer: ServerId): void {
-    this.asked.delete(peer);
-    this.ask(peer);
+  requestAnew(peer: ServerId): void {
+    this.requested.delete(peer);
+    this.sendRequest(peer);
   }
 
   /** The next question to this peer is for the page from `next` on. @param isNow false: it is asked later */
   turnPage(peer: ServerId, next: Round, isNow: boolean): void {
-    this.asked.set(peer, { from: next, sentMs: this.parts.nowMs, isOpen: false });
-    if (isNow) this.ask(peer);
+    this.requested.set(peer, { from: next, sentMs: this.parts.nowMs, isOpen: false });
+    if (isNow) this.sendRequest(peer);
   }
 
   /** Asks again where no answer came in time. */
   tick(): void {
     for (const peer of this.parts.membership.peers) {
-      if (this.sinceAskedMs(peer) >= this.parts.limits.questionTimeoutMs) this.ask(peer);
+      if (this.sinceRequestMs(peer) >= this.parts.limits.requestTimeoutMs) this.sendRequest(peer);
     }
   }
 
   isAnswer(from: ServerId, reply: RecoverReply): boolean {
-    return reply.incarnation === this.incarnation && reply.from === this.asked.get(from)?.from;
+    return reply.incarnation === this.incarnation && reply.from === this.requested.get(from)?.from;
   }
 
   /** The question to this peer is answered. */
   close(peer: ServerId): void {
-    const asked = this.asked.get(peer);
-    if (asked) asked.isOpen = false;
+    const requested = this.requested.get(peer);
+    if (requested) requested.isOpen = false;
   }
 
-  private sinceAskedMs(peer: ServerId): number {
-    return this.parts.nowMs - (this.asked.get(peer)?.sentMs ?? Number.NEGATIVE_INFINITY);
+  private sinceRequestMs(peer: ServerId): number {
+    return this.parts.nowMs - (this.requested.get(peer)?.sentMs ?? Number.NEGATIVE_INFINITY);
   }
 }
 

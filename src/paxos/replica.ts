@@ -6,7 +6,7 @@ import { invariant, unreachable } from '../lib/assert';
 import { Acceptor } from './acceptor';
 import { type Ballot, floorOf, NO_BALLOT, type Round, type ServerId } from './ballot';
 import { CatchUp } from './catch-up';
-import type { Effect, QuestionId, StoredState } from './effects';
+import type { Effect, RequestId, StoredState } from './effects';
 import { Election } from './election';
 import { PaxosError } from './error';
 import { Forwarder } from './forwarder';
@@ -18,7 +18,7 @@ import type {
   Accepted,
   AcceptedValue,
   Alive,
-  Answer,
+  PaxosReply,
   BroadcastMessage,
   CrashVector,
   Forward,
@@ -28,7 +28,7 @@ import type {
   Prepare,
   PreVoteReply,
   PromiseMessage,
-  Question,
+  PaxosRequest,
   RecoverReply,
   Values,
 } from './messages';
@@ -94,12 +94,12 @@ export class Replica {
    * A message has arrived from a peer, or by a `loopback` effect from this server itself.
    * @param question for a `Question`: any number that identifies it. The `reply` effect has the same one
    */
-  step(from: ServerId, message: PaxosMessage, nowMs: number, question?: QuestionId): Effect[] {
+  step(from: ServerId, message: PaxosMessage, nowMs: number, requestId?: RequestId): Effect[] {
     this.parts.nowMs = nowMs;
     if (from === this.parts.me && message.type === 'Accepted') {
       if (senderGeneration(message) === this.parts.memory.generation) this.onAccepted(from, message);
     } else if (!this.isPeer(from)) this.parts.ignore('unknown sender');
-    else this.onPeer(from, message, question);
+    else this.onPeer(from, message, requestId);
     return this.finish();
   }
 
@@ -286,7 +286,7 @@ export class Replica {
   }
 
   /** The sender is not a member of the same generation. Both only learn how much the other has committed. */
-  private onOutsider(from: ServerId, message: PaxosMessage, question: QuestionId | undefined): void {
+  private onOutsider(from: ServerId, message: PaxosMessage, requestId: RequestId | undefined): void {
     const { memory, outbox } = this.parts;
     const { committed, log } = memory;
     this.parts.ignore('other generation');
@@ -296,27 +296,27 @@ export class Replica {
     if ('committed' in message) this.notePeerCommitted(from, message.committed);
     // The members of the next generation may be waiting for this server.
     if (message.type === 'Alive' && message.beat === 0 && message.committed > committed) this.catchUp.check(from);
-    if (question === undefined) return;
-    outbox.reply(from, question, { type: 'Values', from: committed, values: [], committed, first: log.first });
+    if (requestId === undefined) return;
+    outbox.reply(from, requestId, { type: 'Values', from: committed, values: [], committed, first: log.first });
   }
 
   // ---- messages ----------------------------------------------------------------------------------------------------
 
-  private onPeer(from: ServerId, message: PaxosMessage, question: QuestionId | undefined): void {
+  private onPeer(from: ServerId, message: PaxosMessage, requestId: RequestId | undefined): void {
     this.parts.peers.get(from).lastHeardMs = this.parts.nowMs;
     const generation = senderGeneration(message);
     const isAlike = generation === undefined || generation === this.parts.memory.generation;
     const isCatchUp = message.type === 'RequestValue' || message.type === 'Values';
-    if (!isCatchUp && !(isAlike && this.votesWith(from))) return this.onOutsider(from, message, question);
+    if (!isCatchUp && !(isAlike && this.votesWith(from))) return this.onOutsider(from, message, requestId);
     if (generation !== undefined && this.awaited.delete(from)) {
       this.election.onArrived(from);
       // A voter asks as well: its whole machine may have been put back to a time before the change.
       this.identity.onLinkUp(from);
     }
     if (isBroadcast(message)) this.onBroadcast(from, message);
-    else if (!isQuestion(message)) this.onAnswer(from, message);
-    else if (question === undefined) this.parts.ignore('no question');
-    else this.onQuestion(from, message, question);
+    else if (!isRequest(message)) this.onAnswer(from, message);
+    else if (requestId === undefined) this.parts.ignore('no question');
+    else this.onRequest(from, message, requestId);
   }
 
   private onBroadcast(from: ServerId, message: BroadcastMessage): void {
@@ -335,26 +335,26 @@ export class Replica {
   }
 
   /** Every question gets exactly one answer, now or once something is durable. */
-  private onQuestion(from: ServerId, message: Question, question: QuestionId): void {
+  private onRequest(from: ServerId, message: PaxosRequest, requestId: RequestId): void {
     switch (message.type) {
       case 'PreVote':
         this.notePeerCommitted(from, message.committed);
-        return this.election.onPreVote(from, message, question);
+        return this.election.onPreVote(from, message, requestId);
       case 'Prepare':
-        return this.onPrepare(from, message, question);
+        return this.onPrepare(from, message, requestId);
       case 'RequestValue':
-        return this.catchUp.onRequest(from, message, question);
+        return this.catchUp.onRequest(from, message, requestId);
       case 'Forward':
-        return this.onForward(from, message, question);
+        return this.onForward(from, message, requestId);
       case 'Recover':
-        this.identity.onRecover(from, message, question);
+        this.identity.onRecover(from, message, requestId);
         return this.onVectorChanged();
       default:
         return unreachable(message);
     }
   }
 
-  private onAnswer(from: ServerId, message: Answer): void {
+  private onAnswer(from: ServerId, message: PaxosReply): void {
     switch (message.type) {
       case 'PreVoteReply':
         return this.onPreVoteReply(from, message);
@@ -405,9 +405,9 @@ export class Replica {
   }
 
   /** Phase 1a. The candidate itself has promised its ballot, durably, before it asks. */
-  private onPrepare(from: ServerId, message: Prepare, question: QuestionId): void {
+  private onPrepare(from: ServerId, message: Prepare, requestId: RequestId): void {
     this.parts.memory.noteSpoken(this.parts.membership.position(from), message.ballot, 0);
-    if (this.acceptor.onPrepare(from, message, question)) this.election.onPromised(message.ballot);
+    if (this.acceptor.onPrepare(from, message, requestId)) this.election.onPromised(message.ballot);
   }
 
   private onPreVoteReply(from: ServerId, message: PreVoteReply): void {
@@ -436,10 +436,10 @@ export class Replica {
   }
 
   /** A leader without room does not take the commands. The follower asks again later. */
-  private onForward(from: ServerId, { serial, commands }: Forward, question: QuestionId): void {
+  private onForward(from: ServerId, { serial, commands }: Forward, requestId: RequestId): void {
     const { leader, role } = this.election;
     const taken = role === 'leader' && this.proposer.enqueue(from, commands);
-    this.parts.outbox.reply(from, question, taken ? { type: 'Taken', serial } : { type: 'NotLeader', serial, leader });
+    this.parts.outbox.reply(from, requestId, taken ? { type: 'Taken', serial } : { type: 'NotLeader', serial, leader });
   }
 
   private onNotLeader(from: ServerId, { serial, leader }: NotLeader): void {
@@ -517,7 +517,7 @@ function isBroadcast(message: PaxosMessage): message is BroadcastMessage {
   return type === 'Accept' || type === 'Accepted' || type === 'Heartbeat' || type === 'Alive';
 }
 
-function isQuestion(message: Question | Answer): message is Question {
+function isRequest(message: PaxosRequest | PaxosReply): message is PaxosRequest {
   const { type } = message;
   return (
     type === 'PreVote' || type === 'Prepare' || type === 'RequestValue' || type === 'Forward' || type === 'Recover'

@@ -17,7 +17,7 @@ import { ChatMachine } from '../chat/machine';
 import { unreachable } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { showBallot } from '../paxos/ballot';
-import type { Effect, QuestionId } from '../paxos/effects';
+import type { Effect, RequestId } from '../paxos/effects';
 import type { Change } from '../paxos/members';
 import { Replica } from '../paxos/replica';
 import { changeIn, encodeBatch, encodeEntry } from '../protocol/wire/batch';
@@ -34,7 +34,7 @@ import { Balancers } from './clients/balancers';
 import { ClientRequests } from './clients/client-requests';
 import { Pending } from './clients/pending';
 import { PresenceNews } from './clients/presence-updates';
-import { QuestionQueue } from './clients/query-queue';
+import { QueryQueue } from './clients/query-queue';
 import { RateLimiter } from './clients/rate-limiter';
 import { payerFor } from './clients/tree-rate';
 import { TypingNews } from './clients/typing-updates';
@@ -54,7 +54,7 @@ import { PeerLogs } from './peers/peer-logs';
 import { Restoring } from './peers/restoring';
 import { PushRequests } from './push/push-requests';
 import { AgreementTimer } from './reports/agreement-timer';
-import { answerBackup, type BackupQuestion } from './reports/backup-requests';
+import { answerBackup, type BackupRequest } from './reports/backup-requests';
 import { Counters, type ServerFigures } from './reports/metrics';
 import { ownState, serverSummaries } from './reports/server-summaries';
 import { RoundError } from './round-error';
@@ -140,7 +140,7 @@ export class ServerCore {
       chat,
       history: historyOf(stored.snapshot),
       files: this.files,
-      questions: new QuestionQueue(limits.server),
+      queries: new QueryQueue(limits.server),
       clients: this.clients,
       pending: this.pending,
       rateLimiter,
@@ -206,7 +206,7 @@ export class ServerCore {
     from: number,
     birth: string,
     message: MessageOfServer,
-    question?: QuestionId,
+    requestId?: RequestId,
     tip?: Tip,
   ): readonly ServerEffect[] {
     const { logs, founding } = this;
@@ -218,13 +218,13 @@ export class ServerCore {
       if (this.mayHear(from, message) && message.first > this.replica.view().committed) this.restoring.start(from);
     }
     if (this.held.size > 0 && this.birth !== '') this.takeHeld();
-    if (this.mayHear(from, message)) this.onAdmitted(from, message, question);
-    else if (question !== undefined) {
+    if (this.mayHear(from, message)) this.onAdmitted(from, message, requestId);
+    else if (requestId !== undefined) {
       // Without an answer the socket would wait, and the questions of all other peers with it.
       this.out.push({
         type: 'reply',
         to: from,
-        question,
+        requestId,
         message: { type: 'Declined', isForked: logs.isForked(from) },
       });
     } else if (this.birth === '') this.held.set(`${from} ${message.type}`, { from, message });
@@ -232,8 +232,8 @@ export class ServerCore {
   }
 
   /** A question of `synod backup`. */
-  onBackup(message: BackupQuestion, question: QuestionId): readonly ServerEffect[] {
-    answerBackup(this.parts, this.replica, this.fileSender, message, question);
+  onBackup(message: BackupRequest, requestId: RequestId): readonly ServerEffect[] {
+    answerBackup(this.parts, this.replica, this.fileSender, message, requestId);
     return this.take();
   }
 
@@ -364,7 +364,7 @@ export class ServerCore {
     this.requests.tick();
     this.presence.tick(this.nowMs());
     this.typing.tick(this.nowMs());
-    this.parts.questions.tick(this.nowMs());
+    this.parts.queries.tick(this.nowMs());
     this.restoring.tick();
     this.indexer.tick();
     this.eraser.tick(this.nowMs());
@@ -484,7 +484,7 @@ export class ServerCore {
     return this.logs.ahead.includes(from) && this.logs.admits(from) && CATCHING_UP.includes(type);
   }
 
-  private onAdmitted(from: number, message: MessageOfServer, question?: QuestionId): void {
+  private onAdmitted(from: number, message: MessageOfServer, requestId?: RequestId): void {
     if (message.type === 'StateDigest') {
       this.eraser.onTold(from, message.erased);
       this.uploads.onDisk(from, message.freeBytes);
@@ -495,10 +495,10 @@ export class ServerCore {
     this.agreementTimer.onMessage(message, this.nowMs());
     switch (message.type) {
       case 'FindSnapshot':
-        if (question !== undefined) this.fileSender.onFindSnapshot(from, question);
+        if (requestId !== undefined) this.fileSender.onFindSnapshot(from, requestId);
         break;
       case 'FetchPiece':
-        if (question !== undefined) this.fileSender.onFetchPiece(from, message, question);
+        if (requestId !== undefined) this.fileSender.onFetchPiece(from, message, requestId);
         break;
       case 'LatestSnapshot':
         this.restoring.onLatestSnapshot(from, message);
@@ -507,7 +507,7 @@ export class ServerCore {
         this.restoring.onPiece(from, message);
         break;
       default:
-        this.carry(this.replica.step(from, message, this.nowMs(), question));
+        this.carry(this.replica.step(from, message, this.nowMs(), requestId));
     }
   }
 
@@ -555,7 +555,7 @@ export class ServerCore {
         this.isStirred = true;
         this.out.push(effect);
         break;
-      case 'ask':
+      case 'request':
       case 'reply':
         this.out.push(effect);
         break;

@@ -19,7 +19,7 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   /** Readings that run at the same time. Each keeps a page or more in memory. */
   readonly readingsAtOnce: number;
   /** Questions of one session that run or wait. More are refused. Clients never have this many. */
-  readonly questionsOfClient: number;
+  readonly queriesOfClient: number;
   /**
    * Bytes that one person may get in answers, including what is read for them: per second, and at once. Then their
    * questions wait.

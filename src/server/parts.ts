@@ -6,8 +6,8 @@ import type { ChatMachine } from '../chat/machine';
 import type { Clock } from '../lib/machine';
 import type { Random } from '../lib/prng';
 import type { Ballot, Round } from '../paxos/ballot';
-import type { DurableWrite, Effect, QuestionId } from '../paxos/effects';
-import type { Answer, BroadcastMessage, Question } from '../paxos/messages';
+import type { DurableWrite, Effect, RequestId } from '../paxos/effects';
+import type { PaxosReply, BroadcastMessage, PaxosRequest } from '../paxos/messages';
 import type { PaxosLimits } from '../paxos/options';
 import type { ReplicaView } from '../paxos/replica';
 import type { ServerMessage } from '../protocol/wire/client';
@@ -19,7 +19,7 @@ import type { FileTask } from '../store/journal/work';
 import type { IndexTask } from '../store/search/tasks';
 import type { AttachedClients } from './clients/assigned';
 import type { Pending } from './clients/pending';
-import type { QuestionQueue } from './clients/query-queue';
+import type { QueryQueue } from './clients/query-queue';
 import type { RateLimiter } from './clients/rate-limiter';
 import type { FileWork } from './disk/file-work';
 import type { ServerLimits } from './limits';
@@ -58,7 +58,7 @@ export interface ServerParts {
   chat: ChatMachine;
   history: History;
   readonly files: FileWork;
-  readonly questions: QuestionQueue;
+  readonly queries: QueryQueue;
   readonly clients: AttachedClients;
   readonly pending: Pending;
   readonly rateLimiter: RateLimiter;
@@ -100,12 +100,12 @@ export type ServerEffect =
   /** Call `Storage.raiseFormat`. */
   | { readonly type: 'raiseFormat' }
   | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | Unborn | Typing }
-  | { readonly type: 'ask'; readonly to: number; readonly message: Question | RestoreMessage }
+  | { readonly type: 'request'; readonly to: number; readonly message: PaxosRequest | RestoreMessage }
   | {
       readonly type: 'reply';
       readonly to: number;
-      readonly question: QuestionId;
-      readonly message: Answer | RestoreMessage | Declined;
+      readonly requestId: RequestId;
+      readonly message: PaxosReply | RestoreMessage | Declined;
     }
   /** One message for all of these clients, which each balancer gets only once. */
   | { readonly type: 'toClients'; readonly to: readonly Addressee[]; readonly message: ServerMessage }

@@ -15,11 +15,11 @@ import { balancerOf, onWire } from './clients/assigned';
 import type { ServerCore } from './core';
 import type { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
-import type { PeerQuestions } from './peers/peer-requests';
+import type { PeerRequests } from './peers/peer-requests';
 
 const NO_PAYLOAD = new Uint8Array(0);
 /** The highest number of a question. The next one is 1 again. */
-export const MAX_QUESTION = 2 ** 31;
+export const MAX_REQUEST_ID = 2 ** 31;
 
 /** The sockets that effects need. */
 export interface ServerSockets {
@@ -37,13 +37,13 @@ export interface PerformOptions {
   readonly dataDir: string;
   readonly peerCodec: PeerCodec;
   readonly clientCodec: ClientCodec;
-  readonly questionTimeoutMs: number;
+  readonly requestTimeoutMs: number;
   readonly log: Logger;
   /** Gets the answers of peers, not decoded yet, with the number of the question that was asked. */
-  readonly onAnswer: (from: number, payload: Uint8Array, question: number) => void;
-  readonly questions: PeerQuestions;
+  readonly onAnswer: (from: number, payload: Uint8Array, requestId: number) => void;
+  readonly requests: PeerRequests;
   /** The number of the first question. It is random, because answers to the previous process may still arrive. */
-  readonly firstQuestion: number;
+  readonly firstRequestId: number;
   readonly onFiles: (id: number, result: unknown) => void;
   readonly onIndexTask: (id: number, task: IndexTask) => void;
   readonly onDamagedFile: (id: number, error: StorageError) => void;
@@ -54,15 +54,15 @@ export interface PerformOptions {
 
 export class Performer {
   /** The number of the last question. */
-  private question: number;
+  private requestId: number;
   /** The latest question of each kind to each peer, if it is not answered yet. */
-  private readonly latest = new Map<string, { readonly message: PeerEnvelope['message']; readonly question: number }>();
+  private readonly latest = new Map<string, { readonly message: PeerEnvelope['message']; readonly requestId: number }>();
 
   /** What the present effects have for each balancer. It is sent together. */
   private readonly toBalancers = new Map<number, Message[]>();
 
   constructor(private readonly options: PerformOptions) {
-    this.question = options.firstQuestion;
+    this.requestId = options.firstRequestId;
   }
 
   perform(effects: readonly ServerEffect[]): void {
@@ -95,11 +95,11 @@ export class Performer {
       case 'broadcast':
         sockets.publisher.publish(this.encode(effect.message, this.options.core.members.speaks));
         break;
-      case 'ask':
-        void this.ask(effect.to, effect.message);
+      case 'request':
+        void this.sendRequest(effect.to, effect.message);
         break;
       case 'reply':
-        this.options.questions.answer(effect.to, effect.question, (number) => this.encode(effect.message, number));
+        this.options.requests.answer(effect.to, effect.requestId, (number) => this.encode(effect.message, number));
         break;
       case 'toClients':
         this.toClients(effect.to, clientCodec.encodeMessage(effect.message));
@@ -149,35 +149,35 @@ export class Performer {
     }
   }
 
-  private encode(message: PeerEnvelope['message'], question: number): Uint8Array {
+  private encode(message: PeerEnvelope['message'], requestId: number): Uint8Array {
     const { id: from, core, peerCodec } = this.options;
-    const envelope = { from, birth: core.birth, question, wallMs: core.logClock.wallMs, message, tip: core.tip };
+    const envelope = { from, birth: core.birth, requestId, wallMs: core.logClock.wallMs, message, tip: core.tip };
     return peerCodec.encodePeer(envelope, core.members.version);
   }
 
   /** If no answer comes, nothing happens. The core asks again if it needs to. */
-  private async ask(to: number, message: PeerEnvelope['message']): Promise<void> {
-    const question = this.numberOf(to, message);
+  private async sendRequest(to: number, message: PeerEnvelope['message']): Promise<void> {
+    const requestId = this.numberOf(to, message);
     const requester = this.options.sockets.requesters.get(to);
-    const { questionTimeoutMs } = this.options;
-    const payload = this.encode(message, question);
-    let answer = await requester?.ask(payload, questionTimeoutMs);
+    const { requestTimeoutMs } = this.options;
+    const payload = this.encode(message, requestId);
+    let answer = await requester?.sendRequest(payload, requestTimeoutMs);
     // The peer answers with nothing if it needs more time, so that others can ask. Ask again.
-    if (answer?.length === 0) answer = await requester?.ask(payload, questionTimeoutMs);
+    if (answer?.length === 0) answer = await requester?.sendRequest(payload, requestTimeoutMs);
     if (!answer?.length) return;
     const kind = kindOf(to, message);
-    if (this.latest.get(kind)?.question === question) this.latest.delete(kind);
-    this.options.onAnswer(to, answer, question);
+    if (this.latest.get(kind)?.requestId === requestId) this.latest.delete(kind);
+    this.options.onAnswer(to, answer, requestId);
   }
 
   /** A repeated question keeps its number, because the peer may have the answer ready by now (peer-requests.ts). */
   private numberOf(to: number, message: PeerEnvelope['message']): number {
     const kind = kindOf(to, message);
     const latest = this.latest.get(kind);
-    if (latest && isDeepStrictEqual(latest.message, message)) return latest.question;
-    this.question = (this.question % MAX_QUESTION) + 1;
-    this.latest.set(kind, { message, question: this.question });
-    return this.question;
+    if (latest && isDeepStrictEqual(latest.message, message)) return latest.requestId;
+    this.requestId = (this.requestId % MAX_REQUEST_ID) + 1;
+    this.latest.set(kind, { message, requestId: this.requestId });
+    return this.requestId;
   }
 }
 

@@ -24,11 +24,11 @@ import { attachmentOf } from './clients/assigned';
 import { ServerCore } from './core';
 import { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
-import { NO_ANSWER, PeerQuestions } from './peers/peer-requests';
-import { MAX_QUESTION, Performer } from './perform';
+import { NO_ANSWER, PeerRequests } from './peers/peer-requests';
+import { MAX_REQUEST_ID, Performer } from './perform';
 import { isOfBackup } from './reports/backup-requests';
 import type { ServerFigures } from './reports/metrics';
-import { isOfTools, ToolQuestions } from './reports/tool-requests';
+import { isOfTools, ToolRequests } from './reports/tool-requests';
 
 /** How often the free space on the disk is looked up, milliseconds. */
 const DISK_MS = 2000;
@@ -88,8 +88,8 @@ class ServerProcess implements RunningServer {
   private readonly peerCodec;
   private readonly clientCodec;
   private readonly badInput = new Throttle(1000);
-  private readonly questions: PeerQuestions;
-  private readonly tools = new ToolQuestions(() => this.options.checkHost?.());
+  private readonly requests: PeerRequests;
+  private readonly tools = new ToolRequests(() => this.options.checkHost?.());
   /** Addresses that were not reached yet, by the name of the process that should be there. */
   private readonly unreached = new Map<string, string>();
   private core: ServerCore | undefined;
@@ -109,7 +109,7 @@ class ServerProcess implements RunningServer {
     this.peerCodec = createPeerCodec(config.cluster, options.speaks);
     this.clientCodec = createClientCodec(config.cluster);
     // Half of the time that the peer waits, so that it can ask once more before it gives up.
-    this.questions = new PeerQuestions(options.machine.timers, config.limits.paxos.questionTimeoutMs / 2);
+    this.requests = new PeerRequests(options.machine.timers, config.limits.paxos.requestTimeoutMs / 2);
     this.failed = new Promise((resolve) => {
       this.fail = resolve;
     });
@@ -137,11 +137,11 @@ class ServerProcess implements RunningServer {
       dataDir: this.self.dataDir,
       peerCodec: this.peerCodec,
       clientCodec: this.clientCodec,
-      questionTimeoutMs: config.limits.paxos.questionTimeoutMs,
+      requestTimeoutMs: config.limits.paxos.requestTimeoutMs,
       log,
-      onAnswer: (from, payload, question) => this.onAnswer(from, payload, question),
-      questions: this.questions,
-      firstQuestion: randomInt(this.options.random, 0, MAX_QUESTION),
+      onAnswer: (from, payload, requestId) => this.onAnswer(from, payload, requestId),
+      requests: this.requests,
+      firstRequestId: randomInt(this.options.random, 0, MAX_REQUEST_ID),
       onFiles: (id, result) => this.perform(core.onFiles(id, result)),
       onIndexTask: (id, task) => void index.run(task).then((result) => this.perform(core.onIndex(id, result))),
       onDamagedFile: (id, error) => this.perform(core.onDamagedFile(id, error)),
@@ -149,7 +149,7 @@ class ServerProcess implements RunningServer {
       onWake: (afterMs) => void this.options.machine.timers.after(afterMs, () => this.perform(core.wake())),
       onStop: (status, reason) => this.stop(status, reason),
     });
-    const replier = await transport.bindReplier(this.self.rep, (question, answer) => this.onQuestion(question, answer));
+    const replier = await transport.bindReplier(this.self.rep, (request, answer) => this.onRequest(request, answer));
     this.setServers(config.servers);
     this.sockets.push(publisher, replier, ...balancers);
     this.perform(core.start());
@@ -219,7 +219,7 @@ class ServerProcess implements RunningServer {
     const onMessage = (payload: Uint8Array) => this.onPublished(peer.id, payload);
     this.unreached.set(`server ${peer.id}`, peer.pub);
     const onLink = (state: LinkState, refused?: RefusalReason) => {
-      this.questions.forget(peer.id);
+      this.requests.forget(peer.id);
       if (state === 'up') this.unreached.delete(`server ${peer.id}`);
       if (this.core && !refused) this.perform(this.core.onLink(peer.id, state));
     };
@@ -252,21 +252,21 @@ class ServerProcess implements RunningServer {
     if ('bad' in envelope) return this.onBadInput(`PUB of server ${from}`, envelope.bad);
     if (envelope.from !== from)
       return this.onBadInput(`PUB of server ${from}`, `it says that it is server ${envelope.from}`);
-    this.core?.members.onSpeaks(from, envelope.question);
+    this.core?.members.onSpeaks(from, envelope.requestId);
     this.toCore(envelope);
   }
 
-  private onAnswer(from: number, payload: Uint8Array, question: number): void {
+  private onAnswer(from: number, payload: Uint8Array, requestId: number): void {
     const envelope = this.peerCodec.decodePeer(payload);
     if ('bad' in envelope) return this.onBadInput(`REP of server ${from}`, envelope.bad);
     if (envelope.from !== from)
       return this.onBadInput(`REP of server ${from}`, `it says that it is server ${envelope.from}`);
-    if (envelope.question !== question) return this.onBadInput(`REP of server ${from}`, 'it answers another question');
+    if (envelope.requestId !== requestId) return this.onBadInput(`REP of server ${from}`, 'it answers another question');
     this.toCore(envelope);
   }
 
   /** Answers each question exactly once, even if only with nothing. The socket reads the next question after that. */
-  private onQuestion(payload: Uint8Array, answer: (payload: Uint8Array) => void): void {
+  private onRequest(payload: Uint8Array, answer: (payload: Uint8Array) => void): void {
     const envelope = this.peerCodec.decodePeer(payload);
     if ('bad' in envelope) {
       this.onBadInput('a question', envelope.bad);
@@ -274,19 +274,19 @@ class ServerProcess implements RunningServer {
     }
     if (isOfTools(envelope.message)) return answer(this.toTool(envelope));
     if (isOfBackup(envelope)) {
-      const asked = this.questions.ask(envelope.from, envelope.message.type, envelope.question, answer);
-      if (asked !== undefined && this.core) this.perform(this.core.onBackup(envelope.message, asked));
+      const id = this.requests.receive(envelope.from, envelope.message.type, envelope.requestId, answer);
+      if (id !== undefined && this.core) this.perform(this.core.onBackup(envelope.message, id));
       return;
     }
     if (!this.requesters.has(envelope.from)) {
       this.onBadInput('a question', `server ${envelope.from} is not a peer`);
       return answer(NO_ANSWER);
     }
-    const question = this.questions.ask(envelope.from, envelope.message.type, envelope.question, answer);
-    if (question !== undefined) this.toCore(envelope, question);
+    const requestId = this.requests.receive(envelope.from, envelope.message.type, envelope.requestId, answer);
+    if (requestId !== undefined) this.toCore(envelope, requestId);
   }
 
-  private toCore({ from, birth, wallMs, message, tip }: PeerEnvelope, question?: number): void {
+  private toCore({ from, birth, wallMs, message, tip }: PeerEnvelope, requestId?: number): void {
     if (!this.core || this.ended || isOfTools(message)) return;
     const servers = this.options.config.founders;
     if ('vector' in message && message.vector.length !== servers.length && senderGeneration(message) === 0) {
@@ -296,19 +296,19 @@ class ServerProcess implements RunningServer {
       return this.onBadInput(`server ${from}`, why);
     }
     this.core.logClock.onHeard(from, wallMs);
-    this.perform(this.core.onPeer(from, birth, message, question, tip));
+    this.perform(this.core.onPeer(from, birth, message, requestId, tip));
     // A follower at rest is awake now anyway. So its own timer only rings if a heartbeat is missing.
-    if (message.type === 'Heartbeat' && this.core.isResting && !this.ended) this.alarm?.ring();
+    if (message.type === 'Heartbeat' && this.core.isResting && !this.ended) this.alarm?.fire();
   }
 
-  private toTool({ question, message: asked }: PeerEnvelope): Uint8Array {
-    if (this.core && asked.type === 'MembersRequest' && asked.change)
-      this.perform(this.core.proposeChange(asked.change));
-    if (this.core && asked.type === 'RescueRequest') this.perform(this.core.proposeRescue(asked.rescue));
-    const message = this.core && this.tools.answer(asked, this.core);
+  private toTool({ requestId, message: request }: PeerEnvelope): Uint8Array {
+    if (this.core && request.type === 'MembersRequest' && request.change)
+      this.perform(this.core.proposeChange(request.change));
+    if (this.core && request.type === 'RescueRequest') this.perform(this.core.proposeRescue(request.rescue));
+    const message = this.core && this.tools.answer(request, this.core);
     if (!this.core || !message) return NO_ANSWER;
     const { birth, logClock } = this.core;
-    return this.peerCodec.encodePeer({ from: this.self.id, birth, question, wallMs: logClock.wallMs, message });
+    return this.peerCodec.encodePeer({ from: this.self.id, birth, requestId, wallMs: logClock.wallMs, message });
   }
 
   /** Nothing is queued while there is no connection: a balancer may stay away for days. `onBalancerBack` makes up for it. */

@@ -27,12 +27,12 @@ import type { DeviceKey } from '../client/session/identity';
 import { Requests } from '../client/session/requests';
 import type { Outbox } from '../client/session/saved-session';
 import { folded } from '../client/text/folding';
-import { calls, isOfOthers } from '../client/text/relevance';
+import { notifies, isOfOthers } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import type { Greeting } from '../gateway/http/web-connection';
 import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
-import type { Sheet } from './dialogs/dialog';
+import type { Dialog } from './dialogs/dialog';
 import { toSend } from './files';
 import { isPutOut, LastSeenStore } from './last-seen-store';
 import { Navigation } from './navigation';
@@ -148,7 +148,7 @@ export class Chat {
     if (name !== before.current.name && draftId !== before.current.draftId) this.onOtherRoom(before, cause);
     if (draft !== before.current.draft || draftId !== before.current.draftId) this.writing.showAtOnce();
     const last = name === before.current.name && lines.at(-1) !== before.current.lines.at(-1) && lines.at(-1);
-    if (last && last.type === 'failed') this.speak(this.inWords(last.reason));
+    if (last && last.type === 'failed') this.speak(this.formatNotice(last.reason));
     this.tell(model.notices ?? [], cause);
     for (const effect of effects) this.carryOut(effect, cause);
     this.redraw();
@@ -174,11 +174,11 @@ export class Chat {
     const isError = notices.some((one) => one.isError);
     const isList = lines.length > 1 && !isError && !(cause?.type === 'answer' && cause.what === 'absent');
     if (isList || cause?.type === 'invited') this.navigation.open({ type: 'text', text: lines.join('\n') });
-    else this.toasts.add(lines.map((line) => this.inWords(line)).join('\n'), isError);
+    else this.toasts.add(lines.map((line) => this.formatNotice(line)).join('\n'), isError);
   }
 
   /** A notice of the servers or the model as a sentence. Only somebody who has typed a command is told of commands. */
-  inWords(notice: string): string {
+  formatNotice(notice: string): string {
     return sentence(notice, this.writing.hasTypedCommand);
   }
 
@@ -203,9 +203,9 @@ export class Chat {
   }
 
   /** Opens a sheet over the one that is open, to which Back returns. @param sheet undefined: closes them all */
-  show(sheet: Sheet | undefined): void {
-    if (sheet) this.navigation.open({ type: 'sheet', sheet });
-    else this.navigation.closeAll(({ type }) => type === 'sheet');
+  show(dialog: Dialog | undefined): void {
+    if (dialog) this.navigation.open({ type: 'dialog', dialog });
+    else this.navigation.closeAll(({ type }) => type === 'dialog');
   }
 
   toast(text: string, kind?: 'error'): void {
@@ -366,7 +366,7 @@ export class Chat {
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const said = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
       if (event.room === before.current.name) this.speak(said);
-      else if (calls(event, viewerOf(before), findRoom(this.model, event.room)?.level ?? 'muted'))
+      else if (notifies(event, viewerOf(before), findRoom(this.model, event.room)?.level ?? 'muted'))
         this.speak(`in ${roomLabel(event.room)}, ${said}`);
     }
     if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = REFUSALS[event.code] ?? endingOf(event);

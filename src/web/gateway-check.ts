@@ -19,23 +19,23 @@ export class GatewayCheck {
   private isOutdated = false;
 
   constructor(private readonly onBanner: (banner: Banner | undefined) => void) {
-    addEventListener('visibilitychange', () => document.hidden || this.ask());
+    addEventListener('visibilitychange', () => document.hidden || this.probe());
   }
 
   onOpened(): void {
     this.failures = 0;
     this.tell();
-    setTimeout(() => this.ask(), SPREAD_MS * Math.random());
+    setTimeout(() => this.probe(), SPREAD_MS * Math.random());
   }
 
   /** A WebSocket did not even open. */
   async onFailed(): Promise<void> {
-    this.failures = (await this.ask()) ? this.failures + 1 : 0;
+    this.failures = (await this.probe()) ? this.failures + 1 : 0;
     this.tell();
   }
 
   /** @returns whether the gateway has answered */
-  private async ask(): Promise<boolean> {
+  private async probe(): Promise<boolean> {
     const version = await fetch('version')
       .then((answer) => answer.text())
       .catch(() => '');

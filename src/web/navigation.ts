@@ -4,7 +4,7 @@
  */
 
 import type { MessageEvent } from '../client/session/events';
-import type { Sheet } from './dialogs/dialog';
+import type { Dialog } from './dialogs/dialog';
 import { screenSize } from './screen';
 
 /** Beside the room on a wide screen, in its place on others. One is open at most. */
@@ -13,7 +13,7 @@ export type Panel = { readonly type: 'thread' | 'search' | 'inbox' | 'members' }
 /** Over everything else. Only the last one is shown. `near`: what has opened it. */
 export type Overlay =
   | { readonly type: 'sidebar' | 'switcher' | 'new-conversation' | 'keys' }
-  | { readonly type: 'sheet'; readonly sheet: Sheet }
+  | { readonly type: 'dialog'; readonly dialog: Dialog }
   | { readonly type: 'picture' | 'delete'; readonly line: MessageEvent }
   | { readonly type: 'line-menu'; readonly line: MessageEvent; readonly near: DOMRect }
   | { readonly type: 'levels' | 'settings'; readonly near: DOMRect }
@@ -62,8 +62,8 @@ export class Navigation {
   }
 
   /** Whether the last layer is a sheet that was opened from another one. */
-  get isSheetOnSheet(): boolean {
-    return this.layers.at(-1)?.type === 'sheet' && this.layers.at(-2)?.type === 'sheet';
+  get isDialogOnDialog(): boolean {
+    return this.layers.at(-1)?.type === 'dialog' && this.layers.at(-2)?.type === 'dialog';
   }
 
   get coversRoom(): boolean {
@@ -86,7 +86,7 @@ export class Navigation {
 
   /** Closes all that hides the room, but sheets: those know when they are done. */
   uncover(): void {
-    this.closeAll((layer) => (isPanel(layer) ? screenSize() !== 'wide' : layer.type !== 'sheet'));
+    this.closeAll((layer) => (isPanel(layer) ? screenSize() !== 'wide' : layer.type !== 'dialog'));
   }
 
   /** The person goes to a line. If a list of lines covers the room, Back returns to it. */
@@ -142,14 +142,14 @@ export class Navigation {
   }
 
   private onPopState(): void {
-    const [wasAsked, state] = [this.isRewinding, history.state as Navigation['entry'] | null];
+    const [wasRequested, state] = [this.isRewinding, history.state as Navigation['entry'] | null];
     this.isRewinding = false;
     // A click on a link, or an address that was typed, makes an entry without a state.
     this.depth = !state ? this.depth + 1 : state.load === this.load ? state.depth : 0;
     history.replaceState(this.entry, '');
     if (state && state.load !== this.load) return history.back();
     this.isSteppingBack = true;
-    while (!wasAsked && this.steps.length > this.depth) this.stepBack();
+    while (!wasRequested && this.steps.length > this.depth) this.stepBack();
     this.isSteppingBack = false;
     this.change(this.layers);
   }

@@ -41,10 +41,10 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
   addEventListener('visibilitychange', onInput);
   addEventListener('pagehide', () => setActive(false));
   if (!document.hidden) onInput();
-  const follow = (isAsked: boolean) => {
+  const follow = (isRequested: boolean) => {
     renewedMs = performance.now();
     if (chat.model.preferences.notify === 'off') void turnOffPush(chat);
-    else void turnOnPush(chat).then((why) => why && isAsked && chat.act((model) => errorNotice(model, why)));
+    else void turnOnPush(chat).then((why) => why && isRequested && chat.act((model) => errorNotice(model, why)));
   };
   follow(false);
   navigator.serviceWorker?.addEventListener('message', ({ data }) => data === 'renew' && follow(false));
@@ -97,7 +97,7 @@ function show(chat: Chat, next: PushState): void {
 async function subscribe(chat: Chat): Promise<string> {
   if (!('PushManager' in window)) return 'this browser has no Web Push';
   if (Notification.permission !== 'granted') return 'this browser does not allow them';
-  const answer = await chat.requests.ask({ type: 'query', what: 'push', name: '' });
+  const answer = await chat.requests.sendQuery({ type: 'query', what: 'push', name: '' });
   const [known] = answer.type === 'answer' && answer.what === 'push' ? answer.rows : [];
   if (!known) return 'no gateway of this chat sends pushes';
   const { vapid, subscribed } = known;
@@ -111,7 +111,7 @@ async function subscribe(chat: Chat): Promise<string> {
   const ignored = nicks.slice(-MAX_IGNORED);
   const told = [endpoint, auth, ...ignored];
   if (subscribed && String(load('push')) === String(told)) return '';
-  const outcome = await chat.requests.post({ type: 'subscribe', endpoint, p256dh, auth, form: 'page', vapid, ignored });
+  const outcome = await chat.requests.post({ type: 'subscribe', endpoint, p256dh, auth, form: 'web', vapid, ignored });
   if (outcome.type === 'error') return outcome.message;
   save('push', told);
   return '';

@@ -2,7 +2,7 @@
 
 import { fold } from '../chat/names';
 import { answeredBy, changeList } from '../client/model/changes';
-import { ask } from '../client/model/effects';
+import { sendQuery } from '../client/model/effects';
 import type { ClientEvent, MessageEvent, RoomEvent, ThreadEvent } from '../client/session/events';
 import { MAX_THREAD_LINES } from '../client/session/limits';
 import { isInSameRoom } from '../client/text/recent';
@@ -18,7 +18,7 @@ export class Threads {
   /** It has a line at least. It ends when another room is shown. */
   shown: Thread | undefined;
   /** The servers give a thread line by line, so it may lack what happens meanwhile. `id`: of the question. */
-  private asked: { readonly id: string; readonly meanwhile: Later[] } | undefined;
+  private requested: { readonly id: string; readonly meanwhile: Later[] } | undefined;
 
   constructor(private readonly chat: Chat) {}
 
@@ -38,26 +38,26 @@ export class Threads {
     const lines = [...found.values()].filter((one) => one !== undefined).sort((a, b) => a.index - b.index);
     this.show(atMost(lines, false));
     const id = `thread ${line.position}`;
-    this.asked = lines.length < found.size ? { id, meanwhile: [] } : undefined;
-    const question = ask({ type: 'thread', room: room.name, index: line.index }, id);
-    if (this.asked) this.chat.act((model) => ({ model, effects: [question] }));
+    this.requested = lines.length < found.size ? { id, meanwhile: [] } : undefined;
+    const effect = sendQuery({ type: 'thread', room: room.name, index: line.index }, id);
+    if (this.requested) this.chat.act((model) => ({ model, effects: [effect] }));
   }
 
   onEvent(event: ClientEvent): void {
     if (event.type === 'thread') return this.onAnswer(event);
     if (event.type !== 'message' && event.type !== 'presence') return;
     if (!event.target && !(event.type === 'presence' && event.event === 'erased')) return;
-    if (this.asked && this.asked.meanwhile.length < MAX_MEANWHILE) this.asked.meanwhile.push(event);
+    if (this.requested && this.requested.meanwhile.length < MAX_MEANWHILE) this.requested.meanwhile.push(event);
     this.shown &&= after(this.shown, event);
   }
 
   private onAnswer(answer: ThreadEvent): void {
-    const { asked, chat } = this;
+    const { requested, chat } = this;
     if (fold(answer.room) !== chat.model.current.key) return;
     // Without an id, it answers `/thread`.
-    if (answer.id && (answer.id !== asked?.id || chat.navigation.panel !== 'thread')) return;
-    this.asked = undefined;
-    this.show((asked?.meanwhile ?? []).reduce<Thread>(after, answer));
+    if (answer.id && (answer.id !== requested?.id || chat.navigation.panel !== 'thread')) return;
+    this.requested = undefined;
+    this.show((requested?.meanwhile ?? []).reduce<Thread>(after, answer));
   }
 
   private show(thread: Thread): void {

@@ -12,7 +12,7 @@ import type { ClientEvent, MessageEvent } from '../client/session/events';
 import type { Chat } from './chat';
 
 /** Each has an input. */
-export type Place = 'room' | 'thread';
+export type ComposerKind = 'room' | 'thread';
 
 export interface Draft {
   readonly text: string;
@@ -48,11 +48,11 @@ export class Writing {
   }
 
   /** Where one answers or edits this line. */
-  placeOf(index: number): Place {
+  placeOf(index: number): ComposerKind {
     return this.chat.threads.has(index) ? 'thread' : 'room';
   }
 
-  read(place: Place): Draft {
+  read(place: ComposerKind): Draft {
     const { edit } = this;
     const { draft, cursor, draftId } = this.chat.model.current;
     if (edit?.draftId === draftId && this.placeOf(edit.about) === place) return edit;
@@ -61,11 +61,11 @@ export class Writing {
     return { text: draft.slice(command.length), cursor: cursor - command.length, about: Number(index) || undefined };
   }
 
-  about(place: Place): number | undefined {
+  about(place: ComposerKind): number | undefined {
     return this.read(place).about;
   }
 
-  write(place: Place, change: Partial<Draft>): void {
+  write(place: ComposerKind, change: Partial<Draft>): void {
     const before = this.read(place);
     const draft = { ...before, ...change };
     if (before.isEdit) this.edit = draft as Edit;
@@ -89,13 +89,13 @@ export class Writing {
   }
 
   /** Drops an edit, or makes a plain line of a reply. */
-  cancel(place: Place): void {
+  cancel(place: ComposerKind): void {
     if (!this.read(place).isEdit) return this.write(place, { about: undefined });
     this.edit = undefined;
     this.showAtOnce();
   }
 
-  submit(place: Place): void {
+  submit(place: ComposerKind): void {
     const { text, about, isEdit } = this.read(place);
     const { name: room } = this.chat.model.current;
     if (text.trim() === '') return;
@@ -125,7 +125,7 @@ export class Writing {
   private run(action: Action): boolean {
     const problem = tooLong(action, this.chat.model.maxTextBytes);
     if (problem === '') this.chat.act((model) => run(model, action));
-    else this.chat.toast(this.chat.inWords(problem), 'error');
+    else this.chat.toast(this.chat.formatNotice(problem), 'error');
     return problem === '';
   }
 

@@ -15,7 +15,7 @@ import { backupOf, damage, linesIn, load, newFolder } from './folders';
 
 type Message = PeerEnvelope['message'];
 /** Stands between the backup and a server. undefined: no answer. */
-type Meddle = (asked: Message, pass: () => Promise<Message>, server: number) => Promise<Message | undefined>;
+type Meddle = (requested: Message, pass: () => Promise<Message>, server: number) => Promise<Message | undefined>;
 
 const codec = createPeerCodec('test');
 const transport = createTestTransport();
@@ -52,9 +52,9 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
     cluster.config.servers.map(({ id, rep }) => {
       const requester = transport.connectRequester(rep);
       let last: PeerEnvelope;
-      const ask = async (payload: Uint8Array) => {
+      const sendRequest = async (payload: Uint8Array) => {
         const pass = async (repeats = 10): Promise<Message> => {
-          const bytes = await requester.ask(payload, PATIENCE_MS);
+          const bytes = await requester.sendRequest(payload, PATIENCE_MS);
           if (bytes?.length === 0 && repeats > 0) return pass(repeats - 1);
           if (!bytes?.length) throw new Error(`server ${id} does not answer`);
           last = codec.decodePeer(bytes) as PeerEnvelope;
@@ -63,7 +63,7 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
         const message = await meddle((codec.decodePeer(payload) as PeerEnvelope).message, pass, id);
         return message && codec.encodePeer({ ...last, message });
       };
-      return [id, { ask }];
+      return [id, { sendRequest }];
     }),
   );
   return withBackup(folder, 'write', (into) =>
@@ -79,12 +79,12 @@ test('a later backup gets only volumes that are new or damaged, and keeps nothin
   expect(await textsIn(folder)).toEqual(posted);
   damage(folder, first);
   await post(40);
-  const asked: string[] = [];
+  const requested: string[] = [];
   const { snapshot } = await copy(folder, (message, pass) => {
-    if (message.type === 'FetchPiece') asked.push(message.name);
+    if (message.type === 'FetchPiece') requested.push(message.name);
     return pass();
   });
-  expect([first, ...others].filter((name) => asked.includes(name as string))).toEqual([first]);
+  expect([first, ...others].filter((name) => requested.includes(name as string))).toEqual([first]);
   expect(await textsIn(folder)).toEqual(posted);
   expect(readdirSync(path.join(folder, 'history'))).toHaveLength(snapshot.volumes.length);
   expect(readdirSync(path.join(folder, 'snapshots'))).toHaveLength(1);

@@ -159,13 +159,13 @@ test('a host that does not know its name restores the server whose key it has, a
   const told = await restoreCommand(from, { config: path.join(out, 'b.example') });
   expect(told.match(/^server \d/gm)).toEqual(['server 2']);
   expect(told).toContain('all that happened after 1970-01-01T00:00:00.001Z is undone');
-  for (const words of [
+  for (const expected of [
     'removed since',
     'used an invitation',
     'all open invitations have ended',
     'all locks have ended',
     '--fence-above',
   ])
-    expect(told).toContain(words);
+    expect(told).toContain(expected);
   await expect(restoreCommand(from, { config: out })).rejects.toThrow('no server is on this host');
 });

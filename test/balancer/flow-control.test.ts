@@ -182,11 +182,11 @@ describe('a client that reads', () => {
 
   test('keeps it even if it is behind by half of its limit', () => {
     const { flow, account } = opened();
-    const asked: { readonly token: number; readonly at: number }[] = [];
+    const requested: { readonly token: number; readonly at: number }[] = [];
     for (let sent = 0; sent < 100; sent += 1) {
-      if (flow.onSent(account, 1000)) asked.push({ token: flow.check(account), at: account.sent });
-      while ((asked[0]?.at ?? Number.POSITIVE_INFINITY) <= account.sent - LIMITS.clientQueueBytes / 2) {
-        flow.onToken(account, asked.shift()?.token ?? 0);
+      if (flow.onSent(account, 1000)) requested.push({ token: flow.check(account), at: account.sent });
+      while ((requested[0]?.at ?? Number.POSITIVE_INFINITY) <= account.sent - LIMITS.clientQueueBytes / 2) {
+        flow.onToken(account, requested.shift()?.token ?? 0);
       }
       expect(flow.isFull(account)).toBe(false);
     }

@@ -1,5 +1,5 @@
 /** Which servers are accepted, which are refused, and when a server counts as dead. */
-import { REFUSAL_WORDS, type RefuseReason } from '../../src/protocol/wire/frames';
+import { REFUSAL_TEXTS, type RefuseReason } from '../../src/protocol/wire/frames';
 import { type Beat, type FakeClient, type FakeServer, LIMITS, lastOf, World } from './world';
 
 const refusal = (server: FakeServer) => lastOf(server, 'refused')?.reason;
@@ -15,7 +15,7 @@ describe('registration', () => {
     const server = world.startServer(id, beat);
     expect(refusal(server)).toBe(reason);
     expect(connected(world)).toEqual([]);
-    expect(world.logs).toEqual([`refused a server that claims to be server ${id}: ${REFUSAL_WORDS[reason]}`]);
+    expect(world.logs).toEqual([`refused a server that claims to be server ${id}: ${REFUSAL_TEXTS[reason]}`]);
   });
 
   test('answers each beat with how many servers are connected and needed', () => {

@@ -12,7 +12,7 @@ const RETRY_MS = 100;
 /** A reader hangs up after so many events, as faults alone would seldom make it. */
 const EVENTS_IN_A_ROW = 97;
 
-export interface Answer {
+export interface HttpResult {
   readonly status: number;
   readonly body: Readonly<Record<string, unknown>>;
 }
@@ -62,7 +62,7 @@ export class HttpClient {
   }
 
   /** @returns the first answer that is final */
-  async post(command: string, fields: object, key: string = randomUUID()): Promise<Answer> {
+  async post(command: string, fields: object, key: string = randomUUID()): Promise<HttpResult> {
     const headers = { authorization: this.authorization, 'content-type': 'application/json', 'idempotency-key': key };
     for (; ; this.resends += 1) {
       const signal = AbortSignal.timeout(HANG_UP_MS);

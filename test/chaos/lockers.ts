@@ -76,14 +76,14 @@ export class Lockers {
     this.claims += 1;
     const lock = `deploy-${Math.floor(performance.now() / ONE_LOCK_MS)}`;
     const claim = { who, lock, claim: `claim-${this.claims}`, leaseMs: pick(random, LEASES_MS) };
-    const ask = (type: LockRequest['type']) => this.ask(client, type, claim);
-    const renewAfter = async (ms: number) => (await this.pause(ms)) && !(await ask('renew')).isRefused;
+    const sendRequest = (type: LockRequest['type']) => this.sendRequest(client, type, claim);
+    const renewAfter = async (ms: number) => (await this.pause(ms)) && !(await sendRequest('renew')).isRefused;
     const renewSoon = () => renewAfter(randomInt(random, 0, MAX_PAUSE_MS));
     const deadlineMs = performance.now() + 1000 * PATIENCE_S;
-    if (plan === 'try' && (await ask('try')).isRefused) return;
-    while ((await ask('lock')).fence === 0) {
+    if (plan === 'try' && (await sendRequest('try')).isRefused) return;
+    while ((await sendRequest('lock')).fence === 0) {
       if (performance.now() > deadlineMs) throw new Error(`has waited ${PATIENCE_S} s for ${lock}`);
-      if (plan === 'withdraw') return void (await ask('unlock'));
+      if (plan === 'withdraw') return void (await sendRequest('unlock'));
       if (!(await renewSoon())) return;
     }
     this.grants += 1;
@@ -94,8 +94,8 @@ export class Lockers {
       : renewSoon());
     if (!isKept) return;
     // Its fencing number must still be the same.
-    await ask('lock');
-    await ask('unlock');
+    await sendRequest('lock');
+    await sendRequest('unlock');
   }
 
   /** @returns false: it was cut short, as the run is over */
@@ -103,7 +103,7 @@ export class Lockers {
     return sleep(ms, true, { signal: this.stopping.signal }).catch(() => false);
   }
 
-  private async ask(client: HttpClient, type: LockRequest['type'], claim: Claim): Promise<LockRequest> {
+  private async sendRequest(client: HttpClient, type: LockRequest['type'], claim: Claim): Promise<LockRequest> {
     const isTaking = type === 'lock' || type === 'try';
     const fields = {
       name: claim.lock,

@@ -455,44 +455,44 @@ function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarn
 const textsIn = (messages: readonly ServerMessage[]) =>
   messages.flatMap((one) => (one.type !== 'acks' && 'runs' in one ? eventsOf(one.runs).map(({ text }) => text) : []));
 
-function shows(server: ServerHarness, who: Kind, question: string, room: string): boolean {
-  const ask = (request: ClientRequest) => {
+function shows(server: ServerHarness, who: Kind, kind: string, room: string): boolean {
+  const runQuery = (request: ClientRequest) => {
     const before = server.told.length;
     server.request(numberOf(who), request);
     return server.told.slice(before).flatMap(({ message }) => (message.type === 'error' ? [] : [message]));
   };
-  const query = (name: string) => ask({ type: 'query', id: 1, what: question.split(':')[0] as QueryKind, name });
+  const query = (name: string) => runQuery({ type: 'query', id: 1, what: kind.split(':')[0] as QueryKind, name });
   const lists = (name: string, wanted: string) => new RegExp(`"${wanted}"(?!:)`).test(JSON.stringify(query(name)));
   const page = { id: 1, room, before: 0, limit: 100 };
-  switch (question) {
+  switch (kind) {
     case 'history':
     case 'read':
-      return textsIn(ask({ type: question, ...page, after: 0 })).includes(`said in ${room}`);
+      return textsIn(runQuery({ type: kind, ...page, after: 0 })).includes(`said in ${room}`);
     case 'search':
     case 'search:all':
-      return textsIn(ask(searchRequest('said', question === 'search' ? { room } : {}))).includes(`said in ${room}`);
+      return textsIn(runQuery(searchRequest('said', kind === 'search' ? { room } : {}))).includes(`said in ${room}`);
     case 'content':
     case 'content:guessed': {
       // The id is the right to a file. So this is about all ways to learn it.
       const answers = [
-        ask({ type: 'history', ...page }),
-        ask(searchRequest('', { hasFile: true })),
-        ask({ type: 'read', after: 0 }),
+        runQuery({ type: 'history', ...page }),
+        runQuery(searchRequest('', { hasFile: true })),
+        runQuery({ type: 'read', after: 0 }),
       ];
-      const ids = question === 'content' ? (JSON.stringify(answers).match(/[0-9a-f]{32}/g) ?? []) : ['0'.repeat(32)];
-      const got = ids.flatMap((file) => ask({ type: 'content', id: 1, file, isPreview: false, offset: 0, length: 99 }));
+      const ids = kind === 'content' ? (JSON.stringify(answers).match(/[0-9a-f]{32}/g) ?? []) : ['0'.repeat(32)];
+      const got = ids.flatMap((file) => runQuery({ type: 'content', id: 1, file, isPreview: false, offset: 0, length: 99 }));
       return got.some((one) => one.type === 'content' && (room === '' || Buffer.from(one.bytes).toString() === room));
     }
     case 'piece':
     case 'piece:other': {
-      const file = idOfSecret(secretOf(question === 'piece' ? who : 'dora'));
-      return ask({ type: 'piece', id: 1, file, index: 0, bytes: new Uint8Array(0) }).length > 0;
+      const file = idOfSecret(secretOf(kind === 'piece' ? who : 'dora'));
+      return runQuery({ type: 'piece', id: 1, file, index: 0, bytes: new Uint8Array(0) }).length > 0;
     }
     case 'deliver':
       return textsIn(server.toldTo(numberOf(who), 'deliver')).includes(`later in ${room}`);
     case 'typing':
     case 'typing:heard': {
-      const isHeard = question === 'typing:heard';
+      const isHeard = kind === 'typing:heard';
       const [writer, reader] = isHeard ? (['dora', who] as const) : ([who, 'dora'] as const);
       const before = server.toldTo(numberOf(reader), 'typing').length;
       server.request(numberOf(writer), {
@@ -507,9 +507,9 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
       return /endpoint|auth/.test(JSON.stringify(query('')));
     case 'pushes':
     case 'active':
-      return ask({ type: question, id: 1, after: 0, busy: new Uint8Array(), on: true }).length > 0;
+      return runQuery({ type: kind, id: 1, after: 0, busy: new Uint8Array(), on: true }).length > 0;
     case 'history:audit':
-      return ask({ type: 'history', ...page, room: '!audit' }).length > 0;
+      return runQuery({ type: 'history', ...page, room: '!audit' }).length > 0;
     case 'history:by-key': {
       const keyOf = (name: string) =>
         server
@@ -517,12 +517,12 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
           .flatMap((one) => (one.what === 'whois' ? one.rows : []))
           .find((row) => row.name === name)?.key as string;
       for (const name of ['dora', 'owner']) server.request(1, { type: 'query', id: 1, what: 'whois', name });
-      return ask({ type: 'history', ...page, room: conversationKey(keyOf('dora'), keyOf('owner')) }).length > 0;
+      return runQuery({ type: 'history', ...page, room: conversationKey(keyOf('dora'), keyOf('owner')) }).length > 0;
     }
     case 'why':
     case 'place':
     case 'cluster':
-      return ask({ type: question, id: 1, room, index: 1, position: 0, time: 0 }).length > 0;
+      return runQuery({ type: kind, id: 1, room, index: 1, position: 0, time: 0 }).length > 0;
     case 'names':
     case 'rules':
     case 'invited':
@@ -559,7 +559,7 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
       return lists('', who === 'bot' ? 'token' : 'laptop');
     case 'bots':
     case 'hooks':
-      return lists('', question.slice(0, -1));
+      return lists('', kind.slice(0, -1));
     case 'owned-bots':
       return lists('owner', 'bot');
     case 'consumers':
@@ -567,7 +567,7 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
     case 'locks':
       return ['', `of-${room}`].some((name) => lists(name, `wanted in ${room}`));
     default:
-      throw new Error(`say here how to ask ${question}`);
+      throw new Error(`say here how to ask ${kind}`);
   }
 }
 

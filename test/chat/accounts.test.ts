@@ -5,7 +5,7 @@ import { LINK_MS } from '../../src/chat/features/invitations';
 import { auditedLines } from '../../src/chat/features/people';
 import { MAX_DEVICES_EVER, newPerson } from '../../src/chat/people';
 import { keyFor } from '../people';
-import { ask, listMembers } from './queries';
+import { runQuery, listMembers } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
 
 const [PHONE, NEW] = [id(1), id(2)];
@@ -58,7 +58,7 @@ describe('somebody who is removed', () => {
       ...['nick-in-use', 'nick-in-use', 'no-such-nick'],
       ...Array(3).fill('no-such-person'),
     ]);
-    expect(ask(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', lines: 1 }]);
+    expect(runQuery(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', lines: 1 }]);
   });
 
   test('while they post has the lines from before that, and none from after', () => {

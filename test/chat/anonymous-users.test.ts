@@ -10,7 +10,7 @@ import { GUEST_MS } from '../../src/chat/people';
 import { missedRanges } from '../../src/chat/visibility';
 import { backupOf, linesIn } from '../backup/folders';
 import { keyFor } from '../people';
-import { ask } from './queries';
+import { runQuery } from './queries';
 import { ALICE, BOB, code, id, say, verdicts, World } from './world';
 
 const GUEST = id(1);
@@ -55,7 +55,7 @@ test.each([true, false])('whoever comes with the same key and nick inherits noth
   expect([state.conversations(now), missedRanges(state, now, 0)]).toEqual([[], []]);
   expect(verdicts(world.join(GUEST, room))).toEqual(['invite-only']);
   // Bob can still read what was written to him.
-  expect(ask(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, lines: 1 }]);
+  expect(runQuery(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, lines: 1 }]);
   expect(verdicts(world.does(BOB, direct(state.nickOf(before))))).toEqual(['no-such-nick']);
 });
 

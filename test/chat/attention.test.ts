@@ -2,10 +2,10 @@
 
 import type { Command } from '../../src/chat/commands';
 import { levelRows } from '../../src/chat/features/attention';
-import { answerWords } from '../../src/chat/queries';
+import { formatQueryResult } from '../../src/chat/queries';
 import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { ask } from './queries';
+import { runQuery } from './queries';
 import { ALICE, BOB, id, restored, verdicts, World } from './world';
 
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
@@ -77,8 +77,8 @@ test('a writer can find out who will not read a mention', () => {
   const world = withThree();
   world.does(BOB, { type: 'away', text: 'lunch' });
   expect(
-    answerWords(
-      { what: 'absent', rows: ask(world.state, keyFor(ALICE), 'absent', 'lobby alice bob carol nobody') ?? [] },
+    formatQueryResult(
+      { what: 'absent', rows: runQuery(world.state, keyFor(ALICE), 'absent', 'lobby alice bob carol nobody') ?? [] },
       '',
       String,
     ),

@@ -8,7 +8,7 @@ import type { Person } from '../../src/chat/people';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { brokenPromises } from './promises';
-import { ask, askInWords } from './queries';
+import { runQuery, formattedQuery } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
 
 const [CAROL, BOT, HOOK, NEXT] = [id(0xc), id(0xb07), id(0x400), id(0x401)];
@@ -116,9 +116,9 @@ describe('a bot', () => {
     expect(readable()).toEqual(['lobby', '@bob']);
     expect(mayRead(world.state, key, AUDIT_ROOM)).toBe(false);
     for (const what of ['names', 'rules', 'invited', 'absent'] as const)
-      expect(ask(world.state, key, what, 'garden')).toBeUndefined();
-    expect([ask(world.state, key, 'rooms', 'garden'), ask(world.state, key, 'similar', 'gardn')]).toEqual([[], []]);
-    expect(ask(world.state, key, 'whois', 'bob')).toMatchObject([{ rooms: ['lobby'] }]);
+      expect(runQuery(world.state, key, what, 'garden')).toBeUndefined();
+    expect([runQuery(world.state, key, 'rooms', 'garden'), runQuery(world.state, key, 'similar', 'gardn')]).toEqual([[], []]);
+    expect(runQuery(world.state, key, 'whois', 'bob')).toMatchObject([{ rooms: ['lobby'] }]);
     expect(
       verdicts(world.does(BOT, { type: 'join', room: 'garden' }, { type: 'join', room: 'new' }, say('garden', 'x'))),
     ).toEqual(['not-allowed', 'not-allowed', 'not-in-room']);
@@ -159,7 +159,7 @@ describe('a bot', () => {
     expect(posts()).toEqual(['ok', 'ok']);
   });
 
-  const namesIn = ({ state }: World, room: string) => ask(state, keyFor(CAROL), 'names', room)?.map(({ name }) => name);
+  const namesIn = ({ state }: World, room: string) => runQuery(state, keyFor(CAROL), 'names', room)?.map(({ name }) => name);
 
   test('leaves a private room with its owner, and a hook stays', () => {
     const world = withStaff();
@@ -359,19 +359,19 @@ describe('whose it is', () => {
       'bad-code',
       'bad-code',
     ]);
-    expect(askInWords(world.state, keyFor(ALICE), 'hooks')).toEqual([
+    expect(formattedQuery(world.state, keyFor(ALICE), 'hooks')).toEqual([
       'alerts: in #lobby, owned by bob, needs a new token',
     ]);
   });
 
   test('members list their own and operators all, with a few rooms that they may read', () => {
     const world = withStaff();
-    expect(ask(world.state, keyFor(CAROL), 'bots')).toEqual([]);
-    expect(askInWords(world.state, keyFor(ALICE), 'bots')).toEqual([
+    expect(runQuery(world.state, keyFor(CAROL), 'bots')).toEqual([]);
+    expect(formattedQuery(world.state, keyFor(ALICE), 'bots')).toEqual([
       'robot: in #lobby 1 other room, owned by bob, in use now',
     ]);
     for (const room of 'abcdefgh') world.does(BOB, { type: 'join', room }, letIn(room, 'robot'));
-    expect(ask(world.state, keyFor(BOB), 'bots')).toMatchObject([
+    expect(runQuery(world.state, keyFor(BOB), 'bots')).toMatchObject([
       { rooms: ['lobby', 'staff', ...'abcdef'], moreRooms: 2 },
     ]);
   });

@@ -170,8 +170,8 @@ describe('a removed device', () => {
     world.open(TABLET, '', { device: 'phone', code: CODE });
     const key = keyFor(TABLET);
     // All keys of these tests begin with `AAAA`.
-    const asked = ['phon', 'AAAA', key.slice(0, 3), 'watch', key.slice(0, 12)].map(remove);
-    expect(verdicts(world.does(ALICE, ...asked))).toEqual([...Array(4).fill('no-such-device'), 'ok']);
+    const requested = ['phon', 'AAAA', key.slice(0, 3), 'watch', key.slice(0, 12)].map(remove);
+    expect(verdicts(world.does(ALICE, ...requested))).toEqual([...Array(4).fill('no-such-device'), 'ok']);
     expect(listDevices(world.state, keyFor(ALICE)).map(({ key }) => key)).toEqual([ALICE, PHONE].map(keyFor));
   });
 

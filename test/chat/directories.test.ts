@@ -3,7 +3,7 @@
 import type { Command } from '../../src/chat/commands';
 import { answerQuery } from '../../src/chat/queries';
 import { keyFor } from '../people';
-import { ask } from './queries';
+import { runQuery } from './queries';
 import { ALICE, BOB, code, id, World } from './world';
 
 const CAROL = id(0xc);
@@ -38,7 +38,7 @@ test.each(['directory', 'room-directory'] as const)(
 test('a room is found once by its name and its earlier one, and not after it is deleted', () => {
   const world = World.withTwo();
   const found = (name: string) =>
-    ask(world.state, personOf(world, BOB), 'room-directory', name)?.map((row) => row.name);
+    runQuery(world.state, personOf(world, BOB), 'room-directory', name)?.map((row) => row.name);
   world.join(ALICE, 'old-plan');
   world.does(ALICE, { type: 'rename-room', room: 'old-plan', name: 'new-plan' });
   expect(['old', 'plan'].map(found)).toEqual([['new-plan'], ['new-plan']]);
@@ -55,7 +55,7 @@ test('invitations are the open links for others: those of the asker, or all for 
   world.does(ALICE, invite('eve'), { type: 'invite', code: code('phone') });
   world.does(BOB, invite('tom'), invite('ida'), { type: 'invite', code: code('tablet') });
   world.open(CAROL, '', { code: code('ida') });
-  const open = (session: string) => ask(world.state, personOf(world, session), 'invitations');
+  const open = (session: string) => runQuery(world.state, personOf(world, session), 'invitations');
   expect(open(BOB)).toEqual([{ name: 'tom', by: 'bob', until: WEEK_MS }]);
   expect(open(ALICE)?.map(({ name }) => name)).toEqual(['tom', 'eve']);
   world.timeMs += WEEK_MS;
@@ -66,7 +66,7 @@ test('invitations are the open links for others: those of the asker, or all for 
 test('the settings of a room say what the asker may do there', () => {
   const world = World.withTwo();
   world.open(CAROL, 'carol');
-  const settings = (session: string) => ask(world.state, personOf(world, session), 'settings', 'lobby')?.[0];
+  const settings = (session: string) => runQuery(world.state, personOf(world, session), 'settings', 'lobby')?.[0];
   const rights = (session: string) => {
     const { mayOperate, mayAppoint, mayDelete } = settings(session) ?? {};
     return [mayOperate, mayAppoint, mayDelete].map(Number).join('');

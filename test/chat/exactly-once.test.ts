@@ -12,7 +12,7 @@ import { COMMAND_BYTES } from '../../src/chat/work';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/protocol/wire/batch';
 import { BlockWriter, runsOf } from '../../src/store/history/block';
 import { keyFor } from '../people';
-import { ask } from './queries';
+import { runQuery } from './queries';
 import { ALICE, BOB, groupOf, id, restored, told, verdicts, World } from './world';
 
 /** Another session of Bob's device. */
@@ -101,7 +101,7 @@ describe('a consumer', () => {
     world.does(ALICE, say('one'), say('two'));
     return world;
   }
-  const positionIn = ({ state }: World) => ask(state, keyFor(BOB), 'consumers', 'main')?.[0]?.position;
+  const positionIn = ({ state }: World) => runQuery(state, keyFor(BOB), 'consumers', 'main')?.[0]?.position;
 
   test('moves with its answers, so of two copies only one answers', () => {
     const world = consuming();
@@ -150,7 +150,7 @@ describe('a consumer', () => {
       ['bad-position', 'bad-position', 'bad-position', 'no-such-consumer'],
       [],
     ]);
-    expect(ask(world.state, keyFor(ALICE), 'consumers')).toEqual([]);
+    expect(runQuery(world.state, keyFor(ALICE), 'consumers')).toEqual([]);
   });
 
   test('a person has only so many, until they are removed', () => {
@@ -162,7 +162,7 @@ describe('a consumer', () => {
       'ok',
     ]);
     world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
-    expect(ask(world.state, keyFor(BOB), 'consumers')).toEqual([]);
+    expect(runQuery(world.state, keyFor(BOB), 'consumers')).toEqual([]);
   });
 
   test('can still read a room that its person has left since', () => {

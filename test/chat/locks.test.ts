@@ -2,7 +2,7 @@
 import type { Command, CommandOf, Entry } from '../../src/chat/commands';
 import { Locks, MAX_CLAIMS, MAX_LOCKS, MAX_QUEUE, SHARE_OF_QUEUE } from '../../src/chat/features/locks';
 import { keyFor } from '../people';
-import { ask, askInWords } from './queries';
+import { runQuery, formattedQuery } from './queries';
 import { ALICE, BOB, code, type Done, id, restored, verdicts, World } from './world';
 
 const [CAROL, BOT] = [id(0xc), id(0xb07)];
@@ -33,7 +33,7 @@ function withBot(limits = {}): World {
 }
 
 /** The holder, then those who wait. */
-const line = ({ state }: World) => ask(state, keyFor(ALICE), 'locks', 'staging')?.map(({ nick }) => nick);
+const line = ({ state }: World) => runQuery(state, keyFor(ALICE), 'locks', 'staging')?.map(({ nick }) => nick);
 const fence = ({ state }: World) => state.table(Locks).byName.get('staging')?.claims[0]?.fence ?? 0;
 const seen = ({ events }: Done) =>
   events.map(({ room, kind, nick, details = '{}', text }) =>
@@ -92,7 +92,7 @@ describe('taking and giving up', () => {
     world.does(BOB, lock(), { type: 'close' });
     world.sweep(30 * 86_400_000);
     world.apply(expiry(world, BOB));
-    expect(ask(restored(world.state), keyFor(ALICE), 'locks')).toMatchObject([{ nick: 'bob', holds: true }]);
+    expect(runQuery(restored(world.state), keyFor(ALICE), 'locks')).toMatchObject([{ nick: 'bob', holds: true }]);
   });
 
   test('a guest, a bad name, a long reason, a strange room and a bad lease are refused', () => {
@@ -275,11 +275,11 @@ describe('who sees what', () => {
 
   test('everybody learns who holds a lock that they name, but where and why only who may read that room', () => {
     const world = hidden();
-    expect(ask(world.state, keyFor(CAROL), 'locks')).toEqual([]);
-    for (const rows of [ask(world.state, keyFor(CAROL), 'locks', 'staging'), ask(world.state, keyFor(ALICE), 'locks')])
+    expect(runQuery(world.state, keyFor(CAROL), 'locks')).toEqual([]);
+    for (const rows of [runQuery(world.state, keyFor(CAROL), 'locks', 'staging'), runQuery(world.state, keyFor(ALICE), 'locks')])
       expect(rows).toMatchObject([{ nick: 'bob', claim: '', room: '', text: '' }]);
     expect(seen(world.does(CAROL, lock({ text: 'a fix' })))).toEqual(['lobby lock-wanted carol a fix']);
-    expect(askInWords(world.state, keyFor(BOB), 'locks')).toEqual([
+    expect(formattedQuery(world.state, keyFor(BOB), 'locks')).toEqual([
       'staging: bob holds it since 0: merger',
       'carol waits since 0: a fix',
     ]);
@@ -313,7 +313,7 @@ describe('who sees what', () => {
     world.sweep(0);
     expect(world.state.roomNamed('staff')).toBeUndefined();
     expect(world.state.table(Locks).byName.get('staging')?.claims).toMatchObject([{ room: '', why: '' }]);
-    expect(ask(world.state, keyFor(CAROL), 'locks')).toEqual([]);
+    expect(runQuery(world.state, keyFor(CAROL), 'locks')).toEqual([]);
     world.join(CAROL, 'staff');
     expect(verdicts(world.does(CAROL, unlock()))).toEqual(['not-operator']);
     expect([seen(world.does(BOB, unlock('mine'))), line(world)]).toEqual([[], []]);

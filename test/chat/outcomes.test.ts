@@ -57,8 +57,8 @@ test('gives the outcomes that were added and not dropped, like a plain list', ()
           dropped = Math.max(dropped, Math.min(step.drop, seq));
           list.drop(Math.min(step.drop, seq));
         } else {
-          const asked = Array.from({ length: step.count }, (_, at) => step.first + at);
-          const expected = asked.filter((each) => each > dropped && model.has(each));
+          const requested = Array.from({ length: step.count }, (_, at) => step.first + at);
+          const expected = requested.filter((each) => each > dropped && model.has(each));
           const found = list.of(step.first, step.count);
           expect(seqsOf(found)).toEqual(expected);
           for (const { firstSeq, firstPosition, round: then } of found) {

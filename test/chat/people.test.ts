@@ -6,7 +6,7 @@ import { LINK_MS } from '../../src/chat/features/invitations';
 import { ChatMachine } from '../../src/chat/machine';
 import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { ask, askInWords, listMembers, listRooms } from './queries';
+import { runQuery, formattedQuery, listMembers, listRooms } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
@@ -314,17 +314,17 @@ test('anybody can look up who has a nick, and operators who is who', () => {
   world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'invite-person', nick: 'eve', code: code('x') });
   world.does(ALICE, mute('robert'));
   const { state } = world;
-  expect(askInWords(state, keyFor(ALICE), 'whois', 'ROBERT').slice(0, 2)).toEqual([
+  expect(formattedQuery(state, keyFor(ALICE), 'whois', 'ROBERT').slice(0, 2)).toEqual([
     'nick: robert',
     `key: ${keyFor(BOB)}`,
   ]);
-  expect(askInWords(state, keyFor(ALICE), 'accounts')).toEqual([
+  expect(formattedQuery(state, keyFor(ALICE), 'accounts')).toEqual([
     'alice: operator, here',
     `eve: member, has not joined, link open until ${5 + LINK_MS}, invited by robert`,
     'robert: member, muted, here',
   ]);
-  expect(ask(state, keyFor(ALICE), 'accounts', 'Eve')).toMatchObject([{ name: 'robert' }]);
-  expect(ask(state, keyFor(ALICE), 'account', 'robert')).toMatchObject([
+  expect(runQuery(state, keyFor(ALICE), 'accounts', 'Eve')).toMatchObject([{ name: 'robert' }]);
+  expect(runQuery(state, keyFor(ALICE), 'account', 'robert')).toMatchObject([
     { formerNicks: ['bob'], invited: ['eve'], devices: [{ name: 'laptop', online: true }] },
   ]);
 });

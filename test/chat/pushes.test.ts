@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import {
-  MAX_CALLS,
-  MAX_CALLS_OF_ROOM,
+  MAX_NOTIFICATIONS,
+  MAX_NOTIFICATIONS_OF_ROOM,
   MAX_SUBSCRIPTIONS,
   MAX_SUBSCRIPTIONS_OF_ONE,
   Pushes,
@@ -73,8 +73,8 @@ describe('a subscription', () => {
   test('replaces the one with its endpoint, that of the same page, or the oldest; never that of another person', () => {
     const world = withSender();
     world.does(ALICE, subscribing('irc'));
-    const page = (name: string) => subscribing(name, { form: 'page' });
-    world.does(BOB, subscribing('irc'), page('old'), subscribing('irc'), page('new'));
+    const web = (name: string) => subscribing(name, { form: 'web' });
+    world.does(BOB, subscribing('irc'), web('old'), subscribing('irc'), web('new'));
     expect(endpoints(world)).toEqual(['irc', 'new'].map(endpointOf));
     const names = Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE }, (_, at) => `n${at}`);
     world.does(BOB, ...names.map((name) => subscribing(name)), { type: 'unsubscribe', endpoint: endpointOf('irc') });
@@ -98,14 +98,14 @@ describe('a subscription', () => {
     const world = withSender();
     world.does(BOB, subscribing('one'));
     const to = subscriptionsOf(world, BOB).map(({ number }) => number);
-    const call = (room: string, position: number) =>
+    const notification = (room: string, position: number) =>
       world.does(GATEWAY, { type: 'add-call', room, index: position, position, time: 0, isDeleted: false, to });
-    const positions = () => subscriptionsOf(world, BOB)[0]?.calls.map(({ position }) => position);
-    call('quiet', 100);
-    for (const position of [...Array(50).keys(), 49, 3]) call('busy', 101 + position);
-    expect(positions()).toEqual([100, ...Array.from({ length: MAX_CALLS_OF_ROOM }, (_, at) => 143 + at)]);
-    for (let position = 200; position < 300; position += 1) call(`room ${position}`, position);
-    expect(positions()).toHaveLength(MAX_CALLS);
+    const positions = () => subscriptionsOf(world, BOB)[0]?.notifications.map(({ position }) => position);
+    notification('quiet', 100);
+    for (const position of [...Array(50).keys(), 49, 3]) notification('busy', 101 + position);
+    expect(positions()).toEqual([100, ...Array.from({ length: MAX_NOTIFICATIONS_OF_ROOM }, (_, at) => 143 + at)]);
+    for (let position = 200; position < 300; position += 1) notification(`room ${position}`, position);
+    expect(positions()).toHaveLength(MAX_NOTIFICATIONS);
   });
 
   test('beyond the most of a cluster is only for operators', () => {
@@ -135,7 +135,7 @@ test('with a greedy member and a greedy gateway, the state keeps its bounds, and
     world.apply({ type: 'active', session: BOB, on: round % 2 === 0 });
   }
   const copy = restored(world.state);
-  expect(subscriptionsOf(world, BOB)[0]?.calls).toHaveLength(MAX_CALLS);
+  expect(subscriptionsOf(world, BOB)[0]?.notifications).toHaveLength(MAX_NOTIFICATIONS);
   expect([beyondBounds(world.state), copy.fullDigest()]).toEqual([[], world.state.fullDigest()]);
   expect([...copy.table(Pushes).byPerson]).toEqual([...world.state.table(Pushes).byPerson]);
 });

@@ -4,30 +4,30 @@ import { invitedTo } from '../../src/chat/checks';
 import type { PersonKey } from '../../src/chat/ids';
 import { isConversation } from '../../src/chat/names';
 import { wasMember } from '../../src/chat/people';
-import { answerQuery, answerWords, type QueryKind, type RowOf } from '../../src/chat/queries';
+import { answerQuery, formatQueryResult, type QueryKind, type RowOf } from '../../src/chat/queries';
 import { conversationOf, type Room } from '../../src/chat/rooms';
 import type { ChatState } from '../../src/chat/state';
 
 /** @returns undefined: the query was refused */
-export function ask<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, name = '') {
+export function runQuery<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, name = '') {
   const { answer } = answerQuery(what, { state, person, device: person, name, limit: 500 });
   return typeof answer === 'string' ? undefined : (answer.rows as readonly RowOf<What>[]);
 }
 
 /** The lines of the answer, without its title. */
-export function askInWords(state: ChatState, person: PersonKey, what: QueryKind, name = ''): readonly string[] {
+export function formattedQuery(state: ChatState, person: PersonKey, what: QueryKind, name = ''): readonly string[] {
   const { answer } = answerQuery(what, { state, person, device: person, name, limit: 500 });
-  const lines = typeof answer === 'string' ? [] : answerWords(answer, name, String);
+  const lines = typeof answer === 'string' ? [] : formatQueryResult(answer, name, String);
   return lines.slice(1).map((line) => line.trim());
 }
 
 const memberOf = (state: ChatState, room: string) => state.roomsByKey.get(room)?.members[0] ?? '';
 
-export const listMembers = (state: ChatState, room: string) => ask(state, memberOf(state, room), 'names', room) ?? [];
+export const listMembers = (state: ChatState, room: string) => runQuery(state, memberOf(state, room), 'names', room) ?? [];
 export const listInvited = (state: ChatState, room: string) =>
   invitedTo(state, state.roomsByKey.get(room) as Room).map((key) => ({ name: state.nickOf(key) }));
-export const listRooms = (state: ChatState, person: PersonKey, name = '') => ask(state, person, 'rooms', name) ?? [];
-export const listDevices = (state: ChatState, person: PersonKey) => ask(state, person, 'devices') ?? [];
+export const listRooms = (state: ChatState, person: PersonKey, name = '') => runQuery(state, person, 'rooms', name) ?? [];
+export const listDevices = (state: ChatState, person: PersonKey) => runQuery(state, person, 'devices') ?? [];
 
 /** Whether the person was in the room at this position, and the room still keeps the event there. */
 export function wasIn(state: ChatState, key: PersonKey, room: string, position: number): boolean {

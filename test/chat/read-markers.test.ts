@@ -6,7 +6,7 @@ import { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor } from '../people';
-import { ask } from './queries';
+import { runQuery } from './queries';
 import { ALICE, BOB, id, say, verdicts, World } from './world';
 
 const LAPTOP = id(0xa2);
@@ -14,7 +14,7 @@ const LAPTOP = id(0xa2);
 const read = (room: string, index: number): Command => ({ type: 'read', room, index });
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
 const known = (state: ChatMachine, session = ALICE) =>
-  ask(state, state.sessions.get(session)?.person ?? '', 'markers')?.map(({ room, index }) => [room, index]);
+  runQuery(state, state.sessions.get(session)?.person ?? '', 'markers')?.map(({ room, index }) => [room, index]);
 
 /** Alice with a second client, three lines in the lobby, one in a conversation with Bob. */
 function talked(): World {

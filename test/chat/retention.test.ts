@@ -89,17 +89,17 @@ describe('the command', () => {
   test('without confirmation says how many lines it would delete, and deletes none', () => {
     const world = governed(LIMITS);
     talk(world, 20);
-    const ask = (limits: Partial<Retention>) => {
+    const sendRequest = (limits: Partial<Retention>) => {
       return world.does(ALICE, { ...retain('lobby', limits), confirmed: false } as Command).outcomes[0]?.refusal;
     };
     // This deletes nothing yet.
-    expect(ask({ count: 20 })).toBeUndefined();
+    expect(sendRequest({ count: 20 })).toBeUndefined();
     talk(world, 20);
     world.sweep(0);
     expect(roomOf(world).floor.index).toBe(20);
     talk(world, 10);
     const message = 'this would delete 25 of the 30 lines of #lobby for everybody, up to line 45';
-    expect(ask({ count: 5 })).toEqual({ code: 'deletes-lines', message });
+    expect(sendRequest({ count: 5 })).toEqual({ code: 'deletes-lines', message });
     expect(roomOf(world).retention.count).toBe(20);
     expect(verdicts(world.does(ALICE, retain('lobby', { count: 5 })))).toEqual(['ok']);
     world.sweep(0);
@@ -111,10 +111,10 @@ describe('the command', () => {
     talk(world, 20);
     world.timeMs += 30 * 60_000;
     world.jumpMs = days * 24 * 3_600_000;
-    const ask = (ageMs: number) =>
+    const sendRequest = (ageMs: number) =>
       world.does(ALICE, { ...retain('lobby', { ageMs }), confirmed: false } as Command).outcomes[0]?.refusal?.code;
-    expect(ask(20 * 60_000)).toBe('deletes-lines');
-    expect(ask(40 * 60_000)).toBeUndefined();
+    expect(sendRequest(20 * 60_000)).toBe('deletes-lines');
+    expect(sendRequest(40 * 60_000)).toBeUndefined();
   });
 
   test('is refused for rooms that one is not in, and for conversations', () => {
@@ -162,13 +162,13 @@ describe('the command', () => {
 });
 
 describe('what the command says', () => {
-  const ask = (world: World, limits: Partial<Retention>) =>
+  const sendRequest = (world: World, limits: Partial<Retention>) =>
     world.does(ALICE, { ...retain('lobby', limits), confirmed: false } as Command).outcomes[0]?.refusal?.message;
 
   test('one line of eight is the last one', () => {
     const world = governed(LIMITS);
     talk(world, 8);
-    expect(ask(world, { count: 1 })).toBe('this would delete 7 of the 8 lines of #lobby for everybody, up to line 7');
+    expect(sendRequest(world, { count: 1 })).toBe('this would delete 7 of the 8 lines of #lobby for everybody, up to line 7');
     world.does(ALICE, retain('lobby', { count: 1 }));
     world.sweep(0);
     expect(kept(world).map(({ kind, index }) => `${kind} ${index}`)).toEqual(['message 8', 'retain 8']);
@@ -218,7 +218,7 @@ describe('what the command says', () => {
       };
       earlier.forEach(play);
       const before = linesOf(kept(world));
-      const message = ask(world, wanted) ?? '';
+      const message = sendRequest(world, wanted) ?? '';
       if (message !== '') world.does(ALICE, retain('lobby', wanted));
       world.sweep(0);
       const [now = 0, later = 0] = [/delete (\d+) of/, /later \D*(\d+)/].map((at) =>

@@ -4,7 +4,7 @@ import type { Command } from '../../src/chat/commands';
 import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomRule } from '../../src/chat/rooms';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { ask, listRooms } from './queries';
+import { runQuery, listRooms } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
@@ -36,7 +36,7 @@ test.each([
 ])('whoever asks for the room %s may have meant %j', (name, meant) => {
   const world = World.withTwo();
   world.does(ALICE, join('staff'), rule('staff', 'invite-only'));
-  expect(namesOf(ask(world.state, keyFor(BOB), 'similar', name))).toEqual(meant);
+  expect(namesOf(runQuery(world.state, keyFor(BOB), 'similar', name))).toEqual(meant);
 });
 
 describe('a renamed room', () => {
@@ -102,7 +102,7 @@ test('an archived room can be read and joined, is listed apart, and takes no pos
     { type: 'react', room: 'lobby', index: 1, emoji: 'x', on: true },
   ];
   expect(verdicts(world.does(ALICE, ...posts))).toEqual(posts.map(() => 'archived'));
-  const lists = () => (['rooms', 'archived'] as const).map((what) => namesOf(ask(world.state, keyFor(BOB), what)));
+  const lists = () => (['rooms', 'archived'] as const).map((what) => namesOf(runQuery(world.state, keyFor(BOB), what)));
   expect([lists(), mayRead(world.state, keyFor(CAROL), 'lobby')]).toEqual([[[], ['lobby']], true]);
   world.open(CAROL, 'carol');
   expect(verdicts(world.join(CAROL, 'lobby'))).toEqual(['ok']);
@@ -129,8 +129,8 @@ describe('a deleted room', () => {
   test('needs a confirmation if it has lines, and then leaves only the news of it', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'topic', room: 'lobby', text: 'secret' }, say('lobby', 'secret'));
-    const asked = world.does(ALICE, erase('lobby', false)).outcomes[0]?.refusal;
-    expect(asked).toEqual({ code: 'deletes-lines', message: 'this would delete #lobby with 1 line for everybody' });
+    const requested = world.does(ALICE, erase('lobby', false)).outcomes[0]?.refusal;
+    expect(requested).toEqual({ code: 'deletes-lines', message: 'this would delete #lobby with 1 line for everybody' });
     const { audiences } = world.does(ALICE, erase('lobby'));
     const { state } = world;
     expect([audiences[0], audited(world)]).toEqual([[ALICE, BOB].map(keyFor), ['alice deleted #lobby with 1 line']]);

@@ -7,7 +7,7 @@ import { matches } from '../../src/chat/names';
 import { ONGOING } from '../../src/chat/people';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { ask, askInWords, listInvited, listMembers, listRooms } from './queries';
+import { runQuery, formattedQuery, listInvited, listMembers, listRooms } from './queries';
 import { ALICE, BOB, code, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
@@ -105,7 +105,7 @@ test('a private room lets in only whoever was there or is invited, and hides its
   world.open(CAROL, 'carol');
   const seenBy = (session: string) => {
     const key = keyFor(session);
-    const rooms = ask(world.state, key, 'whois', 'alice')?.[0]?.rooms.join();
+    const rooms = runQuery(world.state, key, 'whois', 'alice')?.[0]?.rooms.join();
     return [listRooms(world.state, key).length, rooms, mayRead(world.state, key, 'lobby')];
   };
   expect(verdicts(world.does(BOB, isPrivate(true)))).toEqual(['not-operator']);
@@ -134,7 +134,7 @@ test('a private room lets in only whoever was there or is invited, and hides its
 
 describe('a private room', () => {
   const leave: Command = { type: 'leave', room: 'lobby', text: '' };
-  const invitedOf = ({ state }: World) => askInWords(state, keyFor(ALICE), 'invited', 'lobby');
+  const invitedOf = ({ state }: World) => formattedQuery(state, keyFor(ALICE), 'invited', 'lobby');
 
   test('lists who may join, and an operator can withdraw that', () => {
     const world = three();
@@ -235,7 +235,7 @@ test('people are found by a mask of their nicks while they are here', () => {
   const world = World.withTwo();
   world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
   world.open(CAROL, 'carol', { guest: true });
-  const found = (mask: string) => askInWords(world.state, keyFor(BOB), 'people', mask);
+  const found = (mask: string) => formattedQuery(world.state, keyFor(BOB), 'people', mask);
   expect(found('')).toEqual(['alice', 'bob', 'carol (guest)']);
   expect([found('*L*'), found('?ob'), found('o*')]).toEqual([['alice', 'carol (guest)'], ['bob'], []]);
   world.detach(ALICE);

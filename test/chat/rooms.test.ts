@@ -1,7 +1,7 @@
 import type { Command } from '../../src/chat/commands';
 import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { ask, askInWords, listMembers, listRooms, wasIn } from './queries';
+import { runQuery, formattedQuery, listMembers, listRooms, wasIn } from './queries';
 import { ALICE, BOB, id, LIMITS, say, told, verdicts, World } from './world';
 
 const action = (room: string, text: string): Command => ({ type: 'say', room, text, kind: 'action' });
@@ -214,19 +214,19 @@ describe('people can look up', () => {
     world.detach(ALICE);
     world.does(BOB, { type: 'away', text: 'offline' });
     expect(listMembers(world.state, 'lobby').map(({ online }) => online)).toEqual([false, true]);
-    expect(askInWords(world.state, keyFor(BOB), 'names', 'lobby')).toEqual(['@alice (offline)', 'bob: offline']);
+    expect(formattedQuery(world.state, keyFor(BOB), 'names', 'lobby')).toEqual(['@alice (offline)', 'bob: offline']);
   });
 
   test('a nick', () => {
     const world = World.withTwo();
-    expect(askInWords(world.state, keyFor(ALICE), 'whois', 'BOB')).toEqual([
+    expect(formattedQuery(world.state, keyFor(ALICE), 'whois', 'BOB')).toEqual([
       'nick: bob',
       `key: ${keyFor(BOB)}`,
       'operator: no',
       'state: here',
       'rooms: lobby',
     ]);
-    expect(ask(world.state, keyFor(ALICE), 'whois', 'carol')).toBeUndefined();
+    expect(runQuery(world.state, keyFor(ALICE), 'whois', 'carol')).toBeUndefined();
   });
 
   test('a room by its name', () => {

@@ -9,7 +9,7 @@ import {
   type Batch,
   type Command,
   type Entry,
-  linesAskedBy,
+  linesNeededBy,
   type Open,
   toGroupCommands,
 } from '../../src/chat/commands';
@@ -255,7 +255,7 @@ function nextOf(
   );
   // As if the person had written each line that a command is about.
   const person = state.people.get(state.sessions.get(who)?.person ?? '');
-  const lines = linesAskedBy(group).map(({ room, index }) => {
+  const lines = linesNeededBy(group).map(({ room, index }) => {
     const found = { room: state.resolveRoom(person?.key ?? '', room) ?? '', index, position: 1 };
     return { ...found, author: person?.number ?? 0, isText: true, isDeleted: false };
   });

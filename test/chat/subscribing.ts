@@ -14,7 +14,7 @@ export function subscribing(name: string, more: Partial<CommandOf<'subscribe'>> 
 const name = fc.constantFrom('phone', 'laptop');
 
 export const subscriberCommands: fc.Arbitrary<Command> = fc.oneof(
-  fc.tuple(name, fc.constantFrom('page', 'irc')).map(([called, form]) => subscribing(called, { form })),
+  fc.tuple(name, fc.constantFrom('web', 'irc')).map(([called, form]) => subscribing(called, { form })),
   name.map((called) => ({ type: 'unsubscribe' as const, endpoint: endpointOf(called) })),
 );
 

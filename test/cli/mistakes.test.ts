@@ -90,10 +90,10 @@ test.each([
     65,
     /move them away/,
   ],
-])('%s', async (_, mistake, command, status, words) => {
+])('%s', async (_, mistake, command, status, expected) => {
   mistake();
   const failure = await failureOf(command);
-  expect([failure.status, failure.message.split('\n')]).toEqual([status, [expect.stringMatching(words)]]);
+  expect([failure.status, failure.message.split('\n')]).toEqual([status, [expect.stringMatching(expected)]]);
 });
 
 test.each([

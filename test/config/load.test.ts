@@ -96,7 +96,7 @@ describe('a configuration is accepted', () => {
         };
       }),
     );
-    expect(config.limits.paxos).toMatchObject({ heartbeatMs: 100, retransmitMs: 200, questionTimeoutMs: 1000 });
+    expect(config.limits.paxos).toMatchObject({ heartbeatMs: 100, retransmitMs: 200, requestTimeoutMs: 1000 });
     expect(config.limits.balancer.deadAfterMs).toBe(2000);
     const { chat, client, server, balancer } = config.limits;
     expect([chat.textBytes, client.textBytes]).toEqual([100, 100]);

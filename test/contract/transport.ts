@@ -37,9 +37,9 @@ export function transportContract(name: string, prepare: () => TransportFixture)
     };
 
     /** Repeats a question with a short timeout until it has reached the peer, because a timeout may come before the connection. */
-    const askInVain = (requester: Requester, question: string, hasArrived: () => boolean) =>
+    const requestInVain = (requester: Requester, request: string, hasArrived: () => boolean) =>
       until('it is asked', async () => {
-        expect(await requester.ask(bytes(question), 100)).toBeUndefined();
+        expect(await requester.sendRequest(bytes(request), 100)).toBeUndefined();
         return hasArrived();
       });
 
@@ -195,18 +195,18 @@ export function transportContract(name: string, prepare: () => TransportFixture)
     it('answers questions one at a time, each with its own answer', async () => {
       let open = 0;
       let most = 0;
-      await create().bindReplier(address, (question, answer) => {
+      await create().bindReplier(address, (request, answer) => {
         open += 1;
         most = Math.max(most, open);
         setImmediate(() => {
           open -= 1;
-          answer(bytes(`re: ${text(question)}`));
+          answer(bytes(`re: ${text(request)}`));
         });
       });
       const requesters = [create().connectRequester(address), create().connectRequester(address)];
       const answers = await Promise.all(
         requesters.flatMap((requester, who) =>
-          Array.from({ length: 20 }, (_, n) => requester.ask(bytes(`${who}.${n}`), PATIENCE_MS)),
+          Array.from({ length: 20 }, (_, n) => requester.sendRequest(bytes(`${who}.${n}`), PATIENCE_MS)),
         ),
       );
       expect(answers.map(text)).toEqual(
@@ -217,15 +217,15 @@ export function transportContract(name: string, prepare: () => TransportFixture)
 
     it('takes a late answer neither for that of the next question nor as its failure', async () => {
       const answers: (() => void)[] = [];
-      await create().bindReplier(address, (question, answer) => {
-        const reply = () => answer(bytes(`re: ${text(question)}`));
+      await create().bindReplier(address, (request, answer) => {
+        const reply = () => answer(bytes(`re: ${text(request)}`));
         // A repetition of the first question can only arrive after it has timed out as well.
-        if (text(question) === 'first' && answers.length > 0) reply();
+        if (text(request) === 'first' && answers.length > 0) reply();
         else answers.push(reply);
       });
       const requester = create().connectRequester(address);
-      await askInVain(requester, 'first', () => answers.length === 1);
-      const second = requester.ask(bytes('second'), PATIENCE_MS);
+      await requestInVain(requester, 'first', () => answers.length === 1);
+      const second = requester.sendRequest(bytes('second'), PATIENCE_MS);
       answers[0]?.();
       await until('the second is asked', () => answers.length === 2);
       // The late answer has come by now, or comes while the second question waits for its own.
@@ -236,28 +236,28 @@ export function transportContract(name: string, prepare: () => TransportFixture)
 
     it('asks again after a lost answer and a restart of the peer', async () => {
       const first = create();
-      let asked = 0;
+      let requested = 0;
       await first.bindReplier(address, () => {
-        asked += 1;
+        requested += 1;
       });
       const requester = create().connectRequester(address);
-      await askInVain(requester, '?', () => asked > 0);
+      await requestInVain(requester, '?', () => requested > 0);
       await first.close();
-      expect(await requester.ask(bytes('nobody there'), 50)).toBeUndefined();
-      const questions: string[] = [];
-      await create().bindReplier(address, (question, answer) => {
-        questions.push(text(question));
+      expect(await requester.sendRequest(bytes('nobody there'), 50)).toBeUndefined();
+      const requests: string[] = [];
+      await create().bindReplier(address, (request, answer) => {
+        requests.push(text(request));
         answer(bytes('!'));
       });
-      expect(text(await requester.ask(bytes('anew'), PATIENCE_MS))).toBe('!');
-      expect(questions).toEqual(['anew']);
+      expect(text(await requester.sendRequest(bytes('anew'), PATIENCE_MS))).toBe('!');
+      expect(requests).toEqual(['anew']);
     });
 
     it('fails what is asked when it is closed', async () => {
       const requester = create().connectRequester(address);
-      const asked = [requester.ask(bytes('a'), PATIENCE_MS), requester.ask(bytes('b'), PATIENCE_MS)];
+      const requested = [requester.sendRequest(bytes('a'), PATIENCE_MS), requester.sendRequest(bytes('b'), PATIENCE_MS)];
       requester.close();
-      expect(await Promise.all([...asked, requester.ask(bytes('c'), PATIENCE_MS)])).toEqual([
+      expect(await Promise.all([...requested, requester.sendRequest(bytes('c'), PATIENCE_MS)])).toEqual([
         undefined,
         undefined,
         undefined,

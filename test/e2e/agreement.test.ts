@@ -55,8 +55,8 @@ test('/status tells which servers are there, and what one more failure would do'
   const silent = (event: ClientEvent) =>
     event.type === 'cluster' && JSON.stringify(event.servers).includes('"state":"silent"');
   const seen = bob.until(silent, 'the silent server');
-  const asking = setInterval(() => bob.write('{"type":"cluster"}'), 200);
-  const event = await seen.finally(() => clearInterval(asking));
+  const requesting = setInterval(() => bob.write('{"type":"cluster"}'), 200);
+  const event = await seen.finally(() => clearInterval(requesting));
   const states = event.servers as readonly { readonly state: string; readonly clients: number }[];
   expect(states.map(({ state }) => state).sort()).toEqual(['follower', 'leader', 'silent']);
   expect(states.reduce((sum, { state, clients }) => sum + (state === 'silent' ? 0 : clients), 0)).toBeGreaterThan(0);

@@ -15,9 +15,9 @@ async function submit(page: Page, name: string | RegExp, text: string): Promise<
 }
 
 /** Presses a button, and agrees to what it says will happen. */
-async function confirm(page: Page, name: string, question: RegExp): Promise<void> {
+async function confirm(page: Page, name: string, prompt: RegExp): Promise<void> {
   await press(page, name);
-  await page.getByRole('alertdialog', { name: question }).getByRole('button').last().click();
+  await page.getByRole('alertdialog', { name: prompt }).getByRole('button').last().click();
 }
 
 async function close(page: Page): Promise<void> {

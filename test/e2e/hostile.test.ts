@@ -270,19 +270,19 @@ describe("with a server's key", () => {
       strangers.push(socket);
       socket.connect(rep);
       const peer = id === 1 ? 2 : 1;
-      const ask = async (from: number, message: PeerEnvelope['message'], name = config.cluster) => {
+      const sendRequest = async (from: number, message: PeerEnvelope['message'], name = config.cluster) => {
         const codec = createPeerCodec(name);
-        await socket.send(Buffer.from(codec.encodePeer({ from, birth: '', question: 1, wallMs: 0, message })));
+        await socket.send(Buffer.from(codec.encodePeer({ from, birth: '', requestId: 1, wallMs: 0, message })));
         const [answer] = await socket.receive();
         return codec.decodePeer(answer as Buffer);
       };
       // The first leader's: whoever leads now has at least that.
       const ballot = { counter: 1, server: 1 };
       const prepare = { type: 'Prepare', ballot, from: 0 } as const;
-      for (const from of [0, id, 99]) expect(await ask(from, prepare)).toHaveProperty('bad');
-      expect(await ask(peer, prepare, 'another')).toHaveProperty('bad');
-      await ask(peer, prepare);
-      await ask(peer, { type: 'PreVote', ballot, committed: 0 });
+      for (const from of [0, id, 99]) expect(await sendRequest(from, prepare)).toHaveProperty('bad');
+      expect(await sendRequest(peer, prepare, 'another')).toHaveProperty('bad');
+      await sendRequest(peer, prepare);
+      await sendRequest(peer, { type: 'PreVote', ballot, committed: 0 });
     }
   });
 });

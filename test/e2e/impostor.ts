@@ -43,13 +43,13 @@ export class Impostor {
     const codec = createPeerCodec(config.cluster);
     const ballot = { counter, server: id };
     const beat = { type: 'Heartbeat', ballot, committed: counter, beat: 1, clients: 0 } as const;
-    const lie = Buffer.from(codec.encodePeer({ from: id, birth: '', question: 0, wallMs: 0, message: beat }));
+    const lie = Buffer.from(codec.encodePeer({ from: id, birth: '', requestId: 0, wallMs: 0, message: beat }));
     impostor.lying = setInterval(() => void publisher.send(lie).catch(() => {}), BETWEEN_LIES_MS);
-    void impostor.answer(replier, (question) => {
-      const asked = codec.decodePeer(question);
-      const number = 'bad' in asked ? 0 : asked.question;
+    void impostor.answer(replier, (request) => {
+      const requested = codec.decodePeer(request);
+      const number = 'bad' in requested ? 0 : requested.requestId;
       const values = { type: 'Values', from: 0, values: [], committed: counter, first: counter } as const;
-      return Buffer.from(codec.encodePeer({ from: id, birth: '', question: number, wallMs: 0, message: values }));
+      return Buffer.from(codec.encodePeer({ from: id, birth: '', requestId: number, wallMs: 0, message: values }));
     });
     return impostor;
   }
@@ -84,10 +84,10 @@ export class Impostor {
     }
   }
 
-  private async answer(socket: zmq.Reply, lie: (question: Uint8Array) => Buffer): Promise<void> {
-    await receiveAll(socket, async ([question]) => {
+  private async answer(socket: zmq.Reply, lie: (request: Uint8Array) => Buffer): Promise<void> {
+    await receiveAll(socket, async ([request]) => {
       this.heard += 1;
-      await socket.send(lie(question ?? NOTHING)).catch(() => {});
+      await socket.send(lie(request ?? NOTHING)).catch(() => {});
     });
   }
 

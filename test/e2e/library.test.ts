@@ -137,9 +137,9 @@ test('the bot answers in rooms and conversations, but no notice and no bot, and 
   await twin.send({ type: 'add-consumer', name: 'pings' });
   await alice.post('ops', '!ping', { isNotice: true });
   await twin.post('ops', '!ping');
-  const asked = [await alice.post('ops', '!ping'), await alice.post('@helper', '!ping')];
+  const requested = [await alice.post('ops', '!ping'), await alice.post('@helper', '!ping')];
   const { child, ended } = start(['bot.js']);
-  for (const { room, index } of asked)
+  for (const { room, index } of requested)
     expect(await next(alice, ({ text }) => text === 'pong')).toMatchObject({ room, target: index, isFromBot: true });
   child.kill('SIGTERM');
   expect(await ended).toBe(0);
@@ -268,20 +268,20 @@ test('a post is in the log once, and a command keeps its lock, even if the leade
 
 test.each(['ops', '@alice'])('a bot replies, reacts, edits, deletes and sends a file in %s', async (room) => {
   const [alice, chat] = [await person('alice'), await bot()];
-  const question = await alice.post(room === 'ops' ? room : '@helper', 'helper: good?');
+  const original = await alice.post(room === 'ops' ? room : '@helper', 'helper: good?');
   const secret = await chat.post(room, 'secret');
-  const answer = await chat.post(room, 'teh answer', { target: question.index });
-  await chat.send({ type: 'react', room, index: question.index, emoji: '👍' });
+  const answer = await chat.post(room, 'teh answer', { target: original.index });
+  await chat.send({ type: 'react', room, index: original.index, emoji: '👍' });
   await chat.send({ type: 'edit', room, index: answer.index, text: 'the answer' });
   await chat.send({ type: 'delete', room, index: secret.index });
   await chat.upload(room, 'a.txt', Buffer.from('a'));
   const events: ChatEvent[] = [];
   await next(chat, (event) => events.push(event) > 0 && event.text === 'a.txt');
   expect(events.filter(({ type }) => type !== 'join')).toMatchObject([
-    { type: 'message', room, author: question.author, isOwn: false, isFromBot: false, mentionsYou: true },
+    { type: 'message', room, author: original.author, isOwn: false, isFromBot: false, mentionsYou: true },
     { type: 'message', room, isOwn: true, isFromBot: true, isNotice: false },
     answer,
-    { type: 'reaction', room, target: question.index, emoji: '👍', isOwn: true },
+    { type: 'reaction', room, target: original.index, emoji: '👍', isOwn: true },
     { type: 'edit', target: answer.index },
     { type: 'delete', target: secret.index },
     { file: { name: 'a.txt' } },
@@ -291,7 +291,7 @@ test.each(['ops', '@alice'])('a bot replies, reacts, edits, deletes and sends a 
     { deleted: true, text: '' },
     { edited: true, text: 'the answer' },
   ]);
-  await expect(chat.send({ type: 'edit', room, index: question.index, text: 'x' })).rejects.toMatchObject({
+  await expect(chat.send({ type: 'edit', room, index: original.index, text: 'x' })).rejects.toMatchObject({
     code: 'not-author',
   });
   await expect(chat.send({ type: 'react', room, index: 1 } as never)).rejects.toThrow('emoji is missing');

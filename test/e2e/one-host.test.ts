@@ -194,12 +194,12 @@ testWith(['caddy'], 'all gets through Caddy, and a guesser slows down only himse
 
 function certify(name: string, days: number): void {
   const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', `${name}.key`];
-  const asked = execFileSync('openssl', ['req', '-new', ...key, '-subj', '/CN=localhost'], {
+  const requested = execFileSync('openssl', ['req', '-new', ...key, '-subj', '/CN=localhost'], {
     cwd: folder,
     stdio: 'pipe',
   });
   const sign = ['x509', '-req', '-signkey', `${name}.key`, '-days', String(days), '-out', `${name}.pem`];
-  execFileSync('openssl', sign, { cwd: folder, input: asked, stdio: 'pipe' });
+  execFileSync('openssl', sign, { cwd: folder, input: requested, stdio: 'pipe' });
 }
 
 /** Logs in over IRC with TLS. @returns all that has come so far */
@@ -229,7 +229,7 @@ testWith(['nginx', 'openssl'], 'the same through nginx, which also takes IRC', a
   const top = `${existsSync(streams) ? `load_module ${streams};` : ''} daemon off; pid ${at('nginx.pid')}; events {}`;
   writeFileSync(
     at('nginx.conf'),
-    `${top} include irc.conf; http { access_log off; ${temporary.join(' ')} include page.conf; }`,
+    `${top} include irc.conf; http { access_log off; ${temporary.join(' ')} include web.conf; }`,
   );
   new Program('nginx', '-e', 'stderr', '-c', at('nginx.conf'));
   await expectAllGetsThrough(`https://localhost:${ports.nginx}/`, () => readFileSync(at('nginx.pem')), '127.0.0.3');

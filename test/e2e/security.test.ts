@@ -154,8 +154,8 @@ test('a client whose key was replaced, or who has none, is told so', async () =>
   expect((await synod(['keygen', '--config', cluster.config, '--for', 'client'])).status).toBe(0);
   await cluster.untilLogged('balancer', /the keys in .* have changed/);
   const refused = await chat('--key', key, '--nick', 'alice');
-  const words = `${config.balancers[0].clients} does not admit this client's key: is it on the list of this cluster?`;
-  expect([refused.status, refused.stderr]).toEqual([69, `synod: no server reachable: ${words}\n`]);
+  const expected = `${config.balancers[0].clients} does not admit this client's key: is it on the list of this cluster?`;
+  expect([refused.status, refused.stderr]).toEqual([69, `synod: no server reachable: ${expected}\n`]);
   const clear = await chat('--connect', config.balancers[0].clients, '--insecure');
   expect([clear.status, clear.stderr]).toEqual([69, expect.stringContaining('does one of them run with --insecure?')]);
   expect((await chat('--config', cluster.config)).status).toBe(0);
@@ -170,8 +170,8 @@ test('who is connected with a key that is replaced is cut off, and nobody else',
   const alice = cluster.client('alice', '--key', key);
   await alice.joined();
   expect((await keygen('--for', 'client')).status).toBe(0);
-  const words = `${config.balancers[0].clients} does not admit this client's key: is it on the list of this cluster?`;
-  await alice.until(({ type, reason }) => type === 'status' && reason === words, 'that it is not let in');
+  const expected = `${config.balancers[0].clients} does not admit this client's key: is it on the list of this cluster?`;
+  await alice.until(({ type, reason }) => type === 'status' && reason === expected, 'that it is not let in');
   const bob = cluster.client('bob');
   bob.post('still-here', 'still here');
   await bob.allAcked();
@@ -217,8 +217,8 @@ test('without keys nothing starts, nor with those that others may read', async (
     ]);
   }
   rmSync(keys, { recursive: true });
-  const words = `synod: ${publicKeysFile(config)}: not found; create the keys with: npx synod keygen --config ${cluster.config}\n`;
-  for (const { status, stderr } of await results()) expect([status, stderr]).toEqual([78, words]);
+  const expected = `synod: ${publicKeysFile(config)}: not found; create the keys with: npx synod keygen --config ${cluster.config}\n`;
+  for (const { status, stderr } of await results()) expect([status, stderr]).toEqual([78, expected]);
 });
 
 test('--insecure says so loudly, works on one host, and nowhere else', async () => {

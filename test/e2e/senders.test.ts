@@ -115,12 +115,12 @@ testWith(
       `--web.listen-address=127.0.0.1:${alertsPort}`,
       '--cluster.listen-address=',
     ]);
-    const ask = (what: string, request?: RequestInit) =>
+    const sendRequest = (what: string, request?: RequestInit) =>
       fetch(`http://127.0.0.1:${alertsPort}/${what}`, request).then(
         (response) => response.text(),
         () => '',
       );
-    await until('Alertmanager is ready', async () => (await ask('-/ready')) === 'OK');
+    await until('Alertmanager is ready', async () => (await sendRequest('-/ready')) === 'OK');
 
     // An alert that is older than `group_wait` is sent at once.
     const startsAt = new Date(Date.now() - 60_000);
@@ -130,7 +130,7 @@ testWith(
       annotations: { summary },
       startsAt,
     }));
-    await ask('api/v2/alerts', {
+    await sendRequest('api/v2/alerts', {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify(alerts),
@@ -144,7 +144,7 @@ testWith(
 
     await Promise.all([cluster.signal(`server ${leader}`, 'SIGKILL'), gate.open(), apprise]);
     const metric = async (name: string) =>
-      Number(new RegExp(`^alertmanager_${name}{integration="slack"} (\\d+)`, 'm').exec(await ask('metrics'))?.[1]);
+      Number(new RegExp(`^alertmanager_${name}{integration="slack"} (\\d+)`, 'm').exec(await sendRequest('metrics'))?.[1]);
     await until('Alertmanager is done', async () => (await metric('notification_requests_total')) >= alerts.length);
 
     expect(await metric('notification_requests_failed_total')).toBe(0);

@@ -21,7 +21,7 @@ function withSleeper() {
     resume: jest.fn(),
     setAdmitted: jest.fn(),
   };
-  const handlers = new Connections({ irc: open, page: open }, systemTimers).accept(socket as unknown as ClientSocket);
+  const handlers = new Connections({ irc: open, web: open }, systemTimers).accept(socket as unknown as ClientSocket);
   const ticksIn = (ms: number) => {
     tick.mockClear();
     jest.advanceTimersByTime(ms);

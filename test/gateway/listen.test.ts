@@ -145,8 +145,8 @@ test.each([
   [{ host: '::' }, 'passwords would travel unencrypted'],
   [{ host: '::', tlsPort: 6697, tlsCert: 'c', tlsKey: 'k' }, 'passwords would travel unencrypted'],
   [{ tlsPort: 6697 }, '--tls-cert'],
-])('a gateway does not open with %j', async (flags, words) => {
-  const message = expect.stringContaining(words);
+])('a gateway does not open with %j', async (flags, expected) => {
+  const message = expect.stringContaining(expected);
   await expect(gateway({ ...PLACE, port: 6667, ...flags })).rejects.toMatchObject({ status: EXIT.usage, message });
 });
 

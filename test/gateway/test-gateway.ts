@@ -11,7 +11,7 @@ import { keyOfPassword } from '../../src/gateway/accounts';
 import { Authenticator } from '../../src/gateway/authenticator';
 import { Connections } from '../../src/gateway/connections';
 import { HttpService } from '../../src/gateway/http/service';
-import { pageService } from '../../src/gateway/http/web-connection';
+import { webService } from '../../src/gateway/http/web-connection';
 import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
 import { GatewayLink } from '../../src/gateway/shared-connection';
 import { type Machine, thisMachine } from '../../src/lib/machine';
@@ -45,7 +45,7 @@ export class TestGateway {
   readonly keys = new Map<string, string>();
   http!: HttpService;
   /** Whether whoever does not log in is a guest. This cluster takes none. */
-  asksForGuests = false;
+  requestsGuests = false;
   private kill = () => {};
   private isCut = false;
   private tellLink: OnLink = () => {};
@@ -80,7 +80,7 @@ export class TestGateway {
   }
 
   /** Waits until the gateway has a timer with this time, and lets all such timers expire. */
-  async ring(ms: number): Promise<void> {
+  async fire(ms: number): Promise<void> {
     const find = () => [...this.timers].filter((timer) => timer.ms === ms);
     await until('the timer is set', () => find().length > 0);
     for (const timer of find()) timer.act();
@@ -197,7 +197,7 @@ export class TestGateway {
           code,
           ...hooks,
           nick,
-          guest: guest && this.asksForGuests,
+          guest: guest && this.requestsGuests,
           signer: signerOfKey(this.keys.get(nick) ?? key),
         });
         ending(() => client.dispose());
@@ -210,7 +210,7 @@ export class TestGateway {
     this.http = new HttpService({ ...where, sharedLink: fixed.sharedLink, wayIn: () => files.url }, files, cluster.log);
     const protocols = {
       irc: ircService(options).open,
-      page: pageService(fixed, 0),
+      web: webService(fixed, 0),
     };
     this.connections = new Connections(protocols, machine.timers);
     this.kill = () => {

@@ -28,7 +28,7 @@ class Tally {
   applied = 0;
   refused = 0;
   /** Accounts that were asked for, and those that were made. */
-  asked = 0;
+  requested = 0;
   made = 0;
 }
 
@@ -88,16 +88,16 @@ export class GreedyMember {
   /** Each session that waits for nothing sends a burst and a file, and asks for much. */
   act(): void {
     const { random, burst } = this.appetite;
-    this.wanted ??= this.askForAccounts();
+    this.wanted ??= this.queryAccounts();
     for (const account of this.accounts) account.act();
     for (const client of this.clients) {
       if (client.unconfirmed > 0) continue;
       const holdings = { rooms: [...this.rooms], nicks: this.nicks, consumers: this.consumers };
       if (client.unanswered === 0) {
-        client.ask({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
-        client.ask({ type: 'query', what: 'rooms', name: '' });
-        client.ask({ type: 'query', what: 'consumers', name: '' });
-        client.ask({ type: 'search', room: '', text: 'xx after:2000', before: 0, limit: 500 });
+        client.sendQuery({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
+        client.sendQuery({ type: 'query', what: 'rooms', name: '' });
+        client.sendQuery({ type: 'query', what: 'consumers', name: '' });
+        client.sendQuery({ type: 'search', room: '', text: 'xx after:2000', before: 0, limit: 500 });
       }
       if (client.transfers.size === 0 && random.next() < (this.appetite.files?.chance ?? 1)) {
         const bytes = this.appetite.files?.bytes ?? this.seat.config.limits.chat.fileBytes;
@@ -121,13 +121,13 @@ export class GreedyMember {
     for (const one of [...this.clients, ...this.accounts]) one.dispose();
   }
 
-  private askForAccounts(): Map<string, Seat> {
+  private queryAccounts(): Map<string, Seat> {
     const [{ bots, invitees }, client] = [this.appetite.accounts, this.clients[0] as Client];
     const wanted = new Map<string, Seat>();
     client.post({ type: 'join', room: HOME }, 'greedy');
     for (let at = 0; at < bots + invitees; at += 1) {
-      this.tally.asked += 1;
-      const nick = `${at < bots ? 'b' : 'p'}${this.tally.asked}`.replace(
+      this.tally.requested += 1;
+      const nick = `${at < bots ? 'b' : 'p'}${this.tally.requested}`.replace(
         /\d/g,
         (digit) => 'abcdefghjk'[Number(digit)] as string,
       );
@@ -136,7 +136,7 @@ export class GreedyMember {
         at < bots ? { type: 'add-bot', nick, room: HOME, renew: false, code } : { type: 'invite-person', nick, code },
         nick,
       );
-      wanted.set(nick, { ...this.seat, nick, code: nick, signer: person(FIRST_ACCOUNT + this.tally.asked) });
+      wanted.set(nick, { ...this.seat, nick, code: nick, signer: person(FIRST_ACCOUNT + this.tally.requested) });
     }
     return wanted;
   }

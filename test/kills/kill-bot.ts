@@ -81,11 +81,11 @@ export async function killBot(cluster: Cluster, script: string, { commands, kill
       } else void start();
     }
     await servers;
-    const asked = await Promise.all(posts);
+    const requested = await Promise.all(posts);
     // Then no answer can follow.
-    const end = asked.at(-1)?.position ?? 0;
+    const end = requested.at(-1)?.position ?? 0;
     await until(async () => ((await watcher.query('consumers'))[0]?.position ?? 0) >= end, 'the end of the commands');
-    return { busyKills, takeovers, ...compare(asked, await answersIn(watcher)) };
+    return { busyKills, takeovers, ...compare(requested, await answersIn(watcher)) };
   } finally {
     for (const copy of copies) copy.kill('SIGKILL');
     await Promise.all([sender.close(), watcher.close()]);
@@ -108,11 +108,11 @@ async function answersIn(chat: Chat): Promise<readonly number[]> {
   return pages.flat().flatMap(({ isFromBot, target = 0 }) => (isFromBot ? target : []));
 }
 
-function compare(asked: readonly Message[], targets: readonly number[]) {
+function compare(requested: readonly Message[], targets: readonly number[]) {
   const distinct = new Set(targets);
   return {
     answers: targets.length,
-    missing: asked.filter(({ index }) => !distinct.has(index)).length,
+    missing: requested.filter(({ index }) => !distinct.has(index)).length,
     doubled: targets.length - distinct.size,
     disordered: targets.filter((target, at) => target < (targets[at - 1] ?? 0)).length,
   };

@@ -5,7 +5,7 @@ import { diagnose, type Host } from '../../src/monitor/diagnosis';
 import { DiskProbe } from '../../src/monitor/disk';
 import type { Visit } from '../../src/monitor/visit';
 import type { Checkup } from '../../src/protocol/wire/peer';
-import { ToolQuestions } from '../../src/server/reports/tool-requests';
+import { ToolRequests } from '../../src/server/reports/tool-requests';
 import { until } from '../protocol/transport/until';
 import { ServerHarness } from '../server/harness';
 
@@ -47,16 +47,16 @@ test.each<[Visit, string]>([
   [{ status: 200 }, 'problem: U answers, but WebSockets do not get through'],
   [{ status: 502 }, 'problem: U answers with 502'],
   [{ status: 'ENOTFOUND' }, 'warning: this host cannot reach U: ENOTFOUND'],
-])('a visit of the page: %j', (page, words) => {
+])('a visit of the page: %j', (webApp, expected) => {
   const hosts = [{ name: 'this host', isServer: false, checkup: WELL }];
   const findings = diagnose({
     hosts,
     ports: [],
     problems: [],
     electionTimeoutMs: 400,
-    gateway: { nowMs: 0, page: { url: 'U', ...page } },
+    gateway: { nowMs: 0, webApp: { url: 'U', ...webApp } },
   });
-  expect(findings.flatMap(({ level, text }) => (level === 'ok' ? [] : `${level}: ${text}`)).join()).toBe(words);
+  expect(findings.flatMap(({ level, text }) => (level === 'ok' ? [] : `${level}: ${text}`)).join()).toBe(expected);
 });
 
 test('hosts that are well get no advice', () => expect(found({})).toEqual([]));
@@ -94,13 +94,13 @@ test('the clock that differs from most is wrong, and a slow answer is no wrong c
 test('a server does one checkup at a time, answers meanwhile, and never passes an old one off as new', async () => {
   const { core } = new ServerHarness();
   const check = jest.fn(async () => WELL);
-  const tools = new ToolQuestions(check);
-  const ask = (begin: boolean) => tools.answer({ type: 'CheckupRequest', begin }, core);
+  const tools = new ToolRequests(check);
+  const sendRequest = (begin: boolean) => tools.answer({ type: 'CheckupRequest', begin }, core);
   const notYet = { type: 'CheckupReply' };
-  expect([ask(true), ask(true), ask(false)]).toEqual([notYet, notYet, notYet]);
+  expect([sendRequest(true), sendRequest(true), sendRequest(false)]).toEqual([notYet, notYet, notYet]);
   expect(check).toHaveBeenCalledTimes(1);
   await new Promise(setImmediate);
-  expect([ask(false), ask(true)]).toEqual([{ ...notYet, checkup: WELL }, notYet]);
+  expect([sendRequest(false), sendRequest(true)]).toEqual([{ ...notYet, checkup: WELL }, notYet]);
 });
 
 test('the test of a disk leaves nothing behind, and says why it failed', async () => {

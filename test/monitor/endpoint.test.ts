@@ -19,7 +19,7 @@ async function open(token?: string, watched = GATEWAY): Promise<void> {
   server = await openEndpoint(String(port), token, watched);
 }
 
-async function ask(path: string, options: RequestOptions = {}) {
+async function sendRequest(path: string, options: RequestOptions = {}) {
   const [response] = await once(request({ host: '127.0.0.1', port, path, agent: false, ...options }).end(), 'response');
   return { status: response.statusCode, type: response.headers['content-type'], body: await text(response) };
 }
@@ -29,27 +29,27 @@ afterEach(() => server?.close().closeAllConnections());
 test('a port alone serves OpenMetrics to this host', async () => {
   await open();
   expect(server?.address()).toMatchObject({ address: '127.0.0.1' });
-  for (const { type, body } of [await ask('/metrics'), await ask('/metrics?again')]) {
+  for (const { type, body } of [await sendRequest('/metrics'), await sendRequest('/metrics?again')]) {
     expect(type).toMatch(/^application\/openmetrics-text/);
     expect(body).toContain('# TYPE synod_gateway_connections gauge\nsynod_gateway_connections 3\n');
     expect(body).toMatch(/\nprocess_cpu_seconds_total \d.*# EOF\n$/s);
     expect(body).not.toContain('_total gauge');
   }
-  expect(await ask('/metrics', { headers: { host: '127.0.0.1.example.org' } })).toMatchObject({ status: 403 });
-  expect(await ask('/metrics', { method: 'POST' })).toMatchObject({ status: 405 });
-  expect(await ask('//')).toMatchObject({ status: 404 });
+  expect(await sendRequest('/metrics', { headers: { host: '127.0.0.1.example.org' } })).toMatchObject({ status: 403 });
+  expect(await sendRequest('/metrics', { method: 'POST' })).toMatchObject({ status: 405 });
+  expect(await sendRequest('//')).toMatchObject({ status: 404 });
   await expect(openEndpoint(String(port), undefined, GATEWAY)).rejects.toMatchObject({ status: 71 });
 });
 
 test('metrics need the token, probes do not', async () => {
   await open(TOKEN);
   for (const authorization of ['', TOKEN, 'Bearer ', `Bearer ${TOKEN}0`, `Bearer ${TOKEN.slice(1)}`]) {
-    expect(await ask('/metrics', { headers: { authorization } })).toMatchObject({ status: 401 });
+    expect(await sendRequest('/metrics', { headers: { authorization } })).toMatchObject({ status: 401 });
   }
   const headers = { authorization: `Bearer ${TOKEN}`, host: 'node1' };
-  expect(await ask('/metrics', { headers })).toMatchObject({ status: 200 });
-  expect(await ask('/healthz')).toMatchObject({ status: 200, body: 'starting\n' });
-  expect(await ask('/readyz')).toMatchObject({ status: 503, body: 'starting\n' });
+  expect(await sendRequest('/metrics', { headers })).toMatchObject({ status: 200 });
+  expect(await sendRequest('/healthz')).toMatchObject({ status: 200, body: 'starting\n' });
+  expect(await sendRequest('/readyz')).toMatchObject({ status: 503, body: 'starting\n' });
 });
 
 test.each(['0.0.0.0:9741', '[::]:9741', '0:9741', '127.example.org:9741', ':9741', '0', '65536', 'localhost', ''])(
@@ -59,7 +59,7 @@ test.each(['0.0.0.0:9741', '[::]:9741', '0:9741', '127.example.org:9741', ':9741
 
 test('a scrape that fails does not end the process', async () => {
   await open(undefined, { ...GATEWAY, metrics: () => Promise.reject(new Error('too many open files')) });
-  expect(await ask('/metrics')).toMatchObject({ status: 500 });
+  expect(await sendRequest('/metrics')).toMatchObject({ status: 500 });
 });
 
 test('idle connections make room for a probe', async () => {
@@ -67,5 +67,5 @@ test('idle connections make room for a probe', async () => {
   const first = connect(port, '127.0.0.1');
   for (let more = 0; more < 64; more += 1) connect(port, '127.0.0.1');
   await once(first, 'close');
-  expect(await ask('/healthz')).toMatchObject({ status: 200 });
+  expect(await sendRequest('/healthz')).toMatchObject({ status: 200 });
 });

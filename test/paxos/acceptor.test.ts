@@ -11,7 +11,7 @@ const writesOf = (bench: Bench): DurableWrite[] => ofType(bench.done, 'persist')
 describe('the acceptor', () => {
   test('sends a promise only once it is durable', () => {
     const bench = new Bench();
-    expect(bench.ask(2, prepare(ballot(1, 2)))).toBeUndefined();
+    expect(bench.sendRequest(2, prepare(ballot(1, 2)))).toBeUndefined();
     expect(writesOf(bench).at(-1)?.state?.promised).toEqual(ballot(1, 2));
     const [promise] = sent(bench.flush(), 'Promise');
     expect(promise).toMatchObject({ granted: true, ballot: ballot(1, 2), from: 0, next: -1, accepted: [] });
@@ -40,12 +40,12 @@ describe('the acceptor', () => {
 
   test('refuses ballots below its promise in both phases, and names the promise', () => {
     const bench = new Bench();
-    bench.ask(3, prepare(ballot(2, 3)));
+    bench.sendRequest(3, prepare(ballot(2, 3)));
     bench.flush();
     bench.step(2, accept(ballot(1, 2), 0, 'a'));
     bench.replica.acceptor.accept(accepted(0, ballot(1, 2), 'a'));
     expect(bench.replica.parts.memory.log.get(0)).toBeUndefined();
-    bench.ask(2, prepare(ballot(1, 2)));
+    bench.sendRequest(2, prepare(ballot(1, 2)));
     const [refusal] = sent(bench.flush(), 'Promise');
     expect(refusal).toMatchObject({ granted: false, ballot: ballot(1, 2), promised: ballot(2, 3), accepted: [] });
     expect(sent(bench.done, 'Accepted')).toEqual([]);
@@ -53,8 +53,8 @@ describe('the acceptor', () => {
 
   test('sends a refusal only after earlier writes, because it reveals the promise', () => {
     const bench = new Bench();
-    bench.ask(3, prepare(ballot(2, 3)));
-    expect(bench.ask(2, prepare(ballot(1, 2)))).toBeUndefined();
+    bench.sendRequest(3, prepare(ballot(2, 3)));
+    expect(bench.sendRequest(2, prepare(ballot(1, 2)))).toBeUndefined();
     expect(sent(bench.flush(), 'Promise').map(({ granted }) => granted)).toEqual([true, false]);
   });
 
@@ -62,18 +62,18 @@ describe('the acceptor', () => {
     const bench = new Bench();
     bench.step(3, accept(ballot(4, 3), 0, 'a'));
     expect(writesOf(bench).at(-1)?.state?.promised).toEqual(ballot(4, 3));
-    bench.ask(2, prepare(ballot(3, 2)));
+    bench.sendRequest(2, prepare(ballot(3, 2)));
     expect(sent(bench.flush(), 'Promise')).toMatchObject([{ granted: false }]);
   });
 
   test('reports everything that it accepted from a round on, in pages', () => {
     const held = [0, 1, 3, 4, 5, 6, 9].map((round) => accepted(round, ballot(1, 2), `v${round}`));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 2 }, accepted: held });
-    bench.ask(3, prepare(ballot(2, 3), 1));
+    bench.sendRequest(3, prepare(ballot(2, 3), 1));
     const [page] = sent(bench.flush(), 'Promise');
     expect(page?.accepted.map(({ round }) => round)).toEqual([1, 3, 4, 5]);
     expect(page?.next).toBe(6);
-    bench.ask(3, prepare(ballot(2, 3), 6));
+    bench.sendRequest(3, prepare(ballot(2, 3), 6));
     const [rest] = sent(bench.flush(), 'Promise');
     expect(rest?.accepted.map(({ round }) => round)).toEqual([6, 9]);
     expect(rest?.next).toBe(-1);
@@ -83,7 +83,7 @@ describe('the acceptor', () => {
     const large = 'x'.repeat(1000);
     const held = [0, 1].map((round) => accepted(round, ballot(1, 2), large));
     const bench = new Bench({ state: { promised: ballot(1, 2) }, accepted: held });
-    bench.ask(3, prepare(ballot(2, 3)));
+    bench.sendRequest(3, prepare(ballot(2, 3)));
     expect(sent(bench.flush(), 'Promise')).toMatchObject([{ accepted: [{ round: 0 }], next: 1 }]);
   });
 
@@ -92,11 +92,11 @@ describe('the acceptor', () => {
     (standing) => {
       const bench = new Bench({ state: { standing } });
       bench.step(2, accept(ballot(1, 2), 0, 'a'));
-      bench.ask(2, prepare(ballot(1, 2)));
+      bench.sendRequest(2, prepare(ballot(1, 2)));
       const effects = bench.flush();
       expect(sent(bench.done, 'Accepted')).toEqual([]);
       expect(sent(effects, 'Promise')).toMatchObject([{ granted: false }]);
-      expect(bench.ask(3, { type: 'PreVote', ballot: ballot(5, 3), committed: 0 })).toMatchObject({ granted: false });
+      expect(bench.sendRequest(3, { type: 'PreVote', ballot: ballot(5, 3), committed: 0 })).toMatchObject({ granted: false });
       expect(bench.replica.parts.memory.log.get(0)).toBeUndefined();
     },
   );

@@ -63,7 +63,7 @@ export class Bench {
   readonly done: Effect[] = [];
   /** Unfinished writes. `flush` makes them durable. */
   private writing: Extract<Effect, { type: 'persist' }>[] = [];
-  private questions = 0;
+  private requests = 0;
 
   constructor({
     servers = 3,
@@ -116,9 +116,9 @@ export class Bench {
   }
 
   /** A question arrives. @returns the answer if it does not wait for a write */
-  ask(from: number, message: PaxosMessage): PaxosMessage | undefined {
-    this.questions += 1;
-    const effects = this.carry(this.replica.step(from, message, this.nowMs, this.questions));
+  sendRequest(from: number, message: PaxosMessage): PaxosMessage | undefined {
+    this.requests += 1;
+    const effects = this.carry(this.replica.step(from, message, this.nowMs, this.requests));
     return effects.find((effect) => effect.type === 'reply')?.message;
   }
 
@@ -179,11 +179,11 @@ export class Bench {
 
   /** Waits until it stands for election, grants its pre-votes, and makes its own promise durable. */
   becomeCandidate(): Ballot {
-    const asked = this.waitFor('PreVote');
+    const requested = this.waitFor('PreVote');
     for (const peer of this.peers) {
       this.step(peer, {
         type: 'PreVoteReply',
-        ballot: asked.ballot,
+        ballot: requested.ballot,
         granted: true,
         promised: ballot(0, 0),
         leader: ballot(0, 0),
@@ -191,7 +191,7 @@ export class Bench {
       });
     }
     this.flush();
-    return asked.ballot;
+    return requested.ballot;
   }
 
   promiseAll(own: Ballot, values: readonly AcceptedValue[] = []): void {
@@ -259,14 +259,14 @@ export class Bench {
 export function sent<T extends PaxosMessage['type']>(effects: readonly Effect[], type: T): Of<T>[] {
   const found: Of<T>[] = [];
   for (const effect of effects) {
-    if (effect.type !== 'broadcast' && effect.type !== 'ask' && effect.type !== 'reply') continue;
+    if (effect.type !== 'broadcast' && effect.type !== 'request' && effect.type !== 'reply') continue;
     if (effect.message.type === type) found.push(effect.message as Of<T>);
   }
   return found;
 }
 
-export function askedOf(effects: readonly Effect[], type: PaxosMessage['type']): number[] {
-  return effects.flatMap((effect) => (effect.type === 'ask' && effect.message.type === type ? [effect.to] : []));
+export function requestsTo(effects: readonly Effect[], type: PaxosMessage['type']): number[] {
+  return effects.flatMap((effect) => (effect.type === 'request' && effect.message.type === type ? [effect.to] : []));
 }
 
 export function ofType<T extends Effect['type']>(effects: readonly Effect[], type: T): Extract<Effect, { type: T }>[] {

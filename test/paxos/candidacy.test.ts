@@ -21,9 +21,9 @@ describe('phase 1', () => {
       [high, high, low],
     ]) {
       const bench = new Bench({ servers: 5, state: { promised: ballot(2, 2) }, accepted: own ? [own] : [] });
-      const asked = bench.becomeCandidate();
-      bench.promise(2, asked, [first!]);
-      const effects = bench.promise(3, asked, [second!]);
+      const requested = bench.becomeCandidate();
+      bench.promise(2, requested, [first!]);
+      const effects = bench.promise(3, requested, [second!]);
       expect(acceptsOf(effects)).toEqual(['0:high']);
     }
   });

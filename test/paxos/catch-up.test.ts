@@ -1,4 +1,4 @@
-import { accepted, askedOf, Bench, ballot, ofType, sent } from './bench';
+import { accepted, requestsTo, Bench, ballot, ofType, sent } from './bench';
 
 const heartbeat = (committed: number) =>
   ({ type: 'Heartbeat', ballot: ballot(1, 2), committed, beat: 1, clients: 0 }) as const;
@@ -17,7 +17,7 @@ describe('catch-up', () => {
     bench.step(2, heartbeat(3));
     expect(sent(bench.wait(30), 'RequestValue')).toEqual([]);
     const effects = bench.wait(50);
-    expect(askedOf(effects, 'RequestValue')).toEqual([2]);
+    expect(requestsTo(effects, 'RequestValue')).toEqual([2]);
     expect(sent(effects, 'RequestValue')).toEqual([{ type: 'RequestValue', from: 0 }]);
     expect(ofType(effects, 'persist')).toEqual([]);
   });
@@ -48,7 +48,7 @@ describe('catch-up', () => {
     bench.step(2, heartbeat(3));
     for (const peer of [3, 4, 5])
       bench.step(peer, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0 });
-    const order = askedOf(bench.wait(1200), 'RequestValue');
+    const order = requestsTo(bench.wait(1200), 'RequestValue');
     expect(order.slice(0, 4)).toEqual([2, 3, 4, 5]);
   });
 
@@ -63,34 +63,34 @@ describe('catch-up', () => {
   test('answers with committed values only, in pages', () => {
     const held = Array.from({ length: 7 }, (_, round) => accepted(round, ballot(1, 2), `v${round}`));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 6 }, accepted: held });
-    const first = bench.ask(3, { type: 'RequestValue', from: 1 });
+    const first = bench.sendRequest(3, { type: 'RequestValue', from: 1 });
     expect(first).toMatchObject({ type: 'Values', from: 1, committed: 6 });
     expect(first).toMatchObject({ values: [{ round: 1 }, { round: 2 }, { round: 3 }, { round: 4 }] });
-    expect(bench.ask(3, { type: 'RequestValue', from: 5 })).toMatchObject({ values: [held[5]] });
-    expect(bench.ask(3, { type: 'RequestValue', from: 99 })).toMatchObject({ values: [], committed: 6 });
+    expect(bench.sendRequest(3, { type: 'RequestValue', from: 5 })).toMatchObject({ values: [held[5]] });
+    expect(bench.sendRequest(3, { type: 'RequestValue', from: 99 })).toMatchObject({ values: [], committed: 6 });
   });
 
   test('asks a peer whose connection came up, because earlier broadcasts are lost', () => {
     const bench = new Bench();
-    expect(askedOf(bench.link(3, 'up'), 'RequestValue')).toEqual([3]);
+    expect(requestsTo(bench.link(3, 'up'), 'RequestValue')).toEqual([3]);
   });
 
   test.each([
     [2, 80, 3],
     [3, 280, 2],
-  ])('does not wait long for server %d once its connection has closed', (gone, askedAfterMs, other) => {
+  ])('does not wait long for server %d once its connection has closed', (gone, requestedAfterMs, other) => {
     const bench = new Bench();
     bench.step(2, heartbeat(3));
     bench.step(3, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0 });
-    expect(askedOf(bench.wait(askedAfterMs), 'RequestValue').at(-1)).toBe(gone);
+    expect(requestsTo(bench.wait(requestedAfterMs), 'RequestValue').at(-1)).toBe(gone);
     bench.link(gone, 'down');
-    expect(askedOf(bench.wait(110), 'RequestValue')).toEqual([other]);
+    expect(requestsTo(bench.wait(110), 'RequestValue')).toEqual([other]);
   });
 
   test('works in the same way for a server that may not vote', () => {
     const bench = new Bench({ state: { standing: 'recovering' } });
     bench.step(2, heartbeat(2));
-    expect(askedOf(bench.wait(80), 'RequestValue')).toEqual([2]);
+    expect(requestsTo(bench.wait(80), 'RequestValue')).toEqual([2]);
     bench.step(2, values(0, 2, 2));
     expect(bench.committed).toEqual(['v0', 'v1']);
   });
@@ -101,7 +101,7 @@ describe('a peer that has cut off the missing rounds', () => {
   const behind = (effects: Parameters<typeof ofType>[0]) =>
     ofType(effects, 'behind').map(({ peer, first }) => `${peer} from ${first}`);
   /** A replica that has asked the leader for round 0. */
-  const asking = (state = {}) => {
+  const requesting = (state = {}) => {
     const bench = new Bench({ servers: 5, state });
     bench.step(2, heartbeat(30));
     for (const peer of [3, 4, 5])
@@ -112,20 +112,20 @@ describe('a peer that has cut off the missing rounds', () => {
   /** Waits until it asks this peer, and delivers the answer. */
   const answers = (bench: Bench, peer: number, answer: Parameters<typeof bench.step>[1]) => {
     for (let tries = 0; tries < 200; tries += 1) {
-      if (askedOf(bench.wait(10), 'RequestValue').includes(peer)) return bench.step(peer, answer);
+      if (requestsTo(bench.wait(10), 'RequestValue').includes(peer)) return bench.step(peer, answer);
     }
     throw new Error(`server ${peer} is not asked`);
   };
 
   test('is reported, and the other peers are asked for the rounds in turn', () => {
-    const bench = asking();
+    const bench = requesting();
     expect(behind(bench.step(2, cutOff(0, 20)))).toEqual(['2 from 20']);
-    expect(askedOf(bench.wait(700), 'RequestValue').slice(0, 3)).toEqual([3, 4, 5]);
+    expect(requestsTo(bench.wait(700), 'RequestValue').slice(0, 3)).toEqual([3, 4, 5]);
     expect(bench.replica.view().behind).toBe(30);
   });
 
   test('is reported once, until another peer says the same', () => {
-    const bench = asking();
+    const bench = requesting();
     bench.step(2, cutOff(0, 20));
     for (let times = 0; times < 3; times += 1) expect(behind(answers(bench, 2, cutOff(0, 20)))).toEqual([]);
     expect(behind(answers(bench, 4, cutOff(0, 25)))).toEqual(['4 from 25']);
@@ -134,14 +134,14 @@ describe('a peer that has cut off the missing rounds', () => {
   });
 
   test('is reported again if this server made progress and is still behind', () => {
-    const bench = asking();
+    const bench = requesting();
     bench.step(2, cutOff(0, 20));
     answers(bench, 3, values(0, 2, 30));
     expect(behind(answers(bench, 2, cutOff(2, 20)))).toEqual(['2 from 20']);
   });
 
   test('is reported at most once within a question timeout', () => {
-    const bench = asking();
+    const bench = requesting();
     bench.step(2, cutOff(0, 20));
     bench.link(3, 'up');
     expect(behind(bench.step(3, cutOff(0, 20)))).toEqual([]);
@@ -150,25 +150,25 @@ describe('a peer that has cut off the missing rounds', () => {
   });
 
   test('is not reported if the rounds have arrived meanwhile', () => {
-    const bench = asking();
+    const bench = requesting();
     bench.step(3, values(0, 4, 30));
     expect(behind(bench.step(2, cutOff(0, 4)))).toEqual([]);
     expect(behind(answers(bench, 2, cutOff(4, 5)))).toEqual(['2 from 5']);
   });
 
   test('is reported to a new server only once it may vote', () => {
-    const bench = asking({ standing: 'new' });
+    const bench = requesting({ standing: 'new' });
     expect(behind(bench.step(2, cutOff(0, 20)))).toEqual([]);
-    const other = asking({ standing: 'recovering' });
+    const other = requesting({ standing: 'recovering' });
     expect(behind(other.step(2, cutOff(0, 20)))).toEqual(['2 from 20']);
   });
 
   test('does not delay the questions for rounds after an installed snapshot', () => {
-    const bench = asking();
+    const bench = requesting();
     bench.step(2, cutOff(0, 20));
     bench.wait(60);
     expect(sent(bench.install(20), 'RequestValue')).toEqual([{ type: 'RequestValue', from: 20 }]);
-    expect(askedOf(bench.step(2, values(20, 4, 30)), 'RequestValue')).toEqual([2]);
+    expect(requestsTo(bench.step(2, values(20, 4, 30)), 'RequestValue')).toEqual([2]);
     expect(bench.replica.view()).toMatchObject({ first: 20, committed: 24, behind: 6 });
   });
 });

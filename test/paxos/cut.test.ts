@@ -1,7 +1,7 @@
 /** One replica whose log is cut, or that installs a snapshot. */
 import type { Round } from '../../src/paxos/ballot';
 import { Log } from '../../src/paxos/log';
-import { accepted, askedOf, Bench, ballot, bytes, ofType, sent } from './bench';
+import { accepted, requestsTo, Bench, ballot, bytes, ofType, sent } from './bench';
 
 const LED = ballot(3, 2);
 const held = (from: Round, count: number, inBallot = ballot(1, 2)) =>
@@ -66,32 +66,32 @@ describe('a log that is cut', () => {
   test('answers a question for cut rounds with its first round, and still gives the others', () => {
     const bench = short();
     for (const from of [0, 2]) {
-      const answer = bench.ask(3, { type: 'RequestValue', from });
+      const answer = bench.sendRequest(3, { type: 'RequestValue', from });
       expect(answer).toEqual({ type: 'Values', from, values: [], committed: 5, first: 3 });
     }
-    const answer = bench.ask(3, { type: 'RequestValue', from: 3 });
+    const answer = bench.sendRequest(3, { type: 'RequestValue', from: 3 });
     expect(answer).toEqual({ type: 'Values', from: 3, values: held(3, 2), committed: 5, first: 3 });
   });
 
   test('gives no promise to a candidate that lacks the cut rounds, and follows its leader', () => {
     const bench = short();
     bench.step(2, beat(5));
-    bench.ask(3, { type: 'Prepare', ballot: ballot(9, 3), from: 2 });
+    bench.sendRequest(3, { type: 'Prepare', ballot: ballot(9, 3), from: 2 });
     expect(sent(bench.flush(), 'Promise')).toMatchObject([{ granted: false, promised: LED, accepted: [] }]);
     expect(bench.replica.view()).toMatchObject({ leader: 2, role: 'follower' });
     bench.step(2, accept(6, 5));
     expect(sent(bench.flush(), 'Accepted')).toHaveLength(1);
-    bench.ask(3, { type: 'Prepare', ballot: ballot(9, 3), from: 3 });
+    bench.sendRequest(3, { type: 'Prepare', ballot: ballot(9, 3), from: 3 });
     const [promise] = sent(bench.flush(), 'Promise');
     expect(promise).toMatchObject({ granted: true, promised: ballot(9, 3) });
     expect(promise?.accepted.map(({ round }) => round)).toEqual([3, 4, 5, 6]);
   });
 
   test('gives no pre-vote to a candidate that lacks the cut rounds, even within the window', () => {
-    const ask = (bench: Bench, committed: Round) => bench.ask(3, { type: 'PreVote', ballot: ballot(9, 3), committed });
-    expect(ask(short(), 2)).toMatchObject({ granted: false, committed: 5 });
-    expect(ask(short(), 3)).toMatchObject({ granted: true });
-    expect(ask(full(), 0)).toMatchObject({ granted: true });
+    const sendRequest = (bench: Bench, committed: Round) => bench.sendRequest(3, { type: 'PreVote', ballot: ballot(9, 3), committed });
+    expect(sendRequest(short(), 2)).toMatchObject({ granted: false, committed: 5 });
+    expect(sendRequest(short(), 3)).toMatchObject({ granted: true });
+    expect(sendRequest(full(), 0)).toMatchObject({ granted: true });
   });
 
   test('accepts no vote for rounds that were cut', () => {
@@ -147,7 +147,7 @@ describe('a snapshot that is installed', () => {
     const { log } = bench.replica.parts.memory;
     expect([5, 6, 7, 8].map((round) => log.get(round)?.round)).toEqual([undefined, 6, undefined, 8]);
     expect(bench.replica.view()).toMatchObject({ first: 6, committed: 6 });
-    bench.ask(3, { type: 'Prepare', ballot: ballot(9, 3), from: 6 });
+    bench.sendRequest(3, { type: 'Prepare', ballot: ballot(9, 3), from: 6 });
     expect(sent(bench.flush(), 'Promise')[0]?.accepted.map(({ round }) => round)).toEqual([6, 8]);
   });
 
@@ -178,7 +178,7 @@ describe('a snapshot that is installed', () => {
     const bench = gapped();
     bench.step(2, beat(20));
     const effects = bench.install(10);
-    expect(askedOf(effects, 'RequestValue')).toEqual([2]);
+    expect(requestsTo(effects, 'RequestValue')).toEqual([2]);
     expect(sent(effects, 'RequestValue')).toEqual([{ type: 'RequestValue', from: 10 }]);
   });
 

@@ -1,6 +1,6 @@
 import { NO_BALLOT } from '../../src/paxos/ballot';
 import type { PreVoteReply } from '../../src/paxos/messages';
-import { accepted, askedOf, Bench, ballot, bytes, ofType, sent } from './bench';
+import { accepted, requestsTo, Bench, ballot, bytes, ofType, sent } from './bench';
 
 const heartbeat = (counter: number, server: number, committed = 0, beat = 1) =>
   ({ type: 'Heartbeat', ballot: ballot(counter, server), committed, beat, clients: 0 }) as const;
@@ -23,7 +23,7 @@ describe('a follower', () => {
     const bench = new Bench();
     expect(sent(bench.wait(390), 'PreVote')).toEqual([]);
     const effects = bench.wait(420);
-    expect(askedOf(effects, 'PreVote')).toEqual(expect.arrayContaining([2, 3]));
+    expect(requestsTo(effects, 'PreVote')).toEqual(expect.arrayContaining([2, 3]));
     expect(sent(effects, 'Prepare')).toEqual([]);
     expect(ofType(effects, 'persist')).toEqual([]);
     expect(bench.replica.view()).toMatchObject({ role: 'candidate', leader: 0, ballot: ballot(1, 1) });
@@ -105,7 +105,7 @@ describe('a follower', () => {
 describe('a pre-vote', () => {
   test('is granted if no leader is known, and promises nothing', () => {
     const bench = new Bench();
-    expect(bench.ask(3, preVote(5, 3))).toMatchObject({ granted: true, ballot: ballot(5, 3), leader: NO_BALLOT });
+    expect(bench.sendRequest(3, preVote(5, 3))).toMatchObject({ granted: true, ballot: ballot(5, 3), leader: NO_BALLOT });
     expect(bench.unwritten).toBe(0);
     expect(bench.replica.parts.memory.promised).toEqual(NO_BALLOT);
   });
@@ -114,43 +114,43 @@ describe('a pre-vote', () => {
     const held = [accepted(0, ballot(1, 2), 'a')];
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 1 }, accepted: held });
     bench.step(2, heartbeat(1, 2, 1));
-    expect(bench.ask(3, preVote(5, 3, 1))).toMatchObject({ granted: false, leader: ballot(1, 2), committed: 1 });
+    expect(bench.sendRequest(3, preVote(5, 3, 1))).toMatchObject({ granted: false, leader: ballot(1, 2), committed: 1 });
     bench.jump(390);
-    expect(bench.ask(3, preVote(5, 3, 1))).toMatchObject({ granted: false });
+    expect(bench.sendRequest(3, preVote(5, 3, 1))).toMatchObject({ granted: false });
     bench.jump(10);
-    expect(bench.ask(3, preVote(5, 3, 1))).toMatchObject({ granted: true });
+    expect(bench.sendRequest(3, preVote(5, 3, 1))).toMatchObject({ granted: true });
   });
 
   test('is granted at once if the connection to that leader is closed, or if that leader asks', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
-    expect(bench.ask(2, preVote(5, 2))).toMatchObject({ granted: true });
+    expect(bench.sendRequest(2, preVote(5, 2))).toMatchObject({ granted: true });
     bench.link(2, 'down');
-    expect(bench.ask(3, preVote(5, 3))).toMatchObject({ granted: true });
+    expect(bench.sendRequest(3, preVote(5, 3))).toMatchObject({ granted: true });
     bench.link(2, 'up');
-    expect(bench.ask(3, preVote(5, 3))).toMatchObject({ granted: false });
+    expect(bench.sendRequest(3, preVote(5, 3))).toMatchObject({ granted: false });
   });
 
   test('is refused for a ballot that is not above the promise', () => {
     const bench = new Bench({ state: { promised: ballot(4, 3) } });
-    expect(bench.ask(2, preVote(4, 2))).toMatchObject({ granted: false, promised: ballot(4, 3) });
-    expect(bench.ask(3, preVote(4, 3))).toMatchObject({ granted: false });
-    expect(bench.ask(2, preVote(5, 2))).toMatchObject({ granted: true });
+    expect(bench.sendRequest(2, preVote(4, 2))).toMatchObject({ granted: false, promised: ballot(4, 3) });
+    expect(bench.sendRequest(3, preVote(4, 3))).toMatchObject({ granted: false });
+    expect(bench.sendRequest(2, preVote(5, 2))).toMatchObject({ granted: true });
   });
 
   test('is refused for a candidate that lacks more than a window of committed rounds', () => {
     const held = Array.from({ length: 9 }, (_, round) => accepted(round, ballot(1, 2), 'a'));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 9 }, accepted: held });
-    expect(bench.ask(3, preVote(5, 3, 0))).toMatchObject({ granted: false, committed: 9 });
-    expect(bench.ask(3, preVote(5, 3, 1))).toMatchObject({ granted: true });
+    expect(bench.sendRequest(3, preVote(5, 3, 0))).toMatchObject({ granted: false, committed: 9 });
+    expect(bench.sendRequest(3, preVote(5, 3, 1))).toMatchObject({ granted: true });
   });
 
   test('is refused by a leader that has a majority', () => {
     const bench = new Bench();
     bench.lead();
-    expect(bench.ask(3, preVote(5, 3))).toMatchObject({ granted: false, leader: ballot(1, 1) });
+    expect(bench.sendRequest(3, preVote(5, 3))).toMatchObject({ granted: false, leader: ballot(1, 1) });
     bench.nowMs += 500;
-    expect(bench.ask(3, preVote(5, 3))).toMatchObject({ granted: true });
+    expect(bench.sendRequest(3, preVote(5, 3))).toMatchObject({ granted: true });
   });
 
   test('is asked again at once in a higher ballot if a promise was in the way', () => {
@@ -179,7 +179,7 @@ describe('a pre-vote', () => {
       { type: 'role', role: 'follower', leader: ballot(4, 2), reason: 'other servers follow it' },
     ]);
     expect(bench.replica.view()).toMatchObject({ role: 'follower', leader: 2, behind: 6, majority: false });
-    expect(askedOf(bench.wait(80), 'RequestValue')).toEqual([3]);
+    expect(requestsTo(bench.wait(80), 'RequestValue')).toEqual([3]);
   });
 
   test('refused by the leader itself makes the candidate follow that leader', () => {
@@ -196,8 +196,8 @@ describe('a pre-vote', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
     bench.link(2, 'down');
-    const asked = bench.waitFor('PreVote').ballot;
-    bench.step(3, refusal(asked.counter, { leader: ballot(1, 2), promised: ballot(1, 2) }));
+    const requested = bench.waitFor('PreVote').ballot;
+    bench.step(3, refusal(requested.counter, { leader: ballot(1, 2), promised: ballot(1, 2) }));
     expect(bench.replica.view().leader).toBe(0);
   });
 
@@ -205,8 +205,8 @@ describe('a pre-vote', () => {
     const bench = new Bench();
     bench.waitFor('PreVote');
     bench.step(2, refusal(1));
-    expect(askedOf(bench.wait(40), 'PreVote')).toEqual([]);
-    expect(askedOf(bench.wait(10), 'PreVote')).toEqual([2]);
+    expect(requestsTo(bench.wait(40), 'PreVote')).toEqual([]);
+    expect(requestsTo(bench.wait(10), 'PreVote')).toEqual([2]);
     bench.step(2, { ...refusal(1), granted: true });
     expect(sent(bench.flush(), 'Prepare')).toHaveLength(2);
   });
@@ -223,7 +223,7 @@ describe('a pre-vote', () => {
     const bench = new Bench({ servers: 5 });
     bench.waitFor('PreVote');
     bench.step(2, { ...refusal(1), granted: true });
-    expect(askedOf(bench.wait(160), 'PreVote').sort()).toEqual([3, 4, 5]);
+    expect(requestsTo(bench.wait(160), 'PreVote').sort()).toEqual([3, 4, 5]);
   });
 });
 
@@ -235,7 +235,7 @@ describe('a candidate', () => {
     expect(ofType(effects, 'persist')[0]?.write.state?.promised).toEqual(own);
     expect(sent([...effects, ...bench.wait(200)], 'Prepare')).toEqual([]);
     const later = bench.flush();
-    expect([...new Set(askedOf(later, 'Prepare'))]).toEqual([2, 3]);
+    expect([...new Set(requestsTo(later, 'Prepare'))]).toEqual([2, 3]);
   });
 
   test('without a majority of promises gives up, and later asks for pre-votes again', () => {
@@ -253,7 +253,7 @@ describe('a candidate', () => {
       const bench = new Bench();
       const own = bench.becomeCandidate();
       if (give === 'heartbeat') bench.step(3, heartbeat(1, 3));
-      if (give === 'prepare') bench.ask(3, { type: 'Prepare', ballot: ballot(1, 3), from: 0 });
+      if (give === 'prepare') bench.sendRequest(3, { type: 'Prepare', ballot: ballot(1, 3), from: 0 });
       if (give === 'refusal') bench.promise(3, own, [], { granted: false, promised: ballot(1, 3) });
       expect(bench.replica.view().role).toBe('follower');
       bench.promiseAll(own);
@@ -266,9 +266,9 @@ describe('a candidate', () => {
     const own = bench.becomeCandidate();
     bench.promise(2, own, [], { granted: false, promised: ballot(0, 0) });
     bench.wait(40);
-    expect(askedOf(bench.flush(), 'Prepare')).toEqual([]);
+    expect(requestsTo(bench.flush(), 'Prepare')).toEqual([]);
     bench.wait(10);
-    expect(askedOf(bench.flush(), 'Prepare')).toEqual([2]);
+    expect(requestsTo(bench.flush(), 'Prepare')).toEqual([2]);
     bench.promise(2, own);
     expect(bench.replica.view().role).toBe('leader');
   });
@@ -366,7 +366,7 @@ describe('a promise to a candidate that failed', () => {
   test('is reported to the leader below it, once the candidate has had its time', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
-    bench.ask(3, { type: 'Prepare', ballot: ballot(2, 3), from: 0 });
+    bench.sendRequest(3, { type: 'Prepare', ballot: ballot(2, 3), from: 0 });
     bench.flush();
     expect(sent(bench.step(2, heartbeat(1, 2)), 'Alive')).toEqual([]);
     bench.wait(410);
@@ -375,7 +375,7 @@ describe('a promise to a candidate that failed', () => {
 
   test('is not reported by a server that follows a higher leader', () => {
     const bench = new Bench();
-    bench.ask(3, { type: 'Prepare', ballot: ballot(2, 3), from: 0 });
+    bench.sendRequest(3, { type: 'Prepare', ballot: ballot(2, 3), from: 0 });
     bench.flush();
     bench.wait(300);
     bench.step(3, heartbeat(2, 3));
@@ -390,7 +390,7 @@ describe('a promise to a candidate that failed', () => {
     expect(sent(effects, 'Prepare')).toEqual([]);
     expect(sent(effects, 'PreVote')).toMatchObject([{ ballot: ballot(5, 1) }, { ballot: ballot(5, 1) }]);
     bench.step(3, { ...refusal(5), granted: true });
-    expect(askedOf(bench.flush(), 'Prepare')).toEqual([2, 3]);
+    expect(requestsTo(bench.flush(), 'Prepare')).toEqual([2, 3]);
   });
 });
 

@@ -1,5 +1,5 @@
 import { NO_BALLOT } from '../../src/paxos/ballot';
-import { askedOf, Bench, ballot, bytes, ofType, sent } from './bench';
+import { requestsTo, Bench, ballot, bytes, ofType, sent } from './bench';
 
 const heartbeat = (counter: number, server: number) =>
   ({ type: 'Heartbeat', ballot: ballot(counter, server), committed: 0, beat: 1, clients: 0 }) as const;
@@ -29,7 +29,7 @@ describe('a follower', () => {
     bench.propose('b');
     const effects = bench.wait(160);
     expect(forwards(effects)).toEqual(['1:a']);
-    expect(askedOf(effects, 'Forward')).toEqual([2]);
+    expect(requestsTo(effects, 'Forward')).toEqual([2]);
   });
 
   test('ignores a late answer to an earlier batch', () => {
@@ -102,22 +102,22 @@ describe('a server that gets forwarded commands', () => {
     const bench = new Bench();
     bench.lead();
     const before = bench.done.length;
-    expect(bench.ask(2, forward(4, 'a'))).toEqual({ type: 'Taken', serial: 4 });
+    expect(bench.sendRequest(2, forward(4, 'a'))).toEqual({ type: 'Taken', serial: 4 });
     expect(sent(bench.done.slice(before), 'Accept')).toHaveLength(1);
   });
 
   test('names the leader if it does not lead itself', () => {
     const bench = follower();
-    expect(bench.ask(3, forward(4, 'a'))).toEqual({ type: 'NotLeader', serial: 4, leader: ballot(1, 2) });
+    expect(bench.sendRequest(3, forward(4, 'a'))).toEqual({ type: 'NotLeader', serial: 4, leader: ballot(1, 2) });
   });
 
   test('does not take what it has no room for', () => {
     const bench = new Bench({ limits: { roomBytes: 1 } });
     bench.lead();
     for (const text of ['a', 'b', 'c']) bench.propose(text);
-    expect(bench.ask(2, forward(1, 'x'))).toEqual({ type: 'Taken', serial: 1 });
-    expect(bench.ask(2, forward(2, 'y'))).toEqual({ type: 'NotLeader', serial: 2, leader: ballot(1, 1) });
-    expect(bench.ask(3, forward(1, 'z'))).toEqual({ type: 'Taken', serial: 1 });
+    expect(bench.sendRequest(2, forward(1, 'x'))).toEqual({ type: 'Taken', serial: 1 });
+    expect(bench.sendRequest(2, forward(2, 'y'))).toEqual({ type: 'NotLeader', serial: 2, leader: ballot(1, 1) });
+    expect(bench.sendRequest(3, forward(1, 'z'))).toEqual({ type: 'Taken', serial: 1 });
   });
 
   test('proposes commands of all servers in turn, however many one of them has', () => {
@@ -126,8 +126,8 @@ describe('a server that gets forwarded commands', () => {
     bench.propose('1');
     bench.wait(10);
     for (const text of ['2', 'a', 'b', 'c', 'd', 'e']) bench.propose(text);
-    bench.ask(2, forward(1, 'x'));
-    bench.ask(3, forward(1, 'y'));
+    bench.sendRequest(2, forward(1, 'x'));
+    bench.sendRequest(3, forward(1, 'y'));
     bench.flush();
     const before = bench.done.length;
     bench.vote(2, own, 0);

@@ -7,7 +7,7 @@
 import { invariant } from '../../src/lib/assert';
 import { type Random, seededRandom } from '../../src/lib/prng';
 import { type Ballot, compareBallots, NO_BALLOT, sameBallot, showBallot } from '../../src/paxos/ballot';
-import type { Effect, QuestionId } from '../../src/paxos/effects';
+import type { Effect, RequestId } from '../../src/paxos/effects';
 import { checkReplica } from '../../src/paxos/invariants';
 import type {
   Accept,
@@ -26,7 +26,7 @@ export const TEST_LIMITS: PaxosLimits = {
   heartbeatMs: 50,
   electionTimeoutMs: 400,
   retransmitMs: 100,
-  questionTimeoutMs: 150,
+  requestTimeoutMs: 150,
   windowRounds: 8,
   pipelineRounds: 2,
   batchBytes: 64,
@@ -63,7 +63,7 @@ export const HASTY_LIMITS: PaxosLimits = {
   heartbeatMs: 10,
   electionTimeoutMs: 60,
   retransmitMs: 20,
-  questionTimeoutMs: 25,
+  requestTimeoutMs: 25,
 };
 
 export class Node {
@@ -121,8 +121,8 @@ export class Cluster {
   private readonly cuts = new Set<string>();
   private jobs: Job[] = [];
   private order = 0;
-  private questions = 0;
-  private readonly askers = new Map<QuestionId, { asker: number; life: number }>();
+  private requests = 0;
+  private readonly readers = new Map<RequestId, { reader: number; life: number }>();
   private commands = 0;
 
   constructor(
@@ -344,10 +344,10 @@ export class Cluster {
   }
 
   /** Delivers a message as if a peer had sent it. @returns the effects, which are also carried out */
-  deliver(from: number, to: number, message: PaxosMessage, question?: QuestionId): Effect[] {
+  deliver(from: number, to: number, message: PaxosMessage, requestId?: RequestId): Effect[] {
     const node = this.node(to);
     invariant(node.replica, `server ${to} is down`);
-    const effects = node.replica.step(from, message, this.nowMs, question);
+    const effects = node.replica.step(from, message, this.nowMs, requestId);
     this.carry(node, effects);
     return effects;
   }
@@ -374,16 +374,16 @@ export class Cluster {
       case 'loopback':
         if (node.replica) this.carry(node, node.replica.step(node.id, effect.message, this.nowMs));
         return;
-      case 'ask': {
-        this.questions += 1;
-        this.askers.set(this.questions, { asker: node.id, life: node.life });
+      case 'request': {
+        this.requests += 1;
+        this.readers.set(this.requests, { reader: node.id, life: node.life });
         this.checkSpeech(node, effect.message);
-        return this.send(node.id, effect.to, effect.message, this.questions);
+        return this.send(node.id, effect.to, effect.message, this.requests);
       }
       case 'reply': {
-        const asker = this.askers.get(effect.question);
+        const reader = this.readers.get(effect.requestId);
         this.checkSpeech(node, effect.message, effect.to);
-        if (asker?.life === this.node(effect.to).life) this.send(node.id, effect.to, effect.message);
+        if (reader?.life === this.node(effect.to).life) this.send(node.id, effect.to, effect.message);
         return;
       }
       case 'wake':
@@ -570,7 +570,7 @@ export class Cluster {
     });
   }
 
-  private send(from: number, to: number, message: PaxosMessage, question?: QuestionId): void {
+  private send(from: number, to: number, message: PaxosMessage, requestId?: RequestId): void {
     const { loss, repeat } = this.faults;
     const copies = loss > 0 && this.random.next() < loss ? 0 : repeat > 0 && this.random.next() < repeat ? 2 : 1;
     if (this.cuts.has(`${from}>${to}`) || !this.filter(from, to, message)) return;
@@ -578,17 +578,17 @@ export class Cluster {
     for (let copy = 0; copy < copies; copy += 1) {
       const { fastMs, slowMs } = this.faults;
       const delayMs = slowMs === fastMs ? fastMs : fastMs + this.random.next() ** 3 * (slowMs - fastMs);
-      this.later(delayMs, () => this.arrive(from, to, life, message, question));
+      this.later(delayMs, () => this.arrive(from, to, life, message, requestId));
     }
   }
 
-  private arrive(from: number, to: number, life: number, message: PaxosMessage, question?: QuestionId): void {
+  private arrive(from: number, to: number, life: number, message: PaxosMessage, requestId?: RequestId): void {
     const node = this.node(to);
     if (node.life !== life || !node.replica) return;
     const handle = () => {
       if (node.life !== life || !node.replica) return;
       this.trace(`${from}→${to} ${describe(message)}`);
-      this.carry(node, node.replica.step(from, message, this.nowMs, question));
+      this.carry(node, node.replica.step(from, message, this.nowMs, requestId));
     };
     if (node.paused) node.inbox.push(handle);
     else handle();

@@ -138,15 +138,15 @@ describe('with slow disks', () => {
 
 describe('with connections that are cut in one direction', () => {
   /** Loses the broadcasts of `from` to `to`, or the questions. */
-  type Cut = `${'published' | 'asked'} ${number}>${number}`;
+  type Cut = `${'published' | 'requested'} ${number}>${number}`;
 
   const published: readonly PaxosMessage['type'][] = ['Accept', 'Accepted', 'Heartbeat', 'Alive'];
-  const questions: readonly PaxosMessage['type'][] = ['PreVote', 'Prepare', 'RequestValue', 'Forward', 'Recover'];
+  const requests: readonly PaxosMessage['type'][] = ['PreVote', 'Prepare', 'RequestValue', 'Forward', 'Recover'];
 
   function cutOff(cluster: Cluster, cuts: ReadonlySet<Cut>): void {
     cluster.filter = (from, to, { type }) => {
       if (published.includes(type)) return !cuts.has(`published ${from}>${to}`);
-      return !cuts.has(questions.includes(type) ? `asked ${from}>${to}` : `asked ${to}>${from}`);
+      return !cuts.has(requests.includes(type) ? `requested ${from}>${to}` : `requested ${to}>${from}`);
     };
   }
 
@@ -159,7 +159,7 @@ describe('with connections that are cut in one direction', () => {
     const cluster = healthy(3, 7);
     const leader = cluster.leader()!.id;
     const follower = cluster.servers.find((id) => id !== leader)!;
-    cutOff(cluster, new Set<Cut>([`asked ${follower}>${leader}`]));
+    cutOff(cluster, new Set<Cut>([`requested ${follower}>${leader}`]));
     expect(cluster.runUntil(() => !serves(cluster, follower), 3000)).toBe(true);
     for (let ms = 0; ms < 5000; ms += 50) expect(serves(cluster.run(50), follower)).toBe(false);
     cluster.filter = () => true;
@@ -174,7 +174,7 @@ describe('with connections that are cut in one direction', () => {
       const { servers } = cluster;
       const cuts = new Set<Cut>();
       for (let more = randomInt(random, 1, servers.length + 1); more > 0; more -= 1) {
-        cuts.add(`${pick(random, ['published', 'asked'] as const)} ${pick(random, servers)}>${pick(random, servers)}`);
+        cuts.add(`${pick(random, ['published', 'requested'] as const)} ${pick(random, servers)}>${pick(random, servers)}`);
       }
       cutOff(cluster, cuts);
       cluster.run(5000);

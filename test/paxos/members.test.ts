@@ -53,7 +53,7 @@ test('a ticket is given out once it is durable', () => {
 test('a member of a later generation gets no promise and no vote', () => {
   const bench = server('first');
   const later = { ...NEW, server: 2 };
-  expect(bench.ask(2, { type: 'Prepare', ballot: later, from: 1 })).toMatchObject({ type: 'Values', committed: 0 });
+  expect(bench.sendRequest(2, { type: 'Prepare', ballot: later, from: 1 })).toMatchObject({ type: 'Values', committed: 0 });
   bench.step(2, { type: 'Accept', ballot: later, round: 1, value: bytes('x'), committed: 1 });
   expect(bench.flush()).toEqual([]);
   expect(bench.replica.view().behind).toBe(1);
@@ -63,7 +63,7 @@ test('the candidate asks a member again as soon as that has entered the generati
   const bench = server('first');
   bench.step(2, TOLD);
   const effects = bench.step(4, { type: 'Alive', ballot: floorOf(1), committed: 1, beat: 0, clients: 0 });
-  expect(ofType(effects, 'ask')).toMatchObject([{ type: 'ask', to: 4, message: { type: 'PreVote' } }]);
+  expect(ofType(effects, 'request')).toMatchObject([{ type: 'request', to: 4, message: { type: 'PreVote' } }]);
 });
 
 test('a machine that was put back to before the change, with its process, notices what it forgot', () => {
@@ -90,7 +90,7 @@ test('a removed server does not vote, and still tells what is committed', () => 
   bench.step(2, TOLD);
   bench.step(4, { type: 'Accept', ballot: NEW, round: 1, value: bytes('x'), committed: 1 });
   expect(bench.flush()).toEqual([]);
-  expect(bench.ask(5, { type: 'RequestValue', from: 0 })).toEqual(TOLD);
+  expect(bench.sendRequest(5, { type: 'RequestValue', from: 0 })).toEqual(TOLD);
 });
 
 test.each([

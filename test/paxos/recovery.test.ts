@@ -1,6 +1,6 @@
 import type { CrashVector, RecoverReply, Standing } from '../../src/paxos/messages';
 import { seeds } from '../seeds';
-import { accepted, askedOf, Bench, ballot, bytes, ofType, sent } from './bench';
+import { accepted, requestsTo, Bench, ballot, bytes, ofType, sent } from './bench';
 import { Cluster } from './harness';
 
 const told = (incarnation: number, vector: CrashVector, more: Partial<RecoverReply> = {}): RecoverReply => ({
@@ -31,7 +31,7 @@ describe('a server with an empty disk', () => {
   test('asks all peers whether they know it, and does not vote meanwhile', () => {
     const bench = new Bench({ empty: true });
     expect(bench.replica.view().standing).toBe('new');
-    expect(askedOf(bench.flush(), 'Recover')).toEqual([2, 3]);
+    expect(requestsTo(bench.flush(), 'Recover')).toEqual([2, 3]);
     expect(sent(bench.done, 'Recover')[0]).toEqual(recover(0));
     bench.step(2, { type: 'Accept', ballot: ballot(1, 2), round: 0, value: bytes('a'), committed: 0 });
     expect(sent([...bench.flush(), ...bench.wait(2000), ...bench.flush()], 'Accepted')).toEqual([]);
@@ -43,7 +43,7 @@ describe('a server with an empty disk', () => {
     bench.step(2, told(0, [0, 0, 0], { standing: 'new' }));
     bench.flush();
     bench.wait(160);
-    expect(askedOf(bench.flush(), 'Recover')).toContain(3);
+    expect(requestsTo(bench.flush(), 'Recover')).toContain(3);
   });
 
   test('is new if no peer knows it, and votes once all of them have durably noted it', () => {
@@ -93,7 +93,7 @@ describe('a server with an empty disk', () => {
     const bench = new Bench({ empty: true });
     bench.vote(2, ballot(1, 2), 0, 0, [1, 1, 1]);
     expect(bench.replica.learner.counting).toBe(0);
-    bench.ask(3, recover(1));
+    bench.sendRequest(3, recover(1));
     expect(sent(bench.flush(), 'RecoverReply').at(-1)?.vector).toEqual([0, 0, 0]);
   });
 
@@ -195,14 +195,14 @@ describe('a recovering server', () => {
     const page = [accepted(0, ballot(1, 2), 'a')];
     bench.step(2, told(2, [2, 1, 1], { accepted: page, next: 4, committed: 100 }));
     expect(sent(bench.flush(), 'Recover')).toEqual([]);
-    expect(askedOf(bench.wait(80), 'RequestValue')).toEqual([2]);
+    expect(requestsTo(bench.wait(80), 'RequestValue')).toEqual([2]);
   });
 
   test('meanwhile learns what is committed, and answers others', () => {
     const bench = recovering();
     bench.step(2, { type: 'Values', from: 0, values: [accepted(0, ballot(1, 2), 'a')], committed: 1, first: 0 });
     expect(bench.committed).toEqual(['a']);
-    expect(bench.ask(3, { type: 'RequestValue', from: 0 })).toMatchObject({ values: [{ round: 0 }] });
+    expect(bench.sendRequest(3, { type: 'RequestValue', from: 0 })).toMatchObject({ values: [{ round: 0 }] });
   });
 });
 
@@ -299,7 +299,7 @@ describe('a server that is asked by one without memory', () => {
   test('tells only what it knows of that server, as long as that one has no incarnation', () => {
     const held = [accepted(0, ballot(1, 2), 'a')];
     const bench = new Bench({ state: { promised: ballot(1, 2), vector: [1, 1, 4] }, accepted: held });
-    expect(bench.ask(3, recover(0))).toBeUndefined();
+    expect(bench.sendRequest(3, recover(0))).toBeUndefined();
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([
       { incarnation: 0, known: 4, accepted: [], standing: 'voter' },
     ]);
@@ -309,7 +309,7 @@ describe('a server that is asked by one without memory', () => {
   test('notes the incarnation durably before it answers, and tells its promise and what it accepted', () => {
     const held = [0, 1, 2, 3, 4].map((round) => accepted(round, ballot(1, 2), 'a'));
     const bench = new Bench({ state: { promised: ballot(3, 2) }, accepted: held });
-    expect(bench.ask(3, recover(2, 1))).toBeUndefined();
+    expect(bench.sendRequest(3, recover(2, 1))).toBeUndefined();
     expect(stateOf(bench)?.vector).toEqual([1, 1, 2]);
     const [reply] = sent(bench.flush(), 'RecoverReply');
     expect(reply).toMatchObject({
@@ -326,17 +326,17 @@ describe('a server that is asked by one without memory', () => {
   test('names its first round if it is asked for rounds that it has cut off, and tells the others', () => {
     const held = [3, 4, 5].map((round) => accepted(round, ballot(1, 2), 'a'));
     const bench = new Bench({ state: { promised: ballot(3, 2), committed: 5 }, first: 3, accepted: held });
-    bench.ask(3, recover(2));
+    bench.sendRequest(3, recover(2));
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ from: 0, accepted: [], next: 3, first: 3 }]);
-    bench.ask(3, recover(2, 3));
+    bench.sendRequest(3, recover(2, 3));
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ from: 3, accepted: held, next: -1, first: 3 }]);
   });
 
   test('sends the new incarnation with its later votes and promises', () => {
     const bench = new Bench();
-    bench.ask(3, recover(2));
+    bench.sendRequest(3, recover(2));
     bench.step(2, { type: 'Accept', ballot: ballot(1, 2), round: 0, value: bytes('a'), committed: 0 });
-    bench.ask(2, { type: 'Prepare', ballot: ballot(2, 2), from: 0 });
+    bench.sendRequest(2, { type: 'Prepare', ballot: ballot(2, 2), from: 0 });
     const effects = bench.flush();
     expect(sent(effects, 'Accepted')[0]?.vector).toEqual([1, 1, 2]);
     expect(sent(effects, 'Promise')[0]?.vector).toEqual([1, 1, 2]);
@@ -344,24 +344,24 @@ describe('a server that is asked by one without memory', () => {
 
   test('does not confirm an incarnation as long as it has none itself', () => {
     const bench = new Bench({ empty: true });
-    bench.ask(3, recover(1));
+    bench.sendRequest(3, recover(1));
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ vector: [0, 0, 0] }]);
   });
 
   test.each<Standing>(['new', 'recovering'])('answers while %s, and tells nothing that it accepted', (standing) => {
     const held = [accepted(0, ballot(1, 2), 'a')];
     const bench = new Bench({ state: { standing, promised: ballot(1, 2) }, accepted: held });
-    bench.ask(3, recover(2));
+    bench.sendRequest(3, recover(2));
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ standing, accepted: [], vector: [1, 1, 2] }]);
   });
 
   test('asks back at once if it waits for that server, but not so often that both keep each other busy', () => {
     const bench = recovering();
     bench.nowMs += 60;
-    bench.ask(3, recover(0));
-    expect(askedOf(bench.flush(), 'Recover').filter((peer) => peer === 3)).toHaveLength(2);
-    bench.ask(3, recover(0));
-    expect(askedOf(bench.flush(), 'Recover')).toEqual([]);
+    bench.sendRequest(3, recover(0));
+    expect(requestsTo(bench.flush(), 'Recover').filter((peer) => peer === 3)).toHaveLength(2);
+    bench.sendRequest(3, recover(0));
+    expect(requestsTo(bench.flush(), 'Recover')).toEqual([]);
   });
 
   test('asks a peer that it waits for when the connection comes up', () => {
@@ -369,7 +369,7 @@ describe('a server that is asked by one without memory', () => {
     bench.flush();
     bench.nowMs += 60;
     bench.link(2, 'up');
-    expect(askedOf(bench.flush(), 'Recover')).toEqual([2]);
+    expect(requestsTo(bench.flush(), 'Recover')).toEqual([2]);
   });
 });
 
@@ -512,7 +512,7 @@ test('a voter stops voting if it learns of a later incarnation of its own, which
   bench.flush();
   bench.step(2, { type: 'Accepted', ballot: ballot(5, 2), rounds: [], vector: [2, 1, 1], votes: 0 });
   expect(bench.replica.view().standing).toBe('starting');
-  bench.ask(3, { type: 'Prepare', ballot: ballot(4, 3), from: 0 });
+  bench.sendRequest(3, { type: 'Prepare', ballot: ballot(4, 3), from: 0 });
   expect(sent(bench.flush(), 'Promise').map(({ granted }) => granted)).toEqual([false]);
   for (const peer of [2, 3]) bench.step(peer, told(0, [2, 1, 1], { known: 2 }));
   expect(stateOf(bench)).toMatchObject({ standing: 'outdated', incarnation: 3 });
@@ -586,8 +586,8 @@ describe('a server that starts with its data', () => {
 
   test('is told what it promised to itself as a candidate', () => {
     const bench = new Bench();
-    bench.ask(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
-    bench.ask(2, recover(0));
+    bench.sendRequest(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
+    bench.sendRequest(2, recover(0));
     expect(sent(bench.flush(), 'RecoverReply')[0]?.spoken).toEqual({ ballot: ballot(7, 2), votes: 0 });
   });
 
@@ -601,7 +601,7 @@ describe('a server that starts with its data', () => {
     expect(bench.replica.view()).toMatchObject({ standing: 'voter' });
     bench.flush();
     bench.link(3, 'up');
-    expect(askedOf(bench.flush(), 'Recover')).toEqual([3]);
+    expect(requestsTo(bench.flush(), 'Recover')).toEqual([3]);
     const more = told(0, [2, 1, 1], { known: 2, spoken: spoken(4, 3) });
     bench.step(3, more);
     expect(bench.replica.view().standing).toBe('starting');

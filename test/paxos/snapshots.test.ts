@@ -183,17 +183,17 @@ describe('a server that lacks rounds which all others have cut off', () => {
     for (const { id } of cluster.living) cluster.cutLog(id);
     cluster.transfers = false;
     let told = 0;
-    let asked = 0;
+    let requested = 0;
     cluster.onEffect = (node, effect) => {
       if (node !== away) return;
       told += effect.type === 'behind' ? 1 : 0;
-      asked += effect.type === 'ask' && effect.message.type === 'RequestValue' ? 1 : 0;
+      requested += effect.type === 'request' && effect.message.type === 'RequestValue' ? 1 : 0;
     };
     cluster.heal();
     cluster.run(3000);
     expect(told).toBeGreaterThan(0);
-    expect(told).toBeLessThanOrEqual(3000 / cluster.limits.questionTimeoutMs);
-    expect(asked).toBeLessThanOrEqual(3000 / cluster.limits.heartbeatMs);
+    expect(told).toBeLessThanOrEqual(3000 / cluster.limits.requestTimeoutMs);
+    expect(requested).toBeLessThanOrEqual(3000 / cluster.limits.heartbeatMs);
     cluster.transfers = true;
     cluster.propose(away.id);
     expectWhole(cluster);

@@ -88,7 +88,7 @@ describe('a single server', () => {
 
 /** The position of the last line that this client's session posted. */
 async function lastLine(cluster: VirtualCluster, server: number, client: number): Promise<Agreement> {
-  const { agreement } = await cluster.ask(server, client, why(0), 'why');
+  const { agreement } = await cluster.sendQuery(server, client, why(0), 'why');
   return agreement;
 }
 
@@ -110,16 +110,16 @@ describe('three servers', () => {
   test('after an election, lines before and after it have the right leader', async () => {
     const cluster = await VirtualCluster.start({ limits: {} });
     const first = cluster.leader();
-    const asked = cluster.ids.find((id) => id !== first) ?? 0;
-    await cluster.enter(asked, 1);
-    await cluster.say(asked, 1, 2, 1);
-    const before = await lastLine(cluster, asked, 1);
+    const requested = cluster.ids.find((id) => id !== first) ?? 0;
+    await cluster.enter(requested, 1);
+    await cluster.say(requested, 1, 2, 1);
+    const before = await lastLine(cluster, requested, 1);
     cluster.kill(first);
     await cluster.until('another leader', () => ![0, first].includes(cluster.leader()));
-    await cluster.say(asked, 1, 3, 1);
-    await cluster.until('the line', () => cluster.core(asked).status().position > before.position);
-    const after = await lastLine(cluster, asked, 1);
-    const again = await cluster.ask(asked, 1, why(before.position), 'why');
+    await cluster.say(requested, 1, 3, 1);
+    await cluster.until('the line', () => cluster.core(requested).status().position > before.position);
+    const after = await lastLine(cluster, requested, 1);
+    const again = await cluster.sendQuery(requested, 1, why(before.position), 'why');
     expect(again.agreement).toMatchObject({ ballot: { server: first } });
     expect(after.ballot.server).toBe(cluster.leader());
     expect(after.ballot.counter).toBeGreaterThan(before.ballot.counter);
@@ -137,42 +137,42 @@ describe('three servers', () => {
     await cluster.startServer(server);
     await cluster.pass(2000);
     await cluster.enter(server, 2);
-    const { agreement } = await cluster.ask(server, 2, why(before.position), 'why');
+    const { agreement } = await cluster.sendQuery(server, 2, why(before.position), 'why');
     expect(agreement).toEqual(before);
   });
 
   test('every server knows the state of all, including the silent ones', async () => {
     const cluster = await VirtualCluster.start({ limits: {} });
     const leader = cluster.leader();
-    const [asked, other] = cluster.ids.filter((id) => id !== leader) as [number, number];
-    await cluster.enter(asked, 1);
+    const [requested, other] = cluster.ids.filter((id) => id !== leader) as [number, number];
+    await cluster.enter(requested, 1);
     await cluster.enter(leader, 2);
-    const { servers, ballot, server } = await cluster.ask(asked, 1, { type: 'cluster', id: 6 }, 'cluster');
-    expect([server, ballot.server]).toEqual([asked, leader]);
+    const { servers, ballot, server } = await cluster.sendQuery(requested, 1, { type: 'cluster', id: 6 }, 'cluster');
+    expect([server, ballot.server]).toEqual([requested, leader]);
     expect(servers.map(({ id }) => id)).toEqual([1, 2, 3]);
     const of = (id: number) => servers.find((one) => one.id === id);
     expect(of(leader)).toMatchObject({ state: 'leader', clients: 1, lag: 0 });
-    expect(of(asked)).toMatchObject({ state: 'follower', clients: 1, lag: 0, silentMs: 0 });
+    expect(of(requested)).toMatchObject({ state: 'follower', clients: 1, lag: 0, silentMs: 0 });
     expect(of(other)).toMatchObject({ state: 'follower', clients: 0 });
     cluster.kill(leader);
     cluster.kill(other);
     // Their connections closed, so everybody knows at once that they and their clients are gone.
     await cluster.pass(200);
-    const soon = await cluster.ask(asked, 1, { type: 'cluster', id: 8 }, 'cluster');
+    const soon = await cluster.sendQuery(requested, 1, { type: 'cluster', id: 8 }, 'cluster');
     for (const { id, state, clients } of soon.servers)
-      expect([state === 'silent', clients]).toEqual(id === asked ? [false, 1] : [true, 0]);
+      expect([state === 'silent', clients]).toEqual(id === requested ? [false, 1] : [true, 0]);
     await cluster.pass(5000);
     // A new client is told why it gets no session, and may still ask about the cluster.
-    cluster.attach(asked, 3);
-    expect(cluster.told.at(-1)).toMatchObject({ server: asked, message: { type: 'state', majority: false } });
-    const alone = await cluster.ask(asked, 3, { type: 'cluster', id: 7 }, 'cluster');
+    cluster.attach(requested, 3);
+    expect(cluster.told.at(-1)).toMatchObject({ server: requested, message: { type: 'state', majority: false } });
+    const alone = await cluster.sendQuery(requested, 3, { type: 'cluster', id: 7 }, 'cluster');
     expect(alone.ballot).toEqual({ counter: 0, server: 0 });
     expect(alone.servers.map(({ state }) => state).sort()).toEqual([
       expect.stringMatching(/^(candidate|catching-up)$/),
       'silent',
       'silent',
     ]);
-    for (const { id, silentMs } of alone.servers) if (id !== asked) expect(silentMs).toBeGreaterThanOrEqual(4900);
+    for (const { id, silentMs } of alone.servers) if (id !== requested) expect(silentMs).toBeGreaterThanOrEqual(4900);
   });
 
   test('a server that lost its memory does not count until it votes again', async () => {
@@ -180,10 +180,10 @@ describe('three servers', () => {
     const loses = (_from: number, to: number, { type }: { readonly type: string }) =>
       to === forgetful && type === 'RecoverReply';
     const cluster = await VirtualCluster.start({ limits: {}, loses });
-    const [asked, other] = cluster.ids.filter((id) => id !== cluster.leader()) as [number, number];
-    await cluster.enter(asked, 1);
+    const [requested, other] = cluster.ids.filter((id) => id !== cluster.leader()) as [number, number];
+    await cluster.enter(requested, 1);
     const stateOfOther = async () => {
-      const { servers } = await cluster.ask(asked, 1, { type: 'cluster', id: 6 }, 'cluster');
+      const { servers } = await cluster.sendQuery(requested, 1, { type: 'cluster', id: 6 }, 'cluster');
       return servers.find(({ id }) => id === other)?.state;
     };
     forgetful = other;

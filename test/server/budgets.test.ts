@@ -62,9 +62,9 @@ class Crowd {
     const { server } = this;
     const done = new Map(racers.map((who) => [who, { posts: 0, queries: 0 }]));
     const post = (who: number) => this.does(who, say('x'));
-    const ask = (who: number) => server.request(who, { type: 'query', id: 1, what: 'consumers', name: '' });
+    const sendQuery = (who: number) => server.request(who, { type: 'query', id: 1, what: 'consumers', name: '' });
     server.told.length = 0;
-    for (const who of racers) for (const send of [post, ask]) send(who);
+    for (const who of racers) for (const send of [post, sendQuery]) send(who);
     for (let ms = 0; ms < 1000 * SECONDS; ms += 20) {
       server.pass(20, 20);
       for (const {
@@ -74,7 +74,7 @@ class Crowd {
         const counts = done.get(who);
         if (!counts || (message.type !== 'acks' && message.type !== 'answer')) continue;
         counts[message.type === 'acks' ? 'posts' : 'queries'] += 1;
-        (message.type === 'acks' ? post : ask)(who);
+        (message.type === 'acks' ? post : sendQuery)(who);
       }
     }
     return done;

@@ -406,7 +406,7 @@ describe('many questions of one client', () => {
   const history = (id: number) => ({ type: 'history', id, room: 'lobby', before: 0, limit: 100 }) as const;
 
   test('are answered in order, up to a limit; the others are refused by number', () => {
-    const server = new ServerHarness({ questionsOfClient: 3, answerBytesAtOnce: 40_000, answerBytesPerSec: 40_000 });
+    const server = new ServerHarness({ queriesOfClient: 3, answerBytesAtOnce: 40_000, answerBytesPerSec: 40_000 });
     server.enter(7, 1, 'alice');
     server.enter(8, 2, 'bob');
     server.pass(2000);

@@ -72,9 +72,9 @@ describe('in a cluster', () => {
     const leader = cluster.leader();
     const server = cluster.ids.find((id) => id !== leader) as number;
     await cluster.enter(server, 1);
-    const askedMs = cluster.nowMs;
+    const sentMs = cluster.nowMs;
     await cluster.do(server, 1, 2, LOCK);
-    const isHeld = async () => (await cluster.ask(server, 1, LOCKS, 'answer')).rows.length > 0;
+    const isHeld = async () => (await cluster.sendQuery(server, 1, LOCKS, 'answer')).rows.length > 0;
     const endMs = async () => {
       const { position } = cluster.core(server).status();
       expect(await isHeld()).toBe(true);
@@ -82,13 +82,13 @@ describe('in a cluster', () => {
       expect(await isHeld()).toBe(false);
       return cluster.nowMs;
     };
-    return { cluster, leader, server, askedMs, endMs };
+    return { cluster, leader, server, sentMs, endMs };
   }
 
   test('the next leader ends a lease, and not before its time', async () => {
-    const { cluster, leader, askedMs, endMs } = await holding();
+    const { cluster, leader, sentMs, endMs } = await holding();
     cluster.kill(leader);
-    expect((await endMs()) - askedMs).toBeGreaterThanOrEqual(LEASE_MS);
+    expect((await endMs()) - sentMs).toBeGreaterThanOrEqual(LEASE_MS);
   });
 
   test('a leader that was cut off, and has missed the renewals, does not end it when it is back', async () => {

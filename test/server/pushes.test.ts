@@ -48,7 +48,7 @@ class Story {
     return this;
   }
 
-  ask(): PushesAnswer {
+  sendQuery(): PushesAnswer {
     this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
     return this.server.toldTo(GATEWAY, 'pushes').at(-1) as PushesAnswer;
   }
@@ -57,15 +57,15 @@ class Story {
   pushes(result: CommandOf<'pushed'>['result'] = 'done'): readonly string[] {
     const told: string[] = [];
     for (;;) {
-      const { calls, pushes } = this.ask();
-      for (const call of calls) this.does(GATEWAY, { type: 'add-call', ...call });
+      const { notifications, pushes } = this.sendQuery();
+      for (const notification of notifications) this.does(GATEWAY, { type: 'add-call', ...notification });
       for (const { subscription, line, ended } of pushes) {
         told.push(...line.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
         told.push(...ended.flatMap(({ why, index }) => (why === 'quietly' ? [] : `${why} ${index}`)));
         const positions = { shown: line[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
         this.does(GATEWAY, { type: 'pushed', subscription, result, ...positions });
       }
-      if (calls.length + pushes.length === 0) return told;
+      if (notifications.length + pushes.length === 0) return told;
     }
   }
 
@@ -118,7 +118,7 @@ describe('a line is pushed', () => {
     const tries = [0, 1000, 1500, 3000, 1500].map((ms) => story.pass(ms).pushes('failed').length);
     expect(tries).toEqual([1, 0, 1, 0, 1]);
     expect(story.pass(8500).pushes('gone')).toHaveLength(1);
-    expect([story.does(ANN, say('bob')).pushes(), story.ask().isInUse]).toEqual([[], false]);
+    expect([story.does(ANN, say('bob')).pushes(), story.sendQuery().isInUse]).toEqual([[], false]);
   });
 });
 
@@ -151,22 +151,22 @@ describe('who may read', () => {
   ])('a line that was on its way from the disk is not pushed to somebody who %s meanwhile', (_, who, command) => {
     const story = withBob(secret(new Story()));
     story.pushes();
-    for (const call of story.does(ANN, say('bob', 'den')).ask().calls)
-      story.does(GATEWAY, { type: 'add-call', ...call });
+    for (const notification of story.does(ANN, say('bob', 'den')).sendQuery().notifications)
+      story.does(GATEWAY, { type: 'add-call', ...notification });
     const answer = jest.spyOn(PushRequests.prototype, 'answer');
-    expect(story.ask().pushes).toHaveLength(1);
-    const { contexts, calls } = answer.mock;
+    expect(story.sendQuery().pushes).toHaveLength(1);
+    const { contexts, notifications } = answer.mock;
     answer.mockRestore();
     story.does(who, command);
-    expect(calls.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
+    expect(notifications.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
   });
 
   test('a call that a gateway makes up gets it no line', () => {
     const story = secret(new Story()).does(ANN, say('bob'), say('for nobody', 'den'));
-    const { calls } = story.ask();
+    const { notifications } = story.sendQuery();
     const { position } = story.server.core.status();
-    expect(calls).toHaveLength(1);
-    for (const call of calls) story.does(GATEWAY, { type: 'add-call', ...call, room: 'den', position });
+    expect(notifications).toHaveLength(1);
+    for (const notification of notifications) story.does(GATEWAY, { type: 'add-call', ...notification, room: 'den', position });
     expect(story.pushes()).toEqual([]);
   });
 
@@ -184,7 +184,7 @@ describe('while the person is active, a push waits', () => {
     ['closes the chat', (story) => story.does(BOB, { type: 'close' })],
   ])('until the person %s, also if a client has moved the read marker by itself', (_, goes) => {
     const story = new Story().active().does(ANN, say('bob')).does(BOB, read(1));
-    expect([story.pushes(), story.ask().againMs !== undefined]).toEqual([[], true]);
+    expect([story.pushes(), story.sendQuery().againMs !== undefined]).toEqual([[], true]);
     goes(story);
     expect(story.pushes()).toEqual(['lobby: bob']);
   });
@@ -198,7 +198,7 @@ describe('while the person is active, a push waits', () => {
     const story = new Story().active().does(ANN, say('bob'));
     story.pushes();
     story.does(BOB, read(1)).active().pass(ACTIVE_MS);
-    expect([story.pushes(), story.ask().againMs]).toEqual([[], undefined]);
+    expect([story.pushes(), story.sendQuery().againMs]).toEqual([[], undefined]);
   });
 });
 
@@ -226,14 +226,14 @@ describe('a notification goes away', () => {
 describe('what it costs', () => {
   test('without a subscription: no message to the gateway, and no round for being active', () => {
     const story = new Story('none');
-    story.ask();
+    story.sendQuery();
     const { rounds } = story.does(ANN, ...LINES);
     expect([story.active().rounds, story.server.toldTo(GATEWAY, 'pushes-due')]).toEqual([rounds, []]);
   });
 
   test('with one: a gateway is told once until it asks, and being active takes a round now and then', () => {
     const story = new Story();
-    story.ask();
+    story.sendQuery();
     const { rounds } = story.does(ANN, say('one')).does(ANN, say('two'));
     expect(story.server.toldTo(GATEWAY, 'pushes-due')).toHaveLength(1);
     expect(story.active().active().active().rounds).toBe(rounds + 1);

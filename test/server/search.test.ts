@@ -54,7 +54,7 @@ test('a search finds what a scan of the present texts finds, newest first', asyn
         await does(who, { type: 'join', room: 'dev' });
       }
       const all: Said[] = [];
-      for (const [{ act, who, which, text }, asked] of steps) {
+      for (const [{ act, who, which, text }, requested] of steps) {
         const line = all[which % all.length];
         if (act === 'say') {
           const room = ROOMS[which % 2] as string;
@@ -69,7 +69,7 @@ test('a search finds what a scan of the present texts finds, newest first', asyn
           let before = 0;
           do {
             const answers = server.toldTo(1, 'found').length;
-            server.request(1, searchRequest(asked.text, { ...asked, before }));
+            server.request(1, searchRequest(requested.text, { ...requested, before }));
             while (server.toldTo(1, 'found').length === answers) {
               await server.work();
               server.pass(10);
@@ -80,9 +80,9 @@ test('a search finds what a scan of the present texts finds, newest first', asyn
             before = answer?.before ?? 0;
           } while (before > 0);
           const wanted = all
-            .filter((one) => [one.room, ''].includes(asked.room) && [NICKS[one.who], ''].includes(asked.from))
-            .filter((one) => !asked.hasLink || one.text.includes('https'))
-            .filter((one) => placesOf(termsOf(asked.text), one.text).every(({ length }) => length > 0));
+            .filter((one) => [one.room, ''].includes(requested.room) && [NICKS[one.who], ''].includes(requested.from))
+            .filter((one) => !requested.hasLink || one.text.includes('https'))
+            .filter((one) => placesOf(termsOf(requested.text), one.text).every(({ length }) => length > 0));
           expect(found).toEqual(wanted.reverse().map((one) => `${one.room} ${one.index} ${one.text}`));
         }
       }
@@ -152,7 +152,7 @@ describe('in a cluster', () => {
     );
     expect(places(cluster, other, '"77"')).toEqual([]);
     await cluster.enter(other, 2);
-    expect(await cluster.ask(other, 2, searchRequest('"78"'), 'found')).toMatchObject({
+    expect(await cluster.sendQuery(other, 2, searchRequest('"78"'), 'found')).toMatchObject({
       indexed: 100,
       runs: [{ index: 77 }],
     });
@@ -166,7 +166,7 @@ describe('in a cluster', () => {
     await cluster.say(leader, 1, 2, 20);
     await cluster.pass(20_000);
     expect(tasks).not.toHaveBeenCalled();
-    expect(await cluster.ask(leader, 1, searchRequest('"21"'), 'found')).toMatchObject({ indexed: 100, runs: [{}] });
+    expect(await cluster.sendQuery(leader, 1, searchRequest('"21"'), 'found')).toMatchObject({ indexed: 100, runs: [{}] });
   });
 
   test('on a busy machine, a search waits for the latest lines', async () => {
@@ -175,7 +175,7 @@ describe('in a cluster', () => {
     cluster.indexMs = 1500;
     await cluster.enter(leader, 1);
     await cluster.say(leader, 1, 2, 1);
-    expect(await cluster.ask(leader, 1, searchRequest('line'), 'found')).toMatchObject({ indexed: 100, runs: [{}] });
+    expect(await cluster.sendQuery(leader, 1, searchRequest('line'), 'found')).toMatchObject({ indexed: 100, runs: [{}] });
   });
 
   test('while an index cannot be built, answers say so, and posts go on', async () => {
@@ -184,11 +184,11 @@ describe('in a cluster', () => {
       .spyOn(cluster.index(leader), 'run')
       .mockReturnValue({ progress: NO_PROGRESS, isChecked: true, failure: 'disk full' });
     await cluster.say(leader, 1, 302, 1);
-    expect(await cluster.ask(leader, 1, searchRequest('line'), 'found')).toMatchObject({ indexed: 0, runs: [] });
+    expect(await cluster.sendQuery(leader, 1, searchRequest('line'), 'found')).toMatchObject({ indexed: 0, runs: [] });
     expect(broken.mock.calls.length).toBeLessThan(10);
     broken.mockRestore();
     await cluster.pass(6000);
-    expect(await cluster.ask(leader, 1, searchRequest('302'), 'found')).toMatchObject({
+    expect(await cluster.sendQuery(leader, 1, searchRequest('302'), 'found')).toMatchObject({
       indexed: 100,
       runs: [{ index: 301 }],
     });

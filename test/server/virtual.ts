@@ -65,8 +65,8 @@ export class VirtualCluster {
   private readonly codec = createPeerCodec('test');
   private agenda: (() => Promise<void>)[] = [];
   private later: { readonly atMs: number; readonly task: () => Promise<void> }[] = [];
-  private questions = 0;
-  private readonly asked = new Map<number, number>();
+  private requests = 0;
+  private readonly requested = new Map<number, number>();
   private lives = 0;
   readonly told: { readonly server: number; readonly message: ServerMessage }[] = [];
   /** Servers that stopped because their data differs from that of the others, with the reason that they gave. */
@@ -251,7 +251,7 @@ export class VirtualCluster {
   }
 
   /** Asks a server like a client does, and waits for an answer of this type. */
-  async ask<Type extends ServerMessage['type']>(
+  async sendQuery<Type extends ServerMessage['type']>(
     server: number,
     client: number,
     request: Parameters<ServerCore['onClient']>[1],
@@ -330,13 +330,13 @@ export class VirtualCluster {
       case 'broadcast':
         for (const peer of this.ids) if (peer !== id) this.deliver(id, peer, effect.message);
         break;
-      case 'ask':
-        this.questions += 1;
-        this.asked.set(this.questions, id);
-        this.deliver(id, effect.to, effect.message, this.questions);
+      case 'request':
+        this.requests += 1;
+        this.requested.set(this.requests, id);
+        this.deliver(id, effect.to, effect.message, this.requests);
         break;
       case 'reply':
-        this.deliver(id, this.asked.get(effect.question) ?? 0, effect.message);
+        this.deliver(id, this.requested.get(effect.requestId) ?? 0, effect.message);
         break;
       case 'toClients':
         for (const _ of effect.to) this.told.push({ server: id, message: effect.message });
@@ -351,12 +351,12 @@ export class VirtualCluster {
     }
   }
 
-  private deliver(from: number, to: number, message: PeerMessage, question?: number): void {
+  private deliver(from: number, to: number, message: PeerMessage, requestId?: number): void {
     this.sent.set(message.type, (this.sent.get(message.type) ?? 0) + 1);
     if (this.options.loses?.(from, to, message)) return;
     // Encodes and decodes each message, so that servers share no objects.
     const { birth: own, logClock, tip } = this.core(from);
-    const bytes = this.codec.encodePeer({ from, birth: own, question: 0, wallMs: logClock.wallMs, message, tip });
+    const bytes = this.codec.encodePeer({ from, birth: own, requestId: 0, wallMs: logClock.wallMs, message, tip });
     this.agenda.push(async () => {
       const envelope = this.codec.decodePeer(bytes);
       if ('bad' in envelope) throw new Error(envelope.bad);
@@ -365,7 +365,7 @@ export class VirtualCluster {
       if (!node || isOfTools(arrived)) return;
       node.core.logClock.onHeard(from, envelope.wallMs);
       node.core.members.onSpeaks(from, this.options.isUpgrading ? OLDEST_VERSION : PROTOCOL_VERSION);
-      this.perform(to, node.core.onPeer(from, birth, arrived, question, envelope.tip));
+      this.perform(to, node.core.onPeer(from, birth, arrived, requestId, envelope.tip));
     });
   }
 }

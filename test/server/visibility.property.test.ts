@@ -138,7 +138,7 @@ const ACTS = {
 
 class Scene {
   readonly model = new Model();
-  private readonly server = new ServerHarness({ answerBytesAtOnce: 1e12, questionsOfClient: 1000 }, undefined, {
+  private readonly server = new ServerHarness({ answerBytesAtOnce: 1e12, queriesOfClient: 1000 }, undefined, {
     ...OPEN_TO_ALL,
     firstOperator: personKey(1),
     doorKey: personKey(GATEWAY),
@@ -231,8 +231,8 @@ class Scene {
     for (let isDone = false; !isDone; ) {
       server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
       await server.work();
-      const { calls = [], pushes = [] } = server.toldTo(GATEWAY, 'pushes').at(-1) ?? {};
-      for (const call of calls) this.sends(gateway, { type: 'add-call', ...call });
+      const { notifications = [], pushes = [] } = server.toldTo(GATEWAY, 'pushes').at(-1) ?? {};
+      for (const notification of notifications) this.sends(gateway, { type: 'add-call', ...notification });
       for (const { subscription, nick, line, ended } of pushes) {
         const isOpen = (secret: string) =>
           model.rooms.some((room) => room.secrets.has(secret) && model.mayRead(nick, room));
@@ -241,7 +241,7 @@ class Scene {
         const positions = { shown: line[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
         this.sends(gateway, { type: 'pushed', subscription, result: 'done', ...positions });
       }
-      isDone = calls.length + pushes.length === 0;
+      isDone = notifications.length + pushes.length === 0;
     }
   }
 
@@ -277,12 +277,12 @@ class Scene {
   }
 
   /** What is delivered or replayed may be from when its reader was in the room. Everything else needs the right to read it now. */
-  private check(told: ServerHarness['told'], asked: string): void {
+  private check(told: ServerHarness['told'], requested: string): void {
     const { model, devices } = this;
     for (const { attachments, message } of told) {
       // A refusal may repeat the name that was asked for.
       const repeated =
-        message.type === 'failed' ? model.rooms.map(({ name }) => name) : message.type === 'error' ? [asked] : [];
+        message.type === 'failed' ? model.rooms.map(({ name }) => name) : message.type === 'error' ? [requested] : [];
       const secrets = secretsIn(message).filter((secret) => !repeated.includes(secret));
       for (const device of secrets.length > 0 ? devices.filter(({ number }) => attachments.includes(number)) : []) {
         const { nick } = device;

@@ -148,9 +148,9 @@ export class Author {
       const isErased = cluster.running.every(({ id, core }) => {
         return core.figures().servers.some((one) => one.id === id && one.erased >= author.lastDeletion);
       });
-      const question = { type: 'history', room: ROOM, before: 0, limit: 20 } as const;
+      const query = { type: 'history', room: ROOM, before: 0, limit: 20 } as const;
       const read = () => {
-        author.client.ask(question, { id: LAST_PAGE, line: 0 });
+        author.client.sendQuery(query, { id: LAST_PAGE, line: 0 });
         this.search();
         void this.download();
       };
@@ -252,7 +252,7 @@ export class Author {
 
   private search(): void {
     this.reader.found = undefined;
-    this.reader.client.ask({ type: 'search', room: '', text: 'ERAS from:author', before: 0, limit: FOUND });
+    this.reader.client.sendQuery({ type: 'search', room: '', text: 'ERAS from:author', before: 0, limit: FOUND });
   }
 
   private async download(): Promise<void> {

@@ -60,7 +60,7 @@ export interface Watched {
 }
 
 /** A server's host as the checks see it, whether it runs or not. */
-export interface Place {
+export interface CheckedHost {
   readonly id: number;
   readonly disk: VirtualDisk;
   readonly watched: Watched | undefined;
@@ -134,7 +134,7 @@ export class Checks {
    * @param isLost whether a server forgot what it said: it is told before it votes again
    */
   constructor(
-    private readonly places: readonly Place[],
+    private readonly places: readonly CheckedHost[],
     private readonly founders: readonly number[],
     private readonly isLost: (id: number) => boolean,
     /** What a clock shows that is right, milliseconds since the epoch. */
@@ -652,7 +652,7 @@ export class Checks {
   }
 
   /** Whether these are a majority of the members that this ballot belongs to. */
-  private isQuorum(places: readonly Place[], { counter }: Ballot): boolean {
+  private isQuorum(places: readonly CheckedHost[], { counter }: Ballot): boolean {
     const members = this.generations[generationOf(counter)] ?? [];
     return 2 * places.filter(({ id }) => members.includes(id)).length > members.length;
   }
@@ -694,7 +694,7 @@ export class Checks {
 }
 
 /** Whether a server would still know after a crash what a round is, or has cut it off. */
-function holds({ disk, watched }: Place, round: number, value: Uint8Array): boolean {
+function holds({ disk, watched }: CheckedHost, round: number, value: Uint8Array): boolean {
   if (watched && !watched.disk) {
     const { log } = (watched.core as unknown as Opened).replica.parts.memory;
     const held = log.get(round);
@@ -706,7 +706,7 @@ function holds({ disk, watched }: Place, round: number, value: Uint8Array): bool
 }
 
 /** Whether a server would still keep the promise of a ballot after a crash. */
-function knows({ disk, watched }: Place, ballot: Ballot): boolean {
+function knows({ disk, watched }: CheckedHost, ballot: Ballot): boolean {
   const inMemory = watched && !watched.disk ? (watched.core as unknown as Opened).replica.parts.memory : undefined;
   const promised = inMemory?.promised ?? disk.durable.state?.promised;
   return promised !== undefined && compareBallots(promised, ballot) >= 0;

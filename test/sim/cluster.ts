@@ -494,7 +494,7 @@ export class VirtualCluster {
   }
 
   transportOf(process: VirtualProcess): Transport {
-    return new VirtualTransport(this.network, process, this.config.limits.transport.peerQuestions);
+    return new VirtualTransport(this.network, process, this.config.limits.transport.peerRequests);
   }
 
   process(host: Host): VirtualProcess {
@@ -556,8 +556,8 @@ export class VirtualCluster {
     if (!watched || !payload || payload.length === 0 || !this.checksRounds) return;
     const envelope = this.codec.decodePeer(payload);
     if ('bad' in envelope) return;
-    const asker = envelope.message.type === 'RecoverReply' && this.slots.find(({ host }) => host.name === to);
-    if (asker && fate === 'arrives') this.checks.starts.onAnswer(watched.id, asker.id);
+    const reader = envelope.message.type === 'RecoverReply' && this.slots.find(({ host }) => host.name === to);
+    if (reader && fate === 'arrives') this.checks.starts.onAnswer(watched.id, reader.id);
     this.check(() => this.checks.said(watched, envelope));
   }
 

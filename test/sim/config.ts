@@ -82,7 +82,7 @@ function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipel
       pendingBytesOfAll: 20_000,
       readings: 6,
       readingsAtOnce: 2,
-      questionsOfClient: 3,
+      queriesOfClient: 3,
       // A person's devices share this, and may all have to catch up in tiny pages.
       answerBytesPerSec: 20_000_000,
       answerBytesAtOnce: 200_000,

@@ -152,6 +152,6 @@ const bad: readonly (readonly [string, Partial<History>, string])[] = [
   ],
 ];
 
-test.each(bad)('finds %s', (_, change, words) => {
-  expect(checkHistory({ ...good, ...change })).toContain(words);
+test.each(bad)('finds %s', (_, change, expected) => {
+  expect(checkHistory({ ...good, ...change })).toContain(expected);
 });

@@ -172,9 +172,9 @@ export class Member {
     else if (dice < 0.945) this.rename();
     else if (dice < 0.95) this.wander();
     else if (dice < 0.955) this.rule();
-    else if (dice < 0.965) this.client.ask({ type: 'query', what: 'names', name: room });
-    else if (dice < 0.975) this.client.ask({ type: 'history', room: VAULT, before: 0, limit: 5 });
-    else this.client.ask({ type: 'history', room, before: 0, limit: randomInt(this.random, 1, 60) });
+    else if (dice < 0.965) this.client.sendQuery({ type: 'query', what: 'names', name: room });
+    else if (dice < 0.975) this.client.sendQuery({ type: 'history', room: VAULT, before: 0, limit: 5 });
+    else this.client.sendQuery({ type: 'history', room, before: 0, limit: randomInt(this.random, 1, 60) });
   }
 
   /** @returns what it says */
@@ -366,7 +366,7 @@ export class Member {
   /** Reads a conversation with lines from before this client came. @param before an index; 0: from the end */
   private readAll(room: string, before: number): void {
     const origin = { id: `${WHOLE} ${room} ${before}`, line: 0 };
-    this.client.ask({ type: 'history', room, before, limit: PAGE_LINES }, origin);
+    this.client.sendQuery({ type: 'history', room, before, limit: PAGE_LINES }, origin);
   }
 
   /** What was said before it came is not for it. */

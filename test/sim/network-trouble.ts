@@ -105,7 +105,7 @@ export class NetworkTrouble {
     const isLeader = random.next() < LEADER_SHARE;
     const followers = servers.filter((one) => one !== leader);
     const { id, host } = cluster.spared(isLeader ? leader : pick(followers, random.next()));
-    const channel = random.next() < 0.5 ? 'question' : 'publish';
+    const channel = random.next() < 0.5 ? 'request' : 'publish';
     const others = servers.filter((one) => one.id !== id);
     const hit = leader && leader.id !== id && random.next() < 0.5 ? [leader] : others;
     for (const other of hit) weather.lose(host.name, other.host.name, channel, Number.POSITIVE_INFINITY);

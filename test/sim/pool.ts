@@ -5,7 +5,7 @@ import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { PlanOptions } from './plan';
 import type { RunResult } from './simulation';
-import type { Answer, Job } from './worker';
+import type { JobResult, Job } from './worker';
 
 const LOADER = path.join(__dirname, 'loader.js');
 /** A run takes a second or less. One that takes this long never ends. Milliseconds. */
@@ -36,7 +36,7 @@ export async function runSeeds(options: PoolOptions): Promise<RunResult | undefi
       while (!failed && next < from + count) {
         next += 1;
         const seed = next - 1;
-        const result = await orEndless(ask(worker, { seed, options: plan, wants: 'result' }, signal), seed);
+        const result = await orEndless(sendRequest(worker, { seed, options: plan, wants: 'result' }, signal), seed);
         if (hasFailedBelow(seed)) return;
         if (result.violation) failed = result;
         onResult?.(result);
@@ -55,20 +55,20 @@ export async function runSeeds(options: PoolOptions): Promise<RunResult | undefi
 export async function runAlone<Wants extends Job['wants']>(
   job: Job & { readonly wants: Wants },
   mutant?: string,
-): Promise<Answer<Wants>> {
+): Promise<JobResult<Wants>> {
   const worker = workerWith(mutant);
   try {
-    return await ask(worker, job);
+    return await sendRequest(worker, job);
   } finally {
     await worker.terminate();
   }
 }
 
-async function ask<Wants extends Job['wants']>(
+async function sendRequest<Wants extends Job['wants']>(
   worker: Worker,
   job: Job & { readonly wants: Wants },
   signal?: AbortSignal,
-): Promise<Answer<Wants>> {
+): Promise<JobResult<Wants>> {
   worker.postMessage(job);
   const [answer] = await once(worker, 'message', { signal });
   return answer;

@@ -4,7 +4,7 @@ import { MAX_SUBSCRIPTIONS_OF_ONE } from '../../src/chat/features/push';
 import { ChatSession } from '../../src/client/session/chat-session';
 import { Client, type ConnectOptions } from '../../src/client/session/client';
 import { type Deliver, PushSender } from '../../src/gateway/push/sender';
-import { pageMessage } from '../../src/gateway/push/web-message';
+import { webMessage } from '../../src/gateway/push/web-message';
 import { createLogger } from '../../src/lib/log';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { person, personKey } from '../people';
@@ -75,7 +75,7 @@ class Run {
     const log = createLogger('gateway', 'error', () => {});
     const connect = (hooks: Pick<ConnectOptions, 'onEvent'>) =>
       this.client(machine, GATEWAY, { ...hooks, visit: 'reading' });
-    new PushSender({ connect, doorKey: '', vapid: VAPID, write: pageMessage, deliver, machine, log });
+    new PushSender({ connect, doorKey: '', vapid: VAPID, write: webMessage, deliver, machine, log });
   }
 
   /** Goes on until it is so, or for that long. */
@@ -106,7 +106,7 @@ test.each(SEEDS)('no push is missed, and one service that hangs holds up no othe
   while ((await run.settled(writer.query('push')))?.length === 0);
   for (const [at, nick] of READERS.entries()) {
     const reader = run.enter(nick, FIRST_READER + at);
-    expect(await run.settled(reader.post(subscribing(nick, { form: 'page' })))).toMatchObject({ type: 'ack' });
+    expect(await run.settled(reader.post(subscribing(nick, { form: 'web' })))).toMatchObject({ type: 'ack' });
     void reader.close();
   }
   const trouble = new Trouble(cluster);

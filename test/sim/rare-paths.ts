@@ -78,7 +78,7 @@ export class RarePaths {
   /** What was proposed for rounds that are not chosen yet, by ballot. */
   private readonly proposed = new Map<number, Map<string, Uint8Array>>();
   /** Who was asked last for each file. */
-  private readonly asked = new Map<string, number>();
+  private readonly requested = new Map<string, number>();
   /** Servers that recover, or get a snapshot: how many leaders there had been when it began. */
   private readonly recovering = new Map<ServerCore, { readonly leaders: number; readonly isOutdated: boolean }>();
   private readonly hearings = new Map<ServerCore, Hearing>();
@@ -101,10 +101,10 @@ export class RarePaths {
     // Paxos has heard a message only when it gets it. A server that has not chosen a log holds messages back, and passes them
     // on later, in another order, or never. To Paxos that is the same as a network that delays and loses them.
     const { step } = replica;
-    replica.step = (from, message, nowMs, question) => {
-      if (from === replica.parts.me) return step.call(replica, from, message, nowMs, question);
+    replica.step = (from, message, nowMs, requestId) => {
+      if (from === replica.parts.me) return step.call(replica, from, message, nowMs, requestId);
       hearing.begin(from, message);
-      const effects = step.call(replica, from, message, nowMs, question);
+      const effects = step.call(replica, from, message, nowMs, requestId);
       hearing.end(from, message);
       return effects;
     };
@@ -178,10 +178,10 @@ export class RarePaths {
   }
 
   /** Somebody asks for a piece of a file. @param of who is asked */
-  onFetch(asker: number, file: string, of: number): void {
-    const key = `${asker} ${file}`;
-    const before = this.asked.get(key);
-    this.asked.set(key, of);
+  onFetch(reader: number, file: string, of: number): void {
+    const key = `${reader} ${file}`;
+    const before = this.requested.get(key);
+    this.requested.set(key, of);
     if (before !== undefined && before !== of) this.take('a file asked of another server, as the first had it not');
   }
 }

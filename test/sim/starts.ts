@@ -40,7 +40,7 @@ export class Starts {
     const heard = `after ${size} of ${membership.peers.length} peers answered`;
     if (incarnation !== before.incarnation && (standing === 'new' || size < membership.majority))
       throw new Violation('asks enough', `server ${id} takes the incarnation ${incarnation} ${heard}`);
-    const hasWaited = size + 1 >= membership.majority && nowMs - parts.startedAtMs >= limits.questionTimeoutMs;
+    const hasWaited = size + 1 >= membership.majority && nowMs - parts.startedAtMs >= limits.requestTimeoutMs;
     if (before.standing === 'starting' && standing === 'voter' && !hasWaited)
       throw new Violation('asks enough', `server ${id} trusts its disk ${heard}`);
   }

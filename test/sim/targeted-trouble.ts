@@ -139,12 +139,12 @@ export class TargetedTrouble {
     for (const follower of followers) this.miss(leader, follower, STAND_MS.alone);
     weather.cut(names[0], names[1], nowMs + STAND_MS.both);
     weather.cut(names[1], names[0], nowMs + STAND_MS.both);
-    const asking = new Set<string>();
+    const requesting = new Set<string>();
     const end = this.network.sift({
       fate: 'late',
       catches: ({ type }, from) => {
         if (type !== 'Prepare') return false;
-        if (asking.add(from).size === 2) this.scene.later(1, end);
+        if (requesting.add(from).size === 2) this.scene.later(1, end);
         return true;
       },
     });

@@ -119,7 +119,7 @@ export class Trouble implements Scene {
       case 'publish-runs':
         return network.loseRun(fault, 'publish');
       case 'question-runs':
-        return network.loseRun(fault, fault.how < 0.5 ? 'question' : 'answer');
+        return network.loseRun(fault, fault.how < 0.5 ? 'request' : 'answer');
       case 'partition':
         return network.part(fault);
       case 'reset':

@@ -4,14 +4,14 @@ import type { Connection } from './connection';
 import type { VirtualProcess } from './process';
 import type { Weather } from './weather';
 
-interface Asked {
-  readonly question: Uint8Array;
+interface SentRequest {
+  readonly request: Uint8Array;
   readonly deadlineMs: number;
   readonly resolve: (answer: Uint8Array | undefined) => void;
 }
 
 export class VirtualRequester implements Requester {
-  private readonly waiting: Asked[] = [];
+  private readonly waiting: SentRequest[] = [];
   private readonly connection: Connection;
   private number = 0;
   private settle: ((answer: Uint8Array | undefined) => void) | undefined;
@@ -32,11 +32,11 @@ export class VirtualRequester implements Requester {
     );
   }
 
-  ask(question: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
+  sendRequest(request: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
     if (this.waiting.length >= this.most) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const deadlineMs = this.process.clock.monotonicMs() + timeoutMs;
-      this.waiting.push({ question: Buffer.from(question), deadlineMs, resolve });
+      this.waiting.push({ request: Buffer.from(request), deadlineMs, resolve });
       if (!this.settle) this.next();
     });
   }
@@ -48,19 +48,19 @@ export class VirtualRequester implements Requester {
   }
 
   private next(): void {
-    const asked = this.waiting.shift();
-    if (!asked) return;
-    const leftMs = Math.max(0, asked.deadlineMs - this.process.clock.monotonicMs());
+    const requested = this.waiting.shift();
+    if (!requested) return;
+    const leftMs = Math.max(0, requested.deadlineMs - this.process.clock.monotonicMs());
     const cancel = this.process.timers.after(leftMs, () => this.settle?.(undefined));
     this.settle = (answer) => {
       cancel();
       this.settle = undefined;
       this.unsent = undefined;
-      asked.resolve(answer);
+      requested.resolve(answer);
       this.next();
     };
     this.number += 1;
-    this.unsent = asked.question;
+    this.unsent = requested.request;
     this.send();
   }
 

@@ -24,7 +24,7 @@ export class VirtualTransport implements Transport {
     private readonly network: Network,
     private readonly process: VirtualProcess,
     /** Questions to one peer that may be under way or wait. */
-    private readonly peerQuestions: number,
+    private readonly peerRequests: number,
   ) {}
 
   async bindPublisher(address: string): Promise<Publisher> {
@@ -55,17 +55,17 @@ export class VirtualTransport implements Transport {
 
   async bindReplier(
     address: string,
-    onQuestion: (question: Uint8Array, answer: (payload: Uint8Array) => void) => void,
+    onRequest: (request: Uint8Array, answer: (payload: Uint8Array) => void) => void,
   ): Promise<Replier> {
-    const questions: { readonly from: Link; readonly frames: Frames }[] = [];
+    const requests: { readonly from: Link; readonly frames: Frames }[] = [];
     let isBusy = false;
     const next = () => {
-      const question = questions.shift();
-      isBusy = question !== undefined;
-      if (!question) return;
-      const [number, payload] = question.frames as [Uint8Array, Uint8Array];
-      onQuestion(payload, (answer) => {
-        const { from } = question;
+      const request = requests.shift();
+      isBusy = request !== undefined;
+      if (!request) return;
+      const [number, payload] = request.frames as [Uint8Array, Uint8Array];
+      onRequest(payload, (answer) => {
+        const { from } = request;
         if (from.connection.isOf(from)) from.connection.sendBack(copyOf([number, answer]));
         this.process.timers.soon(next);
       });
@@ -74,7 +74,7 @@ export class VirtualTransport implements Transport {
       process: this.process,
       onUp: () => {},
       onFrames: (from, frames) => {
-        questions.push({ from, frames });
+        requests.push({ from, frames });
         if (!isBusy) next();
       },
       onDown: () => {},
@@ -83,8 +83,8 @@ export class VirtualTransport implements Transport {
   }
 
   connectRequester(address: string): Requester {
-    return new VirtualRequester(this.process, this.network.weather, this.peerQuestions, (onFrames, onLink) =>
-      this.connect(address, { out: 'question', back: 'answer', waits: false, onFrames, onLink }),
+    return new VirtualRequester(this.process, this.network.weather, this.peerRequests, (onFrames, onLink) =>
+      this.connect(address, { out: 'request', back: 'answer', waits: false, onFrames, onLink }),
     );
   }
 

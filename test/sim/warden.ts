@@ -96,7 +96,7 @@ export class Warden {
     this.post({ type: 'direct', nick: VISITOR, text: text(), kind: 'message' });
     for (const { client, process, hasEnded } of this.devices) {
       if (!hasEnded && client.unanswered === 0)
-        process.guard(() => client.ask({ type: 'history', room: VAULT, before: 0, limit: 3 }))();
+        process.guard(() => client.sendQuery({ type: 'history', room: VAULT, before: 0, limit: 3 }))();
     }
   }
 

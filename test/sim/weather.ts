@@ -2,7 +2,7 @@
 import { type Random, randomInt } from '../../src/lib/prng';
 
 /** What a message is: as each may be lost by itself. */
-export const CHANNELS = ['publish', 'question', 'answer', 'client'] as const;
+export const CHANNELS = ['publish', 'request', 'answer', 'client'] as const;
 
 export type Channel = (typeof CHANNELS)[number];
 
@@ -35,7 +35,7 @@ export class Weather {
   hastyUntilMs = 0;
   private readonly spoils = new Set<Spoil>();
   /** The worst of all of them. */
-  private readonly loss: Record<Channel, number> = { publish: 0, question: 0, answer: 0, client: 0 };
+  private readonly loss: Record<Channel, number> = { publish: 0, request: 0, answer: 0, client: 0 };
   private repeats = 0;
   private overtaken = 0;
   private slow = 0;

@@ -11,7 +11,7 @@ export interface Job {
   readonly wants: 'result' | 'trace' | 'shrunk';
 }
 
-export type Answer<Wants extends Job['wants']> = Wants extends 'shrunk' ? Shrunk : RunResult;
+export type JobResult<Wants extends Job['wants']> = Wants extends 'shrunk' ? Shrunk : RunResult;
 
 parentPort?.on('message', ({ seed, options, wants }: Job) => {
   const plan = planOf(seed, options);

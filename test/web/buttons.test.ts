@@ -6,11 +6,11 @@ import { GroupCommand } from '../../src/chat/commands';
 import { COMMANDS } from '../../src/client/commands/table';
 import { relative } from '../../src/web/dialogs/format';
 
-const SHEETS = path.join(__dirname, '../../src/web/dialogs');
-const textOf = (file: string) => readFileSync(path.join(SHEETS, file), 'utf8');
+const DIALOGS = path.join(__dirname, '../../src/web/dialogs');
+const textOf = (file: string) => readFileSync(path.join(DIALOGS, file), 'utf8');
 
 /** The sheet of each command, and what its buttons, switches or lists say there. */
-const BUTTONS: Readonly<Record<string, readonly [sheet: string, ...labels: string[]]>> = {
+const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: string[]]>> = {
   join: ['rooms', 'Join', 'Open'],
   create: ['rooms', 'Create the room'],
   rooms: ['rooms', 'Find a room', 'archived'],
@@ -47,7 +47,7 @@ const BUTTONS: Readonly<Record<string, readonly [sheet: string, ...labels: strin
 const TALKING = 'it is part of talking, and is beside the lines or the input';
 const PROGRAMS = 'only programs need it';
 
-const NOT_IN_SHEETS: Readonly<Record<string, string>> = {
+const NOT_IN_DIALOGS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     COMMANDS.flatMap(({ name, onLine }) => (onLine ? [[name, 'it is in the menu of a line']] : [])),
   ),
@@ -77,17 +77,17 @@ const NOT_SENT: Readonly<Record<string, string>> = {
 };
 
 test('each slash command has a button in a sheet, or a reason', () => {
-  const listed = [...Object.keys(BUTTONS), ...Object.keys(NOT_IN_SHEETS)];
+  const listed = [...Object.keys(BUTTONS), ...Object.keys(NOT_IN_DIALOGS)];
   expect(listed.sort()).toEqual(COMMANDS.map(({ name }) => name).sort());
-  const missing = Object.values(BUTTONS).flatMap(([sheet, ...labels]) => {
-    const text = textOf(`${sheet}.tsx`);
+  const missing = Object.values(BUTTONS).flatMap(([dialog, ...labels]) => {
+    const text = textOf(`${dialog}.tsx`);
     return labels.filter((label) => !new RegExp(`(['"]|>\\s*)${label}(['"]|\\s*<)`).test(text));
   });
   expect(missing).toEqual([]);
 });
 
 test('each command of the log is sent by a sheet, or has a reason', () => {
-  const all = readdirSync(SHEETS).map(textOf).join('\n');
+  const all = readdirSync(DIALOGS).map(textOf).join('\n');
   const isSent = (type: string) => new RegExp(`\\b(post|invite|join)\\([^{)]*\\{\\s*type: [^,}]*'${type}'`).test(all);
   const types = GroupCommand.members.map(({ type }) => type as string);
   expect(types.filter((type) => !isSent(type)).sort()).toEqual(Object.keys(NOT_SENT).sort());

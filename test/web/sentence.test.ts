@@ -17,8 +17,8 @@ test.each([
   ['the name is not valid; use a-z and _.:/-', 'The name is not valid; use a-z and _.:/-'],
   ['there is no #anm. Did you mean ann?', 'There is no #anm. Did you mean ann?'],
   ['the topic is now https://example.org/plan', 'The topic is now https://example.org/plan'],
-])('a notice names no command: %s', (notice, words) => {
-  expect(sentence(notice)).toBe(words);
+])('a notice names no command: %s', (notice, expected) => {
+  expect(sentence(notice)).toBe(expected);
 });
 
 test('somebody who types commands is told of them', () => {

@@ -43,7 +43,7 @@ const levels = query(
   { room: text, level: Level },
   {
     answer: ({ state, person }) => levelRows(state, person),
-    words: (rows) =>
+    format: (rows) =>
       listed(
         'levels other than mentions in rooms, and all in conversations',
         rows.map(({ room, level }) => `${roomLabel(room)}: ${level}`),
@@ -61,7 +61,7 @@ const unread = query(
       return listOwnRooms(state, person).filter(({ name }) => !muted.has(name));
     },
     scans: ({ state, person }) => state.conversations(person).length,
-    words: (rows) =>
+    format: (rows) =>
       listed(
         'unread lines',
         rows.map(({ name, lines, read }) => `${roomLabel(name)}: ${lines - read}`),
@@ -74,10 +74,10 @@ const absent = query(
   'absent',
   { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
   {
-    answer: (asking) => {
-      const { state } = asking;
-      const [name = '', ...nicks] = asking.name.split(' ', 1 + MAX_IN_CONVERSATION);
-      const room = readableRoom({ ...asking, name });
+    answer: (context) => {
+      const { state } = context;
+      const [name = '', ...nicks] = context.name.split(' ', 1 + MAX_IN_CONVERSATION);
+      const room = readableRoom({ ...context, name });
       if (!room) return noSuchRoom(name);
       return nicks.flatMap((nick) => {
         const person = state.people.get(state.nicks.holderOf(nick) ?? '');
@@ -88,7 +88,7 @@ const absent = query(
         return why ? [{ name: person.nick, room: name, why, away: person.away, private: hidden } as const] : [];
       });
     },
-    words: (rows) =>
+    format: (rows) =>
       rows.map(({ name, room, why, away, private: hidden }) => {
         if (why !== 'outside') return withReason(`${name} is ${why}`, away);
         if (isConversation(room)) return `${name} is not in this conversation, and cannot read it`;

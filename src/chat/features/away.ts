@@ -10,7 +10,7 @@ import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
-import { PERSON_ROW, personRow, personWords } from './membership';
+import { PERSON_ROW, personRow, formatPerson } from './membership';
 
 /** With an empty text the person is back. */
 const setAway = command('away', { text }, ({ application, state, person }, { text }): Result => {
@@ -33,7 +33,7 @@ const people = query('people', PERSON_ROW, {
       .map(({ key }) => personRow(state, key, state.isOperator(key)));
   },
   scans: ({ state }) => state.people.size,
-  words: (rows) => listed('who is here', rows.map(personWords)),
+  format: (rows) => listed('who is here', rows.map(formatPerson)),
 });
 
 /** One row about the owner of a nick. `sessions`: how many are online. Rooms that the asker may not read are left out. */
@@ -41,12 +41,12 @@ const whois = query(
   'whois',
   { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), operatorOf: listOf(text) },
   {
-    answer: ({ state, person: asker, name }) => {
+    answer: ({ state, person: viewer, name }) => {
       const person = state.people.get(state.nicks.holderOf(name) ?? '');
       if (!person) return `nobody is called ${excerpt(name)}`;
       if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
       const { key } = person;
-      const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, asker, room));
+      const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, viewer, room));
       const runs = rooms.filter((room) => state.roomsByKey.get(room)?.operators.includes(key));
       return [
         {
@@ -58,7 +58,7 @@ const whois = query(
         },
       ];
     },
-    words: (rows, name) =>
+    format: (rows, name) =>
       listed(
         `whois ${name}`,
         rows.flatMap((row) => [
@@ -83,8 +83,8 @@ const directory = query(
   'directory',
   { ...PERSON_ROW, state: PersonState },
   {
-    answer: ({ state, person: asker, name, limit }) => {
-      const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(asker)?.role];
+    answer: ({ state, person: viewer, name, limit }) => {
+      const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(viewer)?.role];
       const isListed = (key: PersonKey) =>
         role === 'operator' || (role === 'member' ? state.people.get(key)?.state === 'active' : state.isOnline(key));
       const found = state.nicks.holdersWith(part).filter(({ key }) => isListed(key));
@@ -98,7 +98,7 @@ const directory = query(
       }));
     },
     scans: ({ state }) => state.people.size,
-    words: (rows) => listed('people', rows.map(personWords)),
+    format: (rows) => listed('people', rows.map(formatPerson)),
   },
 );
 

@@ -15,7 +15,7 @@ import {
   requireOperator,
   roomOf,
 } from '../checks';
-import { type Asking, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
+import { type QueryContext, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
 import { HOST_ADMIN, madeUpKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { formatRooms, kindOfBot, nickName } from '../names';
@@ -185,7 +185,7 @@ const BOT_ROW = {
 
 type BotRow = ValuesOf<typeof BOT_ROW>;
 
-function botRow({ state, person }: Asking, { key, nick: name, inviter, rooms, devices: [token] }: Person): BotRow {
+function botRow({ state, person }: QueryContext, { key, nick: name, inviter, rooms, devices: [token] }: Person): BotRow {
   const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => mayRead(state, person, room));
   return {
     name,
@@ -208,16 +208,16 @@ const byAge = (a: Person, b: Person) => a.number - b.number;
 /** One's own; for operators, all. */
 function list<const What extends string>(what: What, role: 'bot' | 'hook') {
   return query(what, BOT_ROW, {
-    answer: (asking) => {
-      const { state, person, limit } = asking;
+    answer: (context) => {
+      const { state, person, limit } = context;
       return (state.isOperator(person) ? [...state.people.values()] : ownedBy(state, person))
         .filter((one) => one.role === role && one.state !== 'removed')
         .sort(byAge)
         .slice(0, limit)
-        .map((bot) => botRow(asking, bot));
+        .map((bot) => botRow(context, bot));
     },
     scans: ({ state, person }) => (state.isOperator(person) ? state.people.size : 0),
-    words: (rows, _, dateOf) =>
+    format: (rows, _, dateOf) =>
       listed(
         what,
         rows.map(
@@ -233,8 +233,8 @@ const owned = query(
   'owned-bots',
   { ...BOT_ROW, role: oneOf(['bot', 'hook']), ownBudget: flag },
   {
-    answer: (asking) => {
-      const { state, person, name, limit } = asking;
+    answer: (context) => {
+      const { state, person, name, limit } = context;
       const owner = name === '' ? state.people.get(person) : findPerson(state, name);
       if (owner?.key !== person && !state.isOperator(person)) return 'only admins may list the bots of somebody else';
       if (!owner) return noSuchPerson(name).message;
@@ -242,12 +242,12 @@ const owned = query(
         .toSorted(byAge)
         .slice(0, limit)
         .map((bot) => ({
-          ...botRow(asking, bot),
+          ...botRow(context, bot),
           role: bot.role as 'bot' | 'hook',
           ownBudget: state.table(OwnBudgets).has(bot.key),
         }));
     },
-    words: (rows, name, dateOf) =>
+    format: (rows, name, dateOf) =>
       listed(
         name === '' ? 'your webhooks and bots' : `webhooks and bots of ${name}`,
         rows.map(

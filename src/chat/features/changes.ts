@@ -109,11 +109,11 @@ export const changes = feature({
   commands: [aboutLine(edit), aboutLine(deleteLine)],
   events: [
     event('edit', {
-      words: ({ nick, target, text }) => `${nick} edited line ${target}: ${text}`,
+      format: ({ nick, target, text }) => `${nick} edited line ${target}: ${text}`,
       onTarget: (_: Edited, { text }: Happened): Edited => ({ edited: true, ...{ text } }),
     }),
     event('delete', {
-      words: ({ nick, target }) => `${nick} deleted line ${target}`,
+      format: ({ nick, target }) => `${nick} deleted line ${target}`,
       onTarget: (_: Deleted): Deleted => DELETED,
       outlivesTarget: true,
     }),
@@ -122,7 +122,7 @@ export const changes = feature({
     // Stands in the history's index for a line that answers another one. Never in the log.
     event('reply', {
       details: { line: count },
-      words: ({ nick, target }) => `${nick} replied to line ${target}`,
+      format: ({ nick, target }) => `${nick} replied to line ${target}`,
       onTarget: ({ replies = [] }: Answered, { line }): Answered => ({
         replies: replies.includes(line) ? replies : [...replies, line].slice(-MAX_REPLIES),
       }),

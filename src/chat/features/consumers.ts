@@ -29,7 +29,7 @@ const list = query(
   {
     answer: ({ state, person, name }) =>
       (state.people.get(person)?.consumers ?? []).filter((one) => name === '' || one.name === name),
-    words: (rows) =>
+    format: (rows) =>
       listed(
         'your consumers',
         rows.map(({ name, position }) => `${name}: at position ${position}`),

@@ -31,9 +31,9 @@ function addSecret<const Type extends string>(type: Type, usualName: string) {
 }
 
 /** Removes a device, by its name or the beginning of its key. */
-const remove = command('remove', { device: text }, ({ application, state, person }, { device: asked }): Result => {
-  const hasKey = ({ key }: Device) => asked.length >= LEAST_KEY && key.startsWith(asked);
-  const named = person.devices.filter(({ name }) => name === asked);
+const remove = command('remove', { device: text }, ({ application, state, person }, { device: requested }): Result => {
+  const hasKey = ({ key }: Device) => requested.length >= LEAST_KEY && key.startsWith(requested);
+  const named = person.devices.filter(({ name }) => name === requested);
   const [meant, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
   if (!meant || others.length > 0)
     return { code: 'no-such-device', message: 'you have no such device; /devices lists them' };
@@ -60,7 +60,7 @@ export function deviceRows(state: ChatState, { key, devices }: Person): readonly
   return devices.map((device) => ({ ...device, online: online.has(device.key) }));
 }
 
-export function useWords({ since, lastUse, online }: DeviceRow, dateOf: (time: number) => string): string {
+export function formatDeviceUse({ since, lastUse, online }: DeviceRow, dateOf: (time: number) => string): string {
   return `${online ? 'in use now' : lastUse === 0 ? 'never used' : `last used ${dateOf(lastUse)}`}, added ${dateOf(since)}`;
 }
 
@@ -73,10 +73,10 @@ const ownDevices = query(
       const person = state.people.get(key);
       return person ? deviceRows(state, person).map((row) => ({ ...row, current: row.key === device })) : [];
     },
-    words: (rows, _, dateOf) =>
+    format: (rows, _, dateOf) =>
       listed(
         'your devices',
-        rows.map((row) => `${row.name}${row.current ? ' (this one)' : ''}: ${useWords(row, dateOf)}`),
+        rows.map((row) => `${row.name}${row.current ? ' (this one)' : ''}: ${formatDeviceUse(row, dateOf)}`),
       ),
   },
 );

@@ -87,7 +87,7 @@ const openLinks = query(
       );
     },
     scans: ({ state, person }) => (state.isOperator(person) ? state.people.size : 0),
-    words: (rows, _, dateOf) =>
+    format: (rows, _, dateOf) =>
       listed(
         'open invitations',
         rows.map(({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),

@@ -185,9 +185,9 @@ const lock = command(
     leaseMs: withDefault(countTo(MAX_LEASE_MS), 0),
     wait: withDefault(flag, true),
   },
-  (request, { name: asked, claim: id, room: where, text: why, leaseMs, wait }): Result => {
+  (request, { name: requested, claim: id, room: where, text: why, leaseMs, wait }): Result => {
     const { application, state, person } = request;
-    const { name, claims } = lockNamed(state, asked);
+    const { name, claims } = lockNamed(state, requested);
     const [holder] = claims;
     const own = claimOf(claims, person, id);
     if (holder && (own?.isRevoked || (!wait && own !== holder))) return held(state, name, holder);
@@ -211,8 +211,8 @@ const lock = command(
 );
 
 /** Restarts a lease, whether its claim holds the lock or waits. */
-const renew = command('renew', WHICH, ({ application, state, person }, { name: asked, claim: id }): Result => {
-  const { name, claims } = lockNamed(state, asked);
+const renew = command('renew', WHICH, ({ application, state, person }, { name: requested, claim: id }): Result => {
+  const { name, claims } = lockNamed(state, requested);
   const own = claimOf(claims, person, id);
   if (!own || own.isRevoked)
     return { code: 'no-claim', message: `your claim to ${excerpt(name)} has ended; ask for it again` };
@@ -227,13 +227,13 @@ const renew = command('renew', WHICH, ({ application, state, person }, { name: a
 const unlock = command(
   'unlock',
   { ...WHICH, nick: withDefault(text, '') },
-  (request, { name: asked, claim: id, nick }): Result => {
+  (request, { name: requested, claim: id, nick }): Result => {
     const { application, state, person } = request;
-    const found = lockNamed(state, asked);
+    const found = lockNamed(state, requested);
     if (nick !== '') {
       const meant = findPerson(state, nick);
       if (!meant) return noSuchPerson(nick);
-      return asked === ALL ? endAll(request, meant) : endFirst(request, found, meant, id);
+      return requested === ALL ? endAll(request, meant) : endFirst(request, found, meant, id);
     }
     const [holder, next] = found.claims;
     const own = claimOf(found.claims, person, id);
@@ -309,8 +309,8 @@ function revokeAll(
   return meant.length;
 }
 
-function lockNamed(state: ChatState, asked: string): Lock {
-  const name = asked.toLowerCase();
+function lockNamed(state: ChatState, requested: string): Lock {
+  const name = requested.toLowerCase();
   return state.table(Locks).byName.get(name) ?? { name, claims: [] };
 }
 
@@ -490,7 +490,7 @@ const list = query('locks', CLAIM_ROW, {
           .rows()
           .reduce((sum, { claims }) => sum + claims.length, 0)
       : 0,
-  words: (rows, _, dateOf) =>
+  format: (rows, _, dateOf) =>
     listed(
       'locks',
       rows.map(({ name, nick, holds, since, leaseMs, text }) => {
@@ -509,18 +509,18 @@ export const locks = feature({
     event('locked', {
       details: { lock: text, fence: count },
       isTextErased: true,
-      words: ({ nick, lock, text }) => withReason(`${nick} holds the lock ${lock}`, text),
+      format: ({ nick, lock, text }) => withReason(`${nick} holds the lock ${lock}`, text),
     }),
     event('lock-wanted', {
       details: { lock: text, holder: text },
       isTextErased: true,
-      words: ({ nick, lock, holder, text }) =>
+      format: ({ nick, lock, holder, text }) =>
         withReason(`${nick} waits for the lock ${lock}, which ${holder} holds`, text),
     }),
     // `by`: the nick of whoever ended it; '' if nobody else did.
     event('unlocked', {
       details: { lock: text, how: oneOf(HOW), by: text },
-      words: ({ nick, lock, how, by }) =>
+      format: ({ nick, lock, how, by }) =>
         ({
           released: `${nick} released the lock ${lock}`,
           expired: `${nick} lost the lock ${lock}, as its lease ran out`,

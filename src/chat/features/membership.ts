@@ -16,7 +16,7 @@ import {
   refuseTakeover,
   roomOf,
 } from '../checks';
-import { type Asking, command, event, feature, type Happened, internal, listed, query, type Result } from '../feature';
+import { type QueryContext, command, event, feature, type Happened, internal, listed, query, type Result } from '../feature';
 import { forget } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
@@ -35,10 +35,10 @@ const MAX_MEMBER_ROWS = 7000;
  * `create`: whether to make the room if there is none. Without it the room is made, unless that is an earlier name of another one,
  * or that of a private one that was deleted.
  */
-const join = command('join', { room: text, create: optional(flag) }, (request, { room: asked, create }): Result => {
+const join = command('join', { room: text, create: optional(flag) }, (request, { room: requested, create }): Result => {
   const { application, state, person, author } = request;
-  const name = roomName(asked, state.limits);
-  if (name === undefined) return badRoom(asked, state.limits);
+  const name = roomName(requested, state.limits);
+  if (name === undefined) return badRoom(requested, state.limits);
   const holder = state.roomNamed(name);
   const known = holder && fold(holder.name) === fold(name) ? holder : undefined;
   if (known && create) return nameTaken(known.name);
@@ -127,28 +127,28 @@ export function personRow(state: ChatState, key: PersonKey, operator: boolean, s
   };
 }
 
-export function personWords({ name, online, away, guest, bot, operator }: PersonRow): string {
+export function formatPerson({ name, online, away, guest, bot, operator }: PersonRow): string {
   const who = `${operator ? '@' : ''}${name}${guest ? ' (guest)' : bot ? ' (bot)' : ''}`;
   return online ? withReason(who, away) : `${who} (offline)`;
 }
 
 /** The members of a room, in the order of joining; or the people of a conversation. */
 const names = query('names', PERSON_ROW, {
-  answer: (asking) => {
-    const room = readableRoom(asking);
-    if (!room) return noSuchRoom(asking.name);
+  answer: (context) => {
+    const room = readableRoom(context);
+    if (!room) return noSuchRoom(context.name);
     return listenersOf(room)
-      .filter((key) => asking.state.people.has(key))
+      .filter((key) => context.state.people.has(key))
       .slice(0, MAX_MEMBER_ROWS)
-      .map((key) => personRow(asking.state, key, room.operators.includes(key), room.speakers.includes(key)));
+      .map((key) => personRow(context.state, key, room.operators.includes(key), room.speakers.includes(key)));
   },
-  words: (rows, name) => listed(`in ${roomLabel(name)}`, rows.map(personWords)),
+  format: (rows, name) => listed(`in ${roomLabel(name)}`, rows.map(formatPerson)),
 });
 
 const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
 
 /** Those of these rooms that the person may see. */
-function roomRows({ state, person, limit }: Asking, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
+function roomRows({ state, person, limit }: QueryContext, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
   return all
     .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && mayRead(state, person, key))
     .slice(0, limit)
@@ -159,33 +159,33 @@ function roomRow({ name, topic, members, rules }: Room): ValuesOf<typeof ROOM_RO
   return { name, topic, members: members.length, private: rules.includes('invite-only') };
 }
 
-const roomWords = (row: ValuesOf<typeof ROOM_ROW>) =>
+const formatRoom = (row: ValuesOf<typeof ROOM_ROW>) =>
   withReason(`${row.name} (${row.members}${row.private ? ', private' : ''})`, row.topic);
 const isArchived = ({ rules }: Room) => rules.includes('archived');
 
 const archived = query('archived', ROOM_ROW, {
-  answer: (asking) => roomRows(asking, [...asking.state.roomsByKey.values()].filter(isArchived)),
+  answer: (context) => roomRows(context, [...context.state.roomsByKey.values()].filter(isArchived)),
   scans: ({ state }) => state.roomsByKey.size,
-  words: (rows) => listed('archived rooms', rows.map(roomWords)),
+  format: (rows) => listed('archived rooms', rows.map(formatRoom)),
 });
 
 /** The rooms that are not archived, in the order of creation; or the one with that name. */
 const rooms = query('rooms', ROOM_ROW, {
-  answer: (asking) => {
-    const { state, name } = asking;
+  answer: (context) => {
+    const { state, name } = context;
     if (name === '')
       return roomRows(
-        asking,
+        context,
         [...state.roomsByKey.values()].filter((room) => !isArchived(room)),
       );
     const named = state.roomNamed(name);
-    return roomRows(asking, named ? [named] : []);
+    return roomRows(context, named ? [named] : []);
   },
   scans: ({ state, name }) => (name === '' ? state.roomsByKey.size : 0),
-  words: (rows, name) => {
+  format: (rows, name) => {
     const [label, topic] = [roomLabel(name), rows[0]?.topic];
     if (name !== '') return [topic ? `the topic of ${label}: ${topic}` : `${label} has no topic`];
-    return listed('rooms', rows.map(roomWords));
+    return listed('rooms', rows.map(formatRoom));
   },
 });
 
@@ -206,7 +206,7 @@ const roomDirectory = query(
       return found.map((room) => ({ ...roomRow(room), archived: isArchived(room) }));
     },
     scans: ({ state }) => state.roomsByKey.size,
-    words: (rows) => listed('rooms', rows.map(roomWords)),
+    format: (rows) => listed('rooms', rows.map(formatRoom)),
   },
 );
 
@@ -217,11 +217,11 @@ export const membership = feature({
   events: [
     event('join', {
       details: { guest: optional(flag), bot: optional(flag) },
-      words: ({ nick, guest, bot }) => `${nick} has joined${guest ? ' as a guest' : bot ? ' as a bot' : ''}`,
+      format: ({ nick, guest, bot }) => `${nick} has joined${guest ? ' as a guest' : bot ? ' as a bot' : ''}`,
     }),
-    event('leave', { words: hasLeft }),
+    event('leave', { format: hasLeft }),
     // Somebody left all rooms: a guest for good, or somebody who was removed. One event in each room.
-    event('quit', { words: hasLeft }),
+    event('quit', { format: hasLeft }),
   ],
   queries: [names, rooms, archived, roomDirectory],
 });

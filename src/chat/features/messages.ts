@@ -77,7 +77,7 @@ const conversations = query(
         .conversations(person)
         .slice(-limit)
         .map((room) => ({ name: state.nameFor(person, room), lines: state.roomsByKey.get(room)?.lines ?? 0 })),
-    words: (rows) =>
+    format: (rows) =>
       listed(
         'your conversations',
         rows.map(({ name }) => name),
@@ -93,7 +93,7 @@ export const lines = feature({
     line('notice', 'posted', DETAILS),
     // Stands in the history for a line whose file was damaged, so that no other gets its index. Never in the log.
     line('lost', 'written', {}),
-    event('tags', { words: ({ nick, text }) => `${nick} marked a line: ${text}` }),
+    event('tags', { format: ({ nick, text }) => `${nick} marked a line: ${text}` }),
   ],
   queries: [conversations],
 });

@@ -102,7 +102,7 @@ const legacySlow = internal(
 
 /** An event that ends with who did it, and why. */
 function doneBy<const Kind extends string>(kind: Kind, what: (nick: string) => string) {
-  return event(kind, { details: BY, words: ({ nick, by, text }) => withReason(`${what(nick)} by ${by}`, text) });
+  return event(kind, { details: BY, format: ({ nick, by, text }) => withReason(`${what(nick)} by ${by}`, text) });
 }
 
 export const moderation = feature({

@@ -15,5 +15,5 @@ const takeNick = command('nick', { nick: text }, ({ application, state, person, 
 
 export const nicks = feature({
   commands: [takeNick],
-  events: [event('nick', { words: ({ nick, text }) => `${nick} is now called ${text}` })],
+  events: [event('nick', { format: ({ nick, text }) => `${nick} is now called ${text}` })],
 });

@@ -20,7 +20,7 @@ import { OwnBudgets, treeOf } from '../budgets';
 import { refuseCode } from '../checks';
 import { HAS_OPERATOR } from '../events';
 import { setConsumers } from '../exactly-once';
-import { type Asking, event, feature, internal, listed, query, since } from '../feature';
+import { type QueryContext, event, feature, internal, listed, query, since } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
 import { addHostToken } from '../host-admin';
 import { CODE_HASH, HOST_ADMIN, madeUpKey, Name, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
@@ -41,7 +41,7 @@ import type { Refusal } from '../refusals';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, withReason } from '../text';
-import { DEVICE_ROW, deviceRows, useWords } from './devices';
+import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
 import { type Done, operatorCommand, reason } from './moderation';
@@ -270,7 +270,7 @@ const erasePerson = operatorCommand(
   },
 );
 
-const erased = event('erased', { details: { person: count }, words: ({ nick }) => `all lines of ${nick} were erased` });
+const erased = event('erased', { details: { person: count }, format: ({ nick }) => `all lines of ${nick} were erased` });
 
 /** Whoever has the key of a server makes somebody an operator, and gives them a new code; or gets a token (host-admin.ts). */
 export const Rescue = record({
@@ -431,7 +431,7 @@ function accountRow(chat: ChatState, person: Person): AccountRow {
   };
 }
 
-function accountWords(row: AccountRow, dateOf: (time: number) => string): string {
+function formatAccount(row: AccountRow, dateOf: (time: number) => string): string {
   const { name, role, state, online, muted, inviter, lastUse, linkUntil } = row;
   const parts = [
     state === 'removed' ? 'removed' : role,
@@ -444,26 +444,26 @@ function accountWords(row: AccountRow, dateOf: (time: number) => string): string
 }
 
 /** The first operator may look before they have a nick. */
-function maySee({ state, person, device }: Asking): boolean {
+function maySee({ state, person, device }: QueryContext): boolean {
   return state.isOperator(person) || state.isFirstOperator(device);
 }
 const NOT_OPERATOR = 'only operators of the cluster may see that';
 
 /** Everybody in the order of their nicks, from after the one that is named. */
 const accounts = query('accounts', ACCOUNT_ROW, {
-  answer: (asking) => {
-    if (!maySee(asking)) return NOT_OPERATOR;
-    const [{ state }, after] = [asking, fold(asking.name)];
+  answer: (context) => {
+    if (!maySee(context)) return NOT_OPERATOR;
+    const [{ state }, after] = [context, fold(context.name)];
     const later = state.nicks.holdersWith('').filter(({ folded }) => folded > after);
     return firstOf(later, PEOPLE_ROWS, (a, b) => (a.folded < b.folded ? -1 : 1)).map(({ key }) =>
       accountRow(state, state.people.get(key) as Person),
     );
   },
-  scans: (asking) => (maySee(asking) ? asking.state.people.size : 0),
-  words: (rows, _, dateOf) => [
+  scans: (context) => (maySee(context) ? context.state.people.size : 0),
+  format: (rows, _, dateOf) => [
     ...listed(
       'people',
-      rows.map((row) => accountWords(row, dateOf)),
+      rows.map((row) => formatAccount(row, dateOf)),
     ),
     ...(rows.length === PEOPLE_ROWS ? [`more: /people list ${rows.at(-1)?.name}`] : []),
   ],
@@ -474,9 +474,9 @@ const account = query(
   'account',
   { ...ACCOUNT_ROW, formerNicks: listOf(text), invited: listOf(text), devices: listOf(record(DEVICE_ROW)) },
   {
-    answer: (asking) => {
-      if (!maySee(asking)) return NOT_OPERATOR;
-      const [{ state, name }, person] = [asking, findPerson(asking.state, asking.name)];
+    answer: (context) => {
+      if (!maySee(context)) return NOT_OPERATOR;
+      const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
       if (!person) return unknown(name).message;
       const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key))
         .sort()
@@ -485,14 +485,14 @@ const account = query(
         { ...accountRow(state, person), formerNicks: person.formerNicks, invited, devices: deviceRows(state, person) },
       ];
     },
-    words: (rows, _, dateOf) =>
+    format: (rows, _, dateOf) =>
       rows.flatMap((row) => [
-        accountWords(row, dateOf),
+        formatAccount(row, dateOf),
         ...(row.formerNicks.length > 0 ? [`earlier nicks: ${row.formerNicks.join(', ')}`] : []),
         `has invited: ${row.invited.join(', ') || 'nobody'}`,
         ...listed(
           'devices',
-          row.devices.map((device) => `${device.name}: ${useWords(device, dateOf)}`),
+          row.devices.map((device) => `${device.name}: ${formatDeviceUse(device, dateOf)}`),
         ),
       ]),
   },

@@ -30,9 +30,9 @@ const MAX_ENDPOINT_UNITS = 1024;
 export const MAX_IGNORED = 64;
 export const MAX_IGNORED_UNITS = 64;
 /** How many lines a subscription keeps that wait to be pushed, or to be taken off the screen. */
-export const MAX_CALLS = 32;
+export const MAX_NOTIFICATIONS = 32;
 /** How many subscriptions one `add-call` names. That bounds its work. */
-export const MAX_CALLED = 256;
+export const MAX_NOTIFIED = 256;
 
 /** Where the pushes of a subscription go, and how they are encrypted and written. */
 export const DESTINATION = {
@@ -41,15 +41,15 @@ export const DESTINATION = {
   p256dh: textTo(87),
   auth: textTo(22),
   /** `irc-redact`: for an IRC client that understands REDACT. */
-  form: oneOf(['page', 'irc', 'irc-redact']),
+  form: oneOf(['web', 'irc', 'irc-redact']),
 };
 /** Nicks whose lines are not pushed. */
 export const Ignored = listOf(textTo(MAX_IGNORED_UNITS), MAX_IGNORED);
 
 /** A line that calls for somebody. `room`: its key. */
-export const CALLED_LINE = { room: textTo(1024), index: count, position: count, time: count };
+export const NOTIFIED_LINE = { room: textTo(1024), index: count, position: count, time: count };
 /** With `isDeleted` the line no longer calls. `to`: the numbers of subscriptions. */
-export const NEW_CALL = { ...CALLED_LINE, isDeleted: flag, to: listOf(count, MAX_CALLED) };
+export const NEW_NOTIFICATION = { ...NOTIFIED_LINE, isDeleted: flag, to: listOf(count, MAX_NOTIFIED) };
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
@@ -58,7 +58,7 @@ export const MAX_SUBSCRIPTIONS_OF_ONE = 8;
 /** … and all people together, except for operators. */
 export const MAX_SUBSCRIPTIONS = 10_000;
 /** How many calls of one room a subscription keeps: the latest. */
-export const MAX_CALLS_OF_ROOM = 8;
+export const MAX_NOTIFICATIONS_OF_ROOM = 8;
 /** Somebody is active for this long after they have touched a device. */
 export const ACTIVE_MS = 2 * 60_000;
 /** The pause after a push has failed. It doubles each time. */
@@ -71,8 +71,8 @@ const ENDPOINT = /^https:\/\/[!-~]+$/;
 const P256DH = /^B[\w-]{86}$/;
 const AUTH = /^[\w-]{22}$/;
 
-const Call = record({ ...CALLED_LINE, isShown: flag, isDeleted: flag });
-export type Call = Of<typeof Call>;
+const PushNotification = record({ ...NOTIFIED_LINE, isShown: flag, isDeleted: flag });
+export type PushNotification = Of<typeof PushNotification>;
 
 const Subscription = record({
   number: count,
@@ -86,7 +86,7 @@ const Subscription = record({
   /** By the log's time. */
   retryAt: count,
   /** In the order of the log. */
-  calls: listOf(Call, MAX_CALLS),
+  notifications: listOf(PushNotification, MAX_NOTIFICATIONS),
 });
 export type Subscription = Of<typeof Subscription>;
 
@@ -192,12 +192,12 @@ export class Pushes implements Table<Subscriber> {
     const { device } = state.sessions.get(author.session) as Session;
     const { active = NEVER_ACTIVE, subscriptions: before = [] } = this.of(person.key) ?? {};
     const same = before.find((one) => one.endpoint === endpoint);
-    const isReplaced = (one: Subscription) => form === 'page' && one.form === 'page' && one.device === device;
+    const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
     const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
     if (others.length === before.length && this.size >= MAX_SUBSCRIPTIONS && person.role !== 'operator')
       return { code: 'list-full', message: `the chat has ${MAX_SUBSCRIPTIONS} subscriptions, the most allowed` };
     if (this.size === 0) this.setSender({ ...this.sender, position: state.position });
-    const kept = same ?? { number: state.newNumber(), through: state.position, failures: 0, retryAt: 0, calls: [] };
+    const kept = same ?? { number: state.newNumber(), through: state.position, failures: 0, retryAt: 0, notifications: [] };
     const subscription = { ...kept, device, endpoint, p256dh, auth, form, ignored };
     this.set({ person: person.key, active, subscriptions: [...others, subscription] });
   }
@@ -232,7 +232,7 @@ export class Pushes implements Table<Subscriber> {
 
   private set(subscriber: Subscriber): void {
     const { person, active, subscriptions } = subscriber;
-    const facts = subscriptions.map((one) => [one.number, one.through, one.retryAt, one.calls.length]);
+    const facts = subscriptions.map((one) => [one.number, one.through, one.retryAt, one.notifications.length]);
     this.put(subscriber);
     this.touch(person);
     this.state.note(`pushes ${person} ${active.at} ${facts}`);
@@ -267,11 +267,11 @@ const ofPerson = (): Result => ({ code: 'not-allowed', message: 'only a door sen
 
 /** The session is the sender from now on, unless another one is. All calls of the lines up to `position` were added. */
 const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, ofPerson);
-const addCall = command('add-call', NEW_CALL, ofPerson);
+const addNotification = command('add-call', NEW_NOTIFICATION, ofPerson);
 /** What became of a push. `shown`: the position of its line, or 0. `ended`: the positions of the calls that it has ended. */
 const pushed = command(
   'pushed',
-  { subscription: count, result: oneOf(['done', 'failed', 'gone']), shown: count, ended: listOf(count, MAX_CALLS) },
+  { subscription: count, result: oneOf(['done', 'failed', 'gone']), shown: count, ended: listOf(count, MAX_NOTIFICATIONS) },
   ofPerson,
 );
 
@@ -296,19 +296,19 @@ const ownPush = query(
       const subscribed = pushes.of(person)?.subscriptions.some((one) => one.device === device) ?? false;
       return vapid === '' ? [] : [{ vapid, subscribed }];
     },
-    words: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}pushes`],
+    format: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}pushes`],
   },
 );
 
 export const push = feature({
-  commands: [internal(subscribe), internal(unsubscribe), internal(sendPushes), internal(addCall), internal(pushed)],
+  commands: [internal(subscribe), internal(unsubscribe), internal(sendPushes), internal(addNotification), internal(pushed)],
   queries: [ownPush],
   tables: [Pushes],
 });
 
 // ---- The sender ---------------------------------------------------------------------------------------------------
 
-type SenderCommand = Of<typeof sendPushes | typeof addCall | typeof pushed>;
+type SenderCommand = Of<typeof sendPushes | typeof addNotification | typeof pushed>;
 
 export function isSenderCommand(command: { readonly type: string }): command is SenderCommand {
   return command.type === 'send-pushes' || command.type === 'add-call' || command.type === 'pushed';
@@ -336,23 +336,23 @@ export function applySenderCommand(application: Application, session: SessionId,
     pushes.setSender({ session, vapid: command.vapid, position });
   } else if (command.type === 'add-call') {
     work.addOutcomes(command.to.length);
-    for (const number of command.to) pushes.change(number, (one) => withCall(one, command));
+    for (const number of command.to) pushes.change(number, (one) => withNotification(one, command));
   } else pushes.change(command.subscription, (one) => afterPush(one, command, time));
   return undefined;
 }
 
-function withCall(subscription: Subscription, added: Of<typeof addCall>): Subscription {
+function withNotification(subscription: Subscription, added: Of<typeof addNotification>): Subscription {
   const { room, index, position, time, isDeleted } = added;
-  const { calls: before, through } = subscription;
+  const { notifications: before, through } = subscription;
   if (isDeleted)
-    return { ...subscription, calls: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)) };
+    return { ...subscription, notifications: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)) };
   if (position <= through) return subscription;
   // A busy room must not push out the calls of others, and what is on the screen gives way to what is not there yet.
   const ofRoom = before.filter((one) => one.room === room);
-  const crowd = ofRoom.length >= MAX_CALLS_OF_ROOM ? ofRoom : before.length >= MAX_CALLS ? before : [];
+  const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : before.length >= MAX_NOTIFICATIONS ? before : [];
   const dropped = crowd.find(({ isShown }) => isShown) ?? crowd[0];
-  const call = { room, index, position, time, isShown: false, isDeleted };
-  return { ...subscription, through: position, calls: [...before.filter((one) => one !== dropped), call] };
+  const notification = { room, index, position, time, isShown: false, isDeleted };
+  return { ...subscription, through: position, notifications: [...before.filter((one) => one !== dropped), notification] };
 }
 
 function afterPush(subscription: Subscription, report: Of<typeof pushed>, time: number): Subscription | undefined {
@@ -363,7 +363,7 @@ function afterPush(subscription: Subscription, report: Of<typeof pushed>, time: 
     const retryAt = time + Math.min(MOST_RETRY_MS, FIRST_RETRY_MS * 2 ** failures);
     return { ...subscription, failures: failures + 1, retryAt };
   }
-  const left = result === 'failed' ? [] : subscription.calls.filter(({ position }) => !ended.includes(position));
-  const calls = left.map((one) => (one.position === shown ? { ...one, isShown: true } : one));
-  return { ...subscription, failures: 0, retryAt: 0, calls };
+  const left = result === 'failed' ? [] : subscription.notifications.filter(({ position }) => !ended.includes(position));
+  const notifications = left.map((one) => (one.position === shown ? { ...one, isShown: true } : one));
+  return { ...subscription, failures: 0, retryAt: 0, notifications };
 }

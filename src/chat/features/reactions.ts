@@ -43,7 +43,7 @@ const react = command(
 
 const reaction = event('reaction', {
   details: REACTION,
-  words: ({ nick, emoji, on, target }) => `${nick} ${on ? 'reacted with' : 'took back'} ${emoji} on line ${target}`,
+  format: ({ nick, emoji, on, target }) => `${nick} ${on ? 'reacted with' : 'took back'} ${emoji} on line ${target}`,
   onTarget: ({ reactions: before = [] }: Reacted, { nick, author, emoji, on }): Reacted => ({
     reactions: on ? withReaction(before, emoji, { nick, author }) : without(before, emoji, { nick, author }),
   }),

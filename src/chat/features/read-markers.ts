@@ -138,7 +138,7 @@ const markers = query(
         .of(person)
         .filter(({ room }) => mayRead(state, person, room))
         .map(({ room, index }) => ({ room: state.nameFor(person, room), index })),
-    words: (rows) =>
+    format: (rows) =>
       listed(
         'how far you have read',
         rows.map(({ room, index }) => `${room}: line ${index}`),

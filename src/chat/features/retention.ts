@@ -13,16 +13,16 @@ const LIMITS = { ageMs: count, count, bytes: count };
 const retain = command(
   'retain',
   { room: text, ...LIMITS, confirmed: flag },
-  (request, { room: name, ...asked }): Result => {
+  (request, { room: name, ...requested }): Result => {
     const { application, state, person, author } = request;
     const room = roomOf(state, person, name);
     if (!room) return notInRoom(name);
-    const limits = { ageMs: asked.ageMs, count: asked.count, bytes: asked.bytes };
+    const limits = { ageMs: requested.ageMs, count: requested.count, bytes: requested.bytes };
     const isLess = keepsLess(limits, room.retention);
     const refusal =
       refuseMuted(state, person.key) ??
       (isLess ? requireOwner : requireOperator)(state, room, person.key, 'set how much is kept') ??
-      (isLess && !asked.confirmed ? refuseDeletion(room, limits, application.steady) : undefined) ??
+      (isLess && !requested.confirmed ? refuseDeletion(room, limits, application.steady) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;
     const [before, now] = [retentionText(room.retention), retentionText(limits)];
@@ -34,7 +34,7 @@ const retain = command(
 
 const retained = event('retain', {
   details: LIMITS,
-  words: (change) => `${change.nick} set how much of this room is kept: ${retentionText(change)}`,
+  format: (change) => `${change.nick} set how much of this room is kept: ${retentionText(change)}`,
 });
 
 export const retention = feature({ commands: [internal(retain)], events: [retained] });

@@ -17,12 +17,12 @@ import { mayRead } from '../visibility';
 const MAX_SUGGESTED = 3;
 
 /** The old name leads to the room until another one takes it. So links, and posts that are on their way, still arrive. */
-const rename = command('rename-room', { room: text, name: text }, (request, { room: named, name: asked }): Result => {
+const rename = command('rename-room', { room: text, name: text }, (request, { room: named, name: requested }): Result => {
   const { application, state, author } = request;
   const room = ownRoom(request, named, 'rename it');
   if ('code' in room) return room;
-  const name = roomName(asked, state.limits);
-  if (name === undefined) return badRoom(asked, state.limits);
+  const name = roomName(requested, state.limits);
+  if (name === undefined) return badRoom(requested, state.limits);
   if (name === room.name) return undefined;
   const other = state.roomNamed(name);
   if (other && other.key !== room.key) {
@@ -40,13 +40,13 @@ const rename = command('rename-room', { room: text, name: text }, (request, { ro
 const deleteRoom = command(
   'delete-room',
   { room: text, confirmed: withDefault(flag, false) },
-  (request, asked): Result => {
+  (request, requested): Result => {
     const { application, state, author } = request;
-    const room = ownRoom(request, asked.room, 'delete it');
+    const room = ownRoom(request, requested.room, 'delete it');
     if ('code' in room) return room;
     const kept = room.lines - room.floor.index;
     const what = `#${room.name} with ${counted(kept, 'line')}`;
-    if (kept > 0 && !asked.confirmed)
+    if (kept > 0 && !requested.confirmed)
       return { code: 'deletes-lines', message: `this would delete ${what} for everybody` };
     // Only the news of it can still be read.
     state.moveFloor(room, endOf(room));
@@ -75,45 +75,45 @@ const similar = query(
   { name: text },
   {
     answer: ({ state, person, name }) => {
-      const asked = fold(name.slice(0, MAX_NAME_UNITS));
+      const requested = fold(name.slice(0, MAX_NAME_UNITS));
       const people = [...state.people.values()]
         .filter(
           (one) =>
-            one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN && isLike(asked, fold(one.nick)),
+            one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN && isLike(requested, fold(one.nick)),
         )
         .map(({ nick }) => `@${nick}`);
       const rooms = [...state.roomsByKey.values()]
-        .filter((room) => namesOf(room).some((one) => isLike(asked, one)) && mayRead(state, person, room.key))
+        .filter((room) => namesOf(room).some((one) => isLike(requested, one)) && mayRead(state, person, room.key))
         .map((room) => room.name);
-      const isSame = (one: string) => Number(fold(one) === `@${asked}`);
+      const isSame = (one: string) => Number(fold(one) === `@${requested}`);
       const best = [...rooms, ...people].sort((a, b) => isSame(b) - isSame(a));
       return best.slice(0, MAX_SUGGESTED).map((one) => ({ name: one }));
     },
     scans: ({ state }) => state.people.size + state.roomsByKey.size,
-    words: (rows, name) => {
+    format: (rows, name) => {
       const meant = rows.map((row) => (isConversation(row.name) ? `/msg ${row.name.slice(1)}` : `/join ${row.name}`));
-      const question = meant.length > 0 ? `; did you mean ${meant.join(' or ')}?` : '';
-      return [`there is no #${name}${question}`, `/create ${name} makes a room that everybody can read`];
+      const suggestion = meant.length > 0 ? `; did you mean ${meant.join(' or ')}?` : '';
+      return [`there is no #${name}${suggestion}`, `/create ${name} makes a room that everybody can read`];
     },
   },
 );
 
 /** Whether one name begins the other, or differs from it by one letter, or by two that are swapped. */
-function isLike(asked: string, name: string): boolean {
+function isLike(requested: string, name: string): boolean {
   let same = 0;
-  while (same < asked.length && asked[same] === name[same]) same += 1;
-  const [a, b] = [asked.slice(same), name.slice(same)];
+  while (same < requested.length && requested[same] === name[same]) same += 1;
+  const [a, b] = [requested.slice(same), name.slice(same)];
   if (a === '' || b === '') return same >= 3 || a === b;
   const isSwap = a[0] === b[1] && a[1] === b[0] && a.slice(2) === b.slice(2);
-  return asked.length >= 3 && (isSwap || a.slice(1) === b.slice(1) || a.slice(1) === b || a === b.slice(1));
+  return requested.length >= 3 && (isSwap || a.slice(1) === b.slice(1) || a.slice(1) === b || a === b.slice(1));
 }
 
 export const roomLife = feature({
   commands: [rename, deleteRoom],
   events: [
     // It is the last event with the old name. Its text is the new one.
-    event('renamed', { words: ({ nick, text }) => `${nick} renamed this room to #${text}` }),
-    event('room-deleted', { words: ({ nick }) => `${nick} deleted this room` }),
+    event('renamed', { format: ({ nick, text }) => `${nick} renamed this room to #${text}` }),
+    event('room-deleted', { format: ({ nick }) => `${nick} deleted this room` }),
   ],
   queries: [similar],
 });

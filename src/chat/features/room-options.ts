@@ -33,7 +33,7 @@ import type { Refusal } from '../refusals';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type Room, RoomRule } from '../rooms';
 import type { ChatState } from '../state';
-import { PERSON_ROW, personRow, personWords } from './membership';
+import { PERSON_ROW, personRow, formatPerson } from './membership';
 
 /** How many operators a room has at most, and how many people it mutes. */
 const MAX_LISTED = 64;
@@ -180,8 +180,8 @@ const rules = query(
   'rules',
   { name: RoomRule },
   {
-    answer: (asking) => readableRoom(asking)?.rules.map((name) => ({ name })) ?? noSuchRoom(asking.name),
-    words: (rows, room) =>
+    answer: (context) => readableRoom(context)?.rules.map((name) => ({ name })) ?? noSuchRoom(context.name),
+    format: (rows, room) =>
       listed(
         `rules of ${roomLabel(room)}`,
         rows.map(({ name }) => name),
@@ -191,12 +191,12 @@ const rules = query(
 
 /** Who may join an invite-only room, and is not in it. */
 const invited = query('invited', PERSON_ROW, {
-  answer: (asking) => {
-    const [{ state }, room] = [asking, readableRoom(asking)];
-    if (!room) return noSuchRoom(asking.name);
+  answer: (context) => {
+    const [{ state }, room] = [context, readableRoom(context)];
+    if (!room) return noSuchRoom(context.name);
     return invitedTo(state, room).map((key) => personRow(state, key, room.operators.includes(key)));
   },
-  words: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows.map(personWords)),
+  format: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows.map(formatPerson)),
 });
 
 /**
@@ -218,9 +218,9 @@ const settings = query(
     mayDelete: flag,
   },
   {
-    answer: (asking) => {
-      const [{ state, person }, room] = [asking, readableRoom(asking)];
-      if (!room || isConversation(room.key)) return noSuchRoom(asking.name);
+    answer: (context) => {
+      const [{ state, person }, room] = [context, readableRoom(context)];
+      if (!room || isConversation(room.key)) return noSuchRoom(context.name);
       const { name, rules, pauseMs, retention } = room;
       const may = (check: typeof requireOperator) =>
         state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
@@ -232,7 +232,7 @@ const settings = query(
         },
       ];
     },
-    words: (rows) =>
+    format: (rows) =>
       rows.flatMap(({ name, rules, retention, muted }) =>
         listed(`settings of #${name}`, [
           `rules: ${rules.join(', ') || 'none'}`,
@@ -244,7 +244,7 @@ const settings = query(
 );
 
 /** What somebody did who turned a rule on, and off. */
-const RULE_WORDS: Readonly<Record<RoomRule, readonly [on: string, off: string]>> = {
+const RULE_TEXTS: Readonly<Record<RoomRule, readonly [on: string, off: string]>> = {
   'invite-only': [
     'made this room private: only people who are invited can join and see it',
     'opened this room to everybody',
@@ -261,12 +261,12 @@ const RULE_WORDS: Readonly<Record<RoomRule, readonly [on: string, off: string]>>
 export const roomRules = feature({
   commands: [changeList('appoint'), changeList('silence'), changeList('let-speak'), setRule, askIn],
   events: [
-    event('operator', { details: BY, words: ({ nick, by }) => `${nick} was made an operator here by ${by}` }),
-    event('no-operator', { details: BY, words: ({ nick, by }) => `${by} took back that ${nick} is an operator here` }),
-    event('speaker', { details: BY, words: ({ nick, by }) => `${by} gave ${nick} voice` }),
-    event('no-speaker', { details: BY, words: ({ nick, by }) => `${by} took voice from ${nick}` }),
-    event('rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][0]}` }),
-    event('no-rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][1]}` }),
+    event('operator', { details: BY, format: ({ nick, by }) => `${nick} was made an operator here by ${by}` }),
+    event('no-operator', { details: BY, format: ({ nick, by }) => `${by} took back that ${nick} is an operator here` }),
+    event('speaker', { details: BY, format: ({ nick, by }) => `${by} gave ${nick} voice` }),
+    event('no-speaker', { details: BY, format: ({ nick, by }) => `${by} took voice from ${nick}` }),
+    event('rule', { details: { rule: RoomRule }, format: ({ nick, rule }) => `${nick} ${RULE_TEXTS[rule][0]}` }),
+    event('no-rule', { details: { rule: RoomRule }, format: ({ nick, rule }) => `${nick} ${RULE_TEXTS[rule][1]}` }),
     // Its text names the room.
     line('invitation', 'posted', {}),
   ],

@@ -20,7 +20,7 @@ const setTopic = command('topic', { room: text, text }, (request, { room: name, 
 });
 
 const topicSet = event('topic', {
-  words: ({ nick, text }) => (text === '' ? `${nick} removed the topic` : `${nick} set the topic: ${text}`),
+  format: ({ nick, text }) => (text === '' ? `${nick} removed the topic` : `${nick} set the topic: ${text}`),
 });
 
 export const topic = feature({ commands: [setTopic], events: [topicSet] });

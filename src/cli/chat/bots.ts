@@ -31,9 +31,9 @@ export function addBot(nick: string, flags: BotFlags & { readonly room?: string 
   });
 }
 
-export function addHook(asked: string, flags: BotFlags & { readonly name?: string }): Promise<void> {
+export function addHook(requested: string, flags: BotFlags & { readonly name?: string }): Promise<void> {
   const target = targetOf(flags);
-  const room = roomOf(asked, target.limits.chat);
+  const room = roomOf(requested, target.limits.chat);
   const stem = nickName(`${room}-hook-${MAX_NUMBER}`, target.limits.chat) ? `${room}-hook` : 'hook';
   return asOwner(target, flags, room, async ({ session, inTime }) => {
     for (let number = 1; ; number += 1) {
@@ -48,7 +48,7 @@ export function addHook(asked: string, flags: BotFlags & { readonly name?: strin
 
 export function list(kind: Kind, flags: BotFlags): Promise<void> {
   return asMember(targetOf(flags), flags, 'reading', async ({ session, done }) => {
-    const { rows } = (await done(session.ask({ type: 'query', what: `${kind}s`, name: '' }))) as AnswerEvent<'bots'>;
+    const { rows } = (await done(session.sendQuery({ type: 'query', what: `${kind}s`, name: '' }))) as AnswerEvent<'bots'>;
     if (flags.json) return print(...rows.map((row) => JSON.stringify(row)));
     if (rows.length === 0) return tell(`you have no ${kind}s; synod ${kind} add makes one`);
     const cells = rows.map(({ name, rooms, owner, hasToken, online, lastUse }) => {
@@ -88,8 +88,8 @@ export function takeOver(nick: string, flags: BotFlags): Promise<void> {
 export function setBudget(nick: string, budget: 'own' | 'owner', flags: BotFlags): Promise<void> {
   return withAdminSession(targetOf(flags), flags, { visit: 'command', needs: 'admin' }, async ({ session, done }) => {
     await done(session.post({ type: 'set-bot-budget', nick, own: budget === 'own' }));
-    const words = budget === 'own' ? 'has rates and quotas of its own' : 'shares the rates and quotas of its owner';
-    print(flags.json ? JSON.stringify({ nick, budget }) : `${nick} ${words}`);
+    const text = budget === 'own' ? 'has rates and quotas of its own' : 'shares the rates and quotas of its owner';
+    print(flags.json ? JSON.stringify({ nick, budget }) : `${nick} ${text}`);
   });
 }
 
@@ -120,17 +120,17 @@ async function asOwner(target: Target, flags: BotFlags, room: string, work: (own
 }
 
 /** @throws ExitError */
-function roomOf(asked: string, limits: ChatLimits): string {
-  const room = roomName(asked, limits);
-  if (room === undefined) throw new ExitError(EXIT.usage, badRoom(asked, limits).message);
+function roomOf(requested: string, limits: ChatLimits): string {
+  const room = roomName(requested, limits);
+  if (room === undefined) throw new ExitError(EXIT.usage, badRoom(requested, limits).message);
   return room;
 }
 
 function printSecret(invited: InvitedEvent, { json }: BotFlags): void {
   const { nick, token, link } = invited;
   if (json) return print(JSON.stringify({ nick, token, link }));
-  const [words = '', secret = ''] = invitationLines(invited);
-  tell(link ? `${words}. Try: curl -d 'hello' ADDRESS` : words);
+  const [text = '', secret = ''] = invitationLines(invited);
+  tell(link ? `${text}. Try: curl -d 'hello' ADDRESS` : text);
   print(secret);
 }
 

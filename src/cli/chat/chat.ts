@@ -217,7 +217,7 @@ async function keepKey(key: KeyFile | undefined): Promise<string> {
 }
 
 /** The options that only --plain has. They depend on the person's preferences. */
-function plainOptions(preferences: Preferences, file: string): Pick<HeadlessOptions, 'format' | 'call' | 'highlights'> {
+function plainOptions(preferences: Preferences, file: string): Pick<HeadlessOptions, 'format' | 'notify' | 'highlights'> {
   let now = preferences;
   const change = (ignored: readonly string[]) => {
     const changed = changePreference(file, now, 'ignored', ignored.join(' '));
@@ -226,9 +226,9 @@ function plainOptions(preferences: Preferences, file: string): Pick<HeadlessOpti
   };
   const format = plainFormat(thisMachine.clock.wallMs(), { ignored: preferences.ignored, change });
   // Nobody hears a bell in a file or a pipe.
-  const canRing = preferences.notify !== 'off' && process.stderr.isTTY;
+  const canNotify = preferences.notify !== 'off' && process.stderr.isTTY;
   const { highlights } = preferences;
-  return { format, highlights, call: canRing ? () => writeError('\u0007') : undefined };
+  return { format, highlights, notify: canNotify ? () => writeError('\u0007') : undefined };
 }
 
 /** Whether to follow the person's preferences. A script must do the same for everybody, so --json ignores them. */
@@ -250,13 +250,13 @@ export function settingsOf(
   const mode = modeOf(flags);
   const preferred = preferences.room === undefined ? undefined : roomName(preferences.room, limits.chat);
   const { link } = flags;
-  const asked = link === undefined ? (flags.room ?? []) : [roomOfLink(link, flags.room, mode)];
-  const [room = preferred ?? DEFAULT_ROOM, ...otherRooms] = asked.map((name) => {
+  const requested = link === undefined ? (flags.room ?? []) : [roomOfLink(link, flags.room, mode)];
+  const [room = preferred ?? DEFAULT_ROOM, ...otherRooms] = requested.map((name) => {
     const valid = roomName(name, limits.chat);
     if (valid !== undefined) return valid;
     throw new ExitError(EXIT.usage, `${link ?? `--room ${name}`}: ${badRoom(name, limits.chat).message}`);
   });
-  const isDefaultRoom = asked.length === 0;
+  const isDefaultRoom = requested.length === 0;
   return { mode, room, otherRooms, isDefaultRoom, link, ...nicksOf(flags, limits, key, preferences.nick) };
 }
 

@@ -5,7 +5,7 @@ import { AUDIT_ROOM, badRoom, DEFAULT_ROOM, roomName } from '../../chat/names';
 import { ANYTHING, parseQuery } from '../../chat/search-query';
 import { MAX_HISTORY } from '../../client/commands/queries';
 import type { FoundLine, MessageEvent } from '../../client/session/events';
-import type { Question } from '../../client/session/queries';
+import type { Query } from '../../client/session/queries';
 import type { AnswerTo } from '../../client/session/requests';
 import { datedLine, foundLine } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -58,7 +58,7 @@ async function printFound({ session, done }: OwnSession, text: string, room: str
     json ? JSON.stringify(line) : isStyled ? foundLine(line, (match) => `\u001b[7m${match}\u001b[0m`) : datedLine(line);
   let [before, tries, built] = [0, 0, -1];
   for (;;) {
-    const found = await done(session.ask({ type: 'search', room, text, before, limit: MAX_HISTORY }));
+    const found = await done(session.sendQuery({ type: 'search', room, text, before, limit: MAX_HISTORY }));
     if (found.indexed === undefined) {
       await print(found.lines.map(shown));
       before = found.before;
@@ -122,13 +122,13 @@ class RoomReader {
 
   /** The last lines below an index, at most `limit` of them. Index 0: the last lines of the room. */
   private async before(index: number, limit: number): Promise<readonly MessageEvent[]> {
-    const answer = await this.ask({ type: 'history', room: this.room, before: index, limit });
+    const answer = await this.sendQuery({ type: 'history', room: this.room, before: index, limit });
     return answer.lines.filter((line) => line.type === 'message').filter((line) => index === 0 || line.index < index);
   }
 
-  private async ask<Asked extends Exclude<Question, { readonly type: 'query' }>>(
-    question: Asked,
-  ): Promise<AnswerTo<Asked>> {
-    return (await this.own.done(this.own.session.ask(question))) as AnswerTo<Asked>;
+  private async sendQuery<Sent extends Exclude<Query, { readonly type: 'query' }>>(
+    query: Sent,
+  ): Promise<AnswerTo<Sent>> {
+    return (await this.own.done(this.own.session.sendQuery(query))) as AnswerTo<Sent>;
   }
 }

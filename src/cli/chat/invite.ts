@@ -1,7 +1,7 @@
 /** `synod invite`: prints a link with which somebody joins, in a browser or at a terminal; or takes one back. */
 import { encode } from 'uqr';
 import { badRoom, fold, roomName } from '../../chat/names';
-import { invitationWords } from '../../client/text/events';
+import { formatInvitation } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { tell } from '../context';
 import { withAdminSession } from './admin-session';
@@ -32,16 +32,16 @@ export async function invite(nick: string, flags: InviteFlags): Promise<number> 
     }
     const invited = await done(session.invite(isSelf ? { type: 'invite' } : { type: 'invite-person', nick }, room));
     if (!isSelf && room !== undefined) await letIn(own, nick, room);
-    printLink(nick, invited.link ?? '', invitationWords(invited), flags);
+    printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
   });
   return EXIT.ok;
 }
 
 /** Standard output gets only the link. A terminal shows its QR code, too. */
-export function printLink(nick: string, link: string, words: string, { json }: { readonly json?: boolean }): void {
+export function printLink(nick: string, link: string, text: string, { json }: { readonly json?: boolean }): void {
   if (json) return void process.stdout.write(`${JSON.stringify({ nick, link })}\n`);
   if (process.stdout.isTTY) process.stdout.write(qrCode(link, process.stdout.columns));
-  tell(words);
+  tell(text);
   process.stdout.write(`${link}\n`);
 }
 

@@ -27,7 +27,7 @@ export interface OwnSession {
   /** From now on the listener gets all events that are no outcome. */
   listen(listener: (event: ClientEvent) => void): void;
   /** @throws ExitError if the answer takes too long */
-  inTime<Answer>(answer: Promise<Answer>): Promise<Answer>;
+  inTime<Result>(answer: Promise<Result>): Promise<Result>;
   /** @throws ExitError for an error, too */
   done<Event extends ClientEvent>(outcome: Promise<Event>): Promise<Exclude<Event, ErrorEvent>>;
 }

@@ -5,7 +5,7 @@ import type { Command } from '../../chat/commands';
 import { isConversation } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';
 import { bareRoom } from '../../client/commands/actions';
-import { uploadWords } from '../../client/model/uploads';
+import { formatUpload } from '../../client/model/uploads';
 import type { UploadEvent } from '../../client/session/events';
 import type { FileToSend } from '../../client/session/transfers';
 import { fileAt } from '../../client/terminal/own-files';
@@ -79,7 +79,7 @@ async function send({ session }: OwnSession, file: FileToSend): Promise<{ positi
   const onStep = (step: UploadEvent) => {
     id = step.file;
     patience.refresh();
-    show(uploadWords(step));
+    show(formatUpload(step));
   };
   process.once('SIGINT', onSignal);
   try {

@@ -11,7 +11,7 @@ import {
   type ClusterConfig,
   endpointsOf,
   isAddress,
-  isPageUrl,
+  isWebAppUrl,
   linkedEndpointsOf,
   MAX_BALANCERS,
 } from '../../config/schema';
@@ -70,7 +70,7 @@ export function chatTargetOf(
 /** @param linked the key of a link. It counts unless the flags name a cluster @throws ConfigError, ExitError */
 export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   const { config, connect, url } = flags;
-  if (url !== undefined && !isPageUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
+  if (url !== undefined && !isWebAppUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
   const named = connect === undefined ? undefined : [...new Set(connect.split(','))];
   if (named && named.length > MAX_BALANCERS) {
     throw new ExitError(EXIT.usage, `--connect ${connect}: name at most ${MAX_BALANCERS} addresses`);

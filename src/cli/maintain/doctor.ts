@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pageAddress } from '../../config/keys/invitation-link';
+import { webAppAddress } from '../../config/keys/invitation-link';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { EXIT } from '../../lib/exit';
@@ -15,7 +15,7 @@ import type { Transport } from '../../protocol/transport/transport';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { type ConfigFlags, configOf, tell } from '../context';
 import { type SecurityFlags, statusKeys } from '../security';
-import { type Ask, askingServer } from './server-requests';
+import { type SendRequest, withServer } from './server-requests';
 import { look, problemsOf } from './status';
 
 /** How often a clock is read. The fastest answer counts. */
@@ -60,9 +60,9 @@ export async function doctor(flags: DoctorFlags): Promise<number> {
 }
 
 async function checkGateway(config: ClusterConfig): Promise<GatewayCheck> {
-  const url = config.url && pageAddress(config.url);
-  const page = url ? { url, ...(await visit(url)) } : undefined;
-  return { nowMs: systemClock.wallMs(), page, own: certificateIn(config.door?.tlsCert) };
+  const url = config.url && webAppAddress(config.url);
+  const webApp = url ? { url, ...(await visit(url)) } : undefined;
+  return { nowMs: systemClock.wallMs(), webApp, own: certificateIn(config.door?.tlsCert) };
 }
 
 function certificateIn(file: string | undefined): GatewayCheck['own'] {
@@ -75,29 +75,29 @@ function certificateIn(file: string | undefined): GatewayCheck['own'] {
 }
 
 function examine(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<Host> {
-  return askingServer(config, server, transport, async (ask): Promise<Host> => {
+  return withServer(config, server, transport, async (sendRequest): Promise<Host> => {
     const host = { name: `server ${server.id}`, isServer: true };
-    const clock = await clockOf(ask);
-    return clock ? { ...host, clock, checkup: await checkupOf(ask) } : { ...host, checkup: 'silent' };
+    const clock = await clockOf(sendRequest);
+    return clock ? { ...host, clock, checkup: await checkupOf(sendRequest) } : { ...host, checkup: 'silent' };
   });
 }
 
 /** The server read its clock at some time between question and answer (Cristian, 1989). */
-async function clockOf(ask: Ask): Promise<Host['clock']> {
+async function clockOf(sendRequest: SendRequest): Promise<Host['clock']> {
   let best: Host['clock'];
   for (let reading = 0; reading < CLOCK_READINGS; reading += 1) {
-    const askedMs = systemClock.monotonicMs();
-    const answer = await ask({ type: 'StatusRequest' });
+    const sentMs = systemClock.monotonicMs();
+    const answer = await sendRequest({ type: 'StatusRequest' });
     if (typeof answer === 'string') break;
-    const errorMs = (systemClock.monotonicMs() - askedMs) / 2;
+    const errorMs = (systemClock.monotonicMs() - sentMs) / 2;
     if (!best || errorMs < best.errorMs) best = { aheadMs: answer.wallMs + errorMs - systemClock.wallMs(), errorMs };
   }
   return best;
 }
 
-async function checkupOf(ask: Ask): Promise<Host['checkup']> {
+async function checkupOf(sendRequest: SendRequest): Promise<Host['checkup']> {
   for (let poll = 0; poll < POLLS; poll += 1) {
-    const answer = await ask({ type: 'CheckupRequest', begin: poll === 0 });
+    const answer = await sendRequest({ type: 'CheckupRequest', begin: poll === 0 });
     if (answer === 'silent') return answer;
     if (answer.message.type === 'CheckupReply' && answer.message.checkup) return answer.message.checkup;
     await sleep(POLL_MS);

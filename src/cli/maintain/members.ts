@@ -28,7 +28,7 @@ import { ChangeOfMembers, latestOf } from '../../server/peers/member-change';
 import { type ConfigFlags, configOf, tell, transportOf } from '../context';
 import { fillHostFolder, folderOf, nameHost, updateHostFolders } from '../run/host-folders';
 import { type SecurityFlags, statusKeys } from '../security';
-import { askMembers } from './server-requests';
+import { requestMembers } from './server-requests';
 
 /** Between two looks at the servers, milliseconds. */
 const LOOK_MS = 100;
@@ -160,8 +160,8 @@ async function firstLook(
   await connected(config, flags, async (transport) => {
     for (let look = 0; look < FIRST_LOOKS; look += 1) {
       const silent = config.servers.map(({ id }) => id).filter((id) => !reports.some((report) => report.id === id));
-      const asked = silent.filter((id) => look === 0 || !leavers.includes(id));
-      reports.push(...(await askMembers(config, asked, transport)));
+      const requested = silent.filter((id) => look === 0 || !leavers.includes(id));
+      reports.push(...(await requestMembers(config, requested, transport)));
     }
   });
   if (reports.length > 0) return reports;
@@ -195,12 +195,12 @@ async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transpor
     // Those who leave may be dead, and would slow each look down. They matter only if one of them leads.
     const needsLeavers = !reports.some(({ id, leads }) => leads && !change.remove.includes(id));
     const ids = config.servers.map(({ id }) => id).filter((id) => needsLeavers || !change.remove.includes(id));
-    reports = await askMembers(config, ids, transport);
+    reports = await requestMembers(config, ids, transport);
     refuseOlderFile(config, reports);
     const step = change.next(reports);
     if (step.type === 'done') return step;
     if (step.type === 'refuse') throw new ExitError(EXIT.failure, `${config.cluster}: ${step.reason}`);
-    if (step.type === 'propose') await askMembers(config, [step.to], transport, step.change);
+    if (step.type === 'propose') await requestMembers(config, [step.to], transport, step.change);
     const progress = step.type === 'wait' ? step.reasons.join('; ') : 'the change is proposed';
     if (progress !== shown) say(`waiting: ${progress}`);
     shown = progress;

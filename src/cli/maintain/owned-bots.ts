@@ -51,7 +51,7 @@ export async function handleBotsOf(
     for (const [choice, explain] of Object.entries(CHOICES)) tell(`  ${choice.padEnd(9)}  ${explain(owner)}`);
   }
   const choices: BotsChoice[] = [];
-  for (const label of labels) choices.push(chosen ?? (await askChoice(label)));
+  for (const label of labels) choices.push(chosen ?? (await promptForChoice(label)));
   const handled: HandledBot[] = [];
   for (const [at, { name: nick, role }] of rows.entries()) {
     const choice = choices[at] as BotsChoice;
@@ -67,7 +67,7 @@ export async function handleBotsOf(
   return handled;
 }
 
-async function askChoice(label: string): Promise<BotsChoice> {
+async function promptForChoice(label: string): Promise<BotsChoice> {
   for (;;) {
     const answer = await prompt(`${label}: take-over, rotate or remove? `);
     if (answer === '') throw new ExitError(EXIT.failure, 'nothing was changed');

@@ -1,14 +1,14 @@
 /** `synod people`: who is in the chat, their roles, a lost device, and somebody who leaves or is erased. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { asksForConfirmation, type Command } from '../../chat/commands';
+import { needsConfirmation, type Command } from '../../chat/commands';
 import { PEOPLE_ROWS } from '../../chat/limits';
 import type { RowOf } from '../../chat/queries';
 import type { AnswerEvent } from '../../client/session/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import { table } from '../../client/text/cluster';
 import { dateOf } from '../../client/text/dates';
-import { answerLines, erasedText, invitationWords } from '../../client/text/events';
+import { answerLines, erasedText, formatInvitation } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { withAdminSession } from '../chat/admin-session';
@@ -38,7 +38,7 @@ export function list(flags: PeopleFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (own) => {
     const all: RowOf<'accounts'>[] = [];
     for (let got = PEOPLE_ROWS; got === PEOPLE_ROWS; ) {
-      const { rows } = await ask(own, 'accounts', all.at(-1)?.name ?? '');
+      const { rows } = await sendQuery(own, 'accounts', all.at(-1)?.name ?? '');
       got = rows.length;
       all.push(...rows);
     }
@@ -52,9 +52,9 @@ export function list(flags: PeopleFlags): Promise<void> {
 
 export function show(nick: string, flags: PeopleFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (own) => {
-    const answer = await ask(own, 'account', nick);
+    const answer = await sendQuery(own, 'account', nick);
     if (flags.json) return print([JSON.stringify(answer.rows[0])]);
-    const bots = await ask(own, 'owned-bots', nick);
+    const bots = await sendQuery(own, 'owned-bots', nick);
     print([...answerLines(answer), ...(bots.rows.length > 0 ? answerLines(bots) : [])]);
   });
 }
@@ -111,7 +111,7 @@ function removeWithInvitees(nick: string, text: string, flags: RemovalFlags): Pr
 /** What a command would do, as the servers say when they get it without `confirmed`. @throws ExitError if they would refuse it */
 async function consequencesOf({ session, inTime }: OwnSession, unconfirmed: Command): Promise<string> {
   const told = await inTime(session.post(unconfirmed));
-  if (told.type === 'error' && !asksForConfirmation(told.code)) throw new ExitError(EXIT.failure, told.message);
+  if (told.type === 'error' && !needsConfirmation(told.code)) throw new ExitError(EXIT.failure, told.message);
   return told.type === 'error' ? told.message : '';
 }
 
@@ -135,7 +135,7 @@ export function recover(nick: string, flags: RemovalFlags & { readonly serverKey
   return asAdmin(flags, 'command', async (own) => {
     await handleBotsOf(own, nick, flags.bots);
     const invited = await own.done(own.session.invite({ type: 'recover', nick }));
-    printLink(nick, invited.link ?? '', invitationWords(invited), flags);
+    printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
   });
 }
 
@@ -145,8 +145,8 @@ async function recoverByServerKey(nick: string, flags: PeopleFlags): Promise<voi
   const code = newCode('recover', thisMachine);
   const refusal = await rescue(config, flags, { nick, code });
   if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
-  const words = `${invitationWords({ what: 'recover', nick })}; ${nick} is an operator`;
-  printLink(nick, linkOf(wayIn, { join: code, nick }), words, flags);
+  const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an operator`;
+  printLink(nick, linkOf(wayIn, { join: code, nick }), text, flags);
   tell(`any webhooks and bots of ${nick} have stopped; synod hook take-over and synod bot renew restore them`);
 }
 
@@ -154,12 +154,12 @@ function asAdmin(flags: PeopleFlags, visit: 'reading' | 'command', work: (own: O
   return withAdminSession(targetOf(flags), flags, { visit, needs: 'admin' }, work);
 }
 
-async function ask<What extends 'accounts' | 'account' | 'owned-bots'>(
+async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots'>(
   { session, done }: OwnSession,
   what: What,
   name: string,
 ) {
-  return (await done(session.ask({ type: 'query', what, name }))) as AnswerEvent<What>;
+  return (await done(session.sendQuery({ type: 'query', what, name }))) as AnswerEvent<What>;
 }
 
 function print(lines: readonly string[]): void {

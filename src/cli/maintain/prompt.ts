@@ -3,10 +3,10 @@ import { createInterface } from 'node:readline/promises';
 import { EXIT, ExitError } from '../../lib/exit';
 
 /** @returns the answer in lower case; '' after Ctrl-C or Ctrl-D */
-export async function prompt(question: string): Promise<string> {
+export async function prompt(text: string): Promise<string> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   const closed = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
-  const answer = await Promise.race([lines.question(question).catch(() => ''), closed]);
+  const answer = await Promise.race([lines.question(text).catch(() => ''), closed]);
   lines.close();
   return answer.trim().toLowerCase();
 }

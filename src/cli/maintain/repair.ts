@@ -33,7 +33,7 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
     const unneeded = await plan.apply();
     const files = [...(await storage.names('snapshots')), ...(await storage.names('history'))];
     const old = [...(keptUntilMs === undefined ? [] : journal), ...files.filter((name) => unneeded.includes(name))];
-    done.push(...lost.map(lostInWords));
+    done.push(...lost.map(formatLost));
     if (keptUntilMs !== undefined) {
       done.push(`the journal was damaged; what was posted after ${momentOf(keptUntilMs)} may be lost`);
     } else if (lost.length === 0) done.push('nothing is lost: all that was in the damaged files could be restored');
@@ -48,7 +48,7 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
 }
 
 /** Which lines of a room cannot be read, and when they were posted. */
-export function lostInWords({ room, from, to, sinceMs, untilMs, isFile }: LostLines): string {
+export function formatLost({ room, from, to, sinceMs, untilMs, isFile }: LostLines): string {
   const where = isConversation(room) ? 'a conversation' : `#${room}`;
   if (isFile)
     return room === '' ? 'a part of an upload is lost' : `${where}: a part of the file of line ${from} is lost`;

@@ -9,11 +9,11 @@ import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { hashOfCode } from '../../protocol/wire/proof';
 import { tell } from '../context';
 import { type SecurityFlags, statusKeys } from '../security';
-import { askingServer } from './server-requests';
+import { withServer } from './server-requests';
 
 /** How long the servers may take to agree, and how often they are asked. Milliseconds. */
 const RESCUE_MS = 10_000;
-const ASK_AGAIN_MS = 200;
+const RETRY_MS = 200;
 
 /**
  * Asks all servers, as one of them may be cut off from the others.
@@ -27,9 +27,9 @@ export async function rescue(config: ClusterConfig, flags: SecurityFlags, wanted
   const request = { type: 'RescueRequest', rescue: { ...wanted, code: hashOfCode(wanted.code) } } as const;
   const transport = createZeroMqTransport({ limits: config.limits.transport, random: freshRandom(), security });
   try {
-    for (const endMs = performance.now() + RESCUE_MS; performance.now() < endMs; await sleep(ASK_AGAIN_MS)) {
+    for (const endMs = performance.now() + RESCUE_MS; performance.now() < endMs; await sleep(RETRY_MS)) {
       const answers = await Promise.all(
-        config.servers.map((one) => askingServer(config, one, transport, (put) => put(request))),
+        config.servers.map((one) => withServer(config, one, transport, (put) => put(request))),
       );
       const replies = answers.flatMap((one) =>
         one !== 'silent' && one.message.type === 'RescueReply' ? [one.message] : [],

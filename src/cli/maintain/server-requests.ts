@@ -7,37 +7,37 @@ import { createPeerCodec, type MemberReport, type PeerEnvelope } from '../../pro
 /** How long to wait for an answer, milliseconds. */
 export const ANSWER_TIMEOUT_MS = 1500;
 
-export type Ask = (message: PeerEnvelope['message']) => Promise<PeerEnvelope | 'silent'>;
+export type SendRequest = (message: PeerEnvelope['message']) => Promise<PeerEnvelope | 'silent'>;
 
 /** Keeps one connection to the server while `act` asks. */
-export function askingServer<Result>(
+export function withServer<Result>(
   { cluster }: ClusterConfig,
   { rep }: ServerConfig,
   transport: Transport,
-  act: (ask: Ask) => Promise<Result>,
+  act: (sendRequest: SendRequest) => Promise<Result>,
 ): Promise<Result> {
   const codec = createPeerCodec(cluster);
   const requester = transport.connectRequester(rep);
-  const ask: Ask = async (message) => {
-    const question = codec.encodePeer({ from: 0, birth: '', question: 0, wallMs: 0, message });
-    const answer = await requester.ask(question, ANSWER_TIMEOUT_MS);
+  const sendRequest: SendRequest = async (message) => {
+    const payload = codec.encodePeer({ from: 0, birth: '', requestId: 0, wallMs: 0, message });
+    const answer = await requester.sendRequest(payload, ANSWER_TIMEOUT_MS);
     if (!answer) return 'silent';
     const envelope = codec.decodePeer(answer);
     return 'bad' in envelope ? 'silent' : envelope;
   };
-  return act(ask).finally(() => requester.close());
+  return act(sendRequest).finally(() => requester.close());
 }
 
 /** The reports of those that answer. @param change they are to propose it */
-export async function askMembers(
+export async function requestMembers(
   config: ClusterConfig,
   ids: readonly number[],
   transport: Transport,
   change?: Change,
 ): Promise<readonly MemberReport[]> {
-  const asked = config.servers.filter(({ id }) => ids.includes(id));
+  const requested = config.servers.filter(({ id }) => ids.includes(id));
   const answers = await Promise.all(
-    asked.map((server) => askingServer(config, server, transport, (ask) => ask({ type: 'MembersRequest', change }))),
+    requested.map((server) => withServer(config, server, transport, (sendRequest) => sendRequest({ type: 'MembersRequest', change }))),
   );
   return answers.flatMap((answer) =>
     typeof answer !== 'string' && answer.message.type === 'MembersReply' ? [answer.message.report] : [],

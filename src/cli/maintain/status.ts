@@ -1,7 +1,7 @@
 /** `synod status`: asks all servers and balancers for their state, and shows it with everything that is wrong. */
 
 import { areOtherLogs, isBorn } from '../../chat/log-id';
-import { healthInWords, table, votes } from '../../client/text/cluster';
+import { formatHealth, table, votes } from '../../client/text/cluster';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../config/schema';
@@ -17,7 +17,7 @@ import { type ConfigFlags, configOf, tell, transportOf } from '../context';
 import { refuseOtherMembers } from '../folders';
 import { idsOf } from '../run/follow-servers';
 import { type SecurityFlags, type StatusKeys, statusKeys } from '../security';
-import { ANSWER_TIMEOUT_MS, askingServer, askMembers } from './server-requests';
+import { ANSWER_TIMEOUT_MS, withServer, requestMembers } from './server-requests';
 
 /** How often --watch asks, milliseconds. */
 const WATCH_MS = 1000;
@@ -97,15 +97,15 @@ export async function look(
   transport: Transport,
   who: Pick<StatusKeys, 'servers' | 'balancer'> = { servers: true, balancer: true },
 ): Promise<ClusterReport> {
-  const ask = async ({ id, clients }: BalancerConfig) => {
+  const sendRequest = async ({ id, clients }: BalancerConfig) => {
     return {
       id,
-      ...(who.balancer ? await askBalancer(config, clients, transport) : ({ phase: 'not-asked' } as const)),
+      ...(who.balancer ? await requestBalancerStatus(config, clients, transport) : ({ phase: 'not-asked' } as const)),
     };
   };
   const [balancers, servers] = await Promise.all([
-    Promise.all(config.balancers.map(ask)),
-    who.servers ? askServers(config, transport) : config.servers.map(({ id }) => ({ id, state: 'not-asked' }) as const),
+    Promise.all(config.balancers.map(sendRequest)),
+    who.servers ? requestStatuses(config, transport) : config.servers.map(({ id }) => ({ id, state: 'not-asked' }) as const),
   ]);
   const best = balancers.find(({ phase }) => phase === 'serving') ?? balancers.find((one) => 'pid' in one);
   const balancer = best ?? (balancers[0] as BalancerReport);
@@ -117,7 +117,7 @@ export async function look(
 async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Transport) {
   const answered = servers.filter((server) => 'pid' in server);
   const mayDiffer = config.generation !== undefined || answered.some(({ ballot }) => ballot.includes(':'));
-  const latest = latestOf(await askMembers(config, mayDiffer ? answered.map(({ id }) => id) : [], transport));
+  const latest = latestOf(await requestMembers(config, mayDiffer ? answered.map(({ id }) => id) : [], transport));
   return latest && latest.generation >= (config.generation ?? 0) ? latest.members : servers.map(({ id }) => id);
 }
 
@@ -138,18 +138,18 @@ function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] 
   return answered.filter(({ birth }) => !areOtherLogs(birth, common));
 }
 
-function askServers(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
-  return Promise.all(config.servers.map((server) => askServer(config, server, transport)));
+function requestStatuses(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
+  return Promise.all(config.servers.map((server) => requestStatus(config, server, transport)));
 }
 
-async function askServer(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<ServerReport> {
-  const answer = await askingServer(config, server, transport, (ask) => ask({ type: 'StatusRequest' }));
+async function requestStatus(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<ServerReport> {
+  const answer = await withServer(config, server, transport, (sendRequest) => sendRequest({ type: 'StatusRequest' }));
   if (typeof answer === 'string' || answer.message.type !== 'StatusReply')
     return { id: server.id, state: 'unreachable' };
   return answer.message.status;
 }
 
-function askBalancer(config: ClusterConfig, address: string, transport: Transport): Promise<BalancerReport> {
+function requestBalancerStatus(config: ClusterConfig, address: string, transport: Transport): Promise<BalancerReport> {
   return new Promise((resolve) => {
     const dealer = transport.connectDealer(
       address,
@@ -214,9 +214,9 @@ export function checkLine({ cluster, servers, leader }: ClusterReport, problems:
 /** The report as lines for people. */
 export function showReport(report: ClusterReport): string[] {
   const { balancers } = report;
-  const isAsked = report.servers.every(({ state }) => state !== 'not-asked');
-  const health = isAsked
-    ? healthInWords(votersOf(report).length, report.members.length, report.leader)
+  const isRequested = report.servers.every(({ state }) => state !== 'not-asked');
+  const health = isRequested
+    ? formatHealth(votersOf(report).length, report.members.length, report.leader)
     : 'the servers were not asked, because no server key is on this host';
   const head = `cluster ${report.cluster}   leader ${report.leader === 0 ? 'none' : report.leader}   ${health}`;
   const most = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));
@@ -293,7 +293,7 @@ class Watch {
   private async trafficOf({ id }: ServerStatus): Promise<Look['traffic']> {
     const server = this.config.servers.find((one) => one.id === id);
     if (!server) return undefined;
-    const answer = await askingServer(this.config, server, this.transport, (ask) => ask({ type: 'TrafficRequest' }));
+    const answer = await withServer(this.config, server, this.transport, (sendRequest) => sendRequest({ type: 'TrafficRequest' }));
     if (typeof answer === 'string' || answer.message.type !== 'TrafficReply') return undefined;
     return { server: id, ...answer.message.traffic };
   }
@@ -331,12 +331,12 @@ export function problemsOf(
   }, undefined);
   const ofServers = servers.flatMap((server) => {
     const isMember = members.includes(server.id);
-    const words = [
+    const text = [
       isMember ? '' : 'is not a member: finish the change with synod members, or remove it',
       isMember || server.state !== 'new' ? PROBLEM_OF_STATE[server.state] : '',
       ...('pid' in server && most ? differences(server, most, leader, lagRounds) : []),
     ];
-    return words.filter((each) => each !== '').map((each) => `server ${server.id} ${each}`);
+    return text.filter((each) => each !== '').map((each) => `server ${server.id} ${each}`);
   });
   const noLeader = leader === 0 && answered.length > 0 ? ['no leader has a majority'] : [];
   const ofBalancers = balancers.flatMap((one) =>

@@ -8,7 +8,7 @@ import { StorageError, type StorageErrorCode } from '../../store/journal/storage
 import { type ConfigFlags, configOf } from '../context';
 import { toExitError } from '../errors';
 import { isMissing, openFolderOf, refuseOtherMembers } from '../folders';
-import { lostInWords, repair } from './repair';
+import { formatLost, repair } from './repair';
 
 export interface VerifyFlags extends ConfigFlags {
   readonly json?: boolean;
@@ -94,7 +94,7 @@ async function check(config: ClusterConfig, server: ServerConfig): Promise<Check
     const storage = await openFolderOf(config, server);
     try {
       const examined = await examine(storage);
-      const problems = [...examined.problems, ...examined.lost.map(lostInWords)];
+      const problems = [...examined.problems, ...examined.lost.map(formatLost)];
       return { id, found: examined === NOTHING_EXAMINED ? 'nothing' : 'data', ...examined, problems };
     } finally {
       await storage.close();

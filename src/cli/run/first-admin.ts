@@ -22,8 +22,8 @@ export async function inviteFirstOperator(
     const refusal = await rescue(config, {}, { nick, code, isFirst: true });
     if (refusal === HAS_OPERATOR) return;
     if (refusal !== undefined) return onFailure(refusal);
-    const words = `open this link to be ${nick}, the first operator. It works once, within a week; until then each start replaces it`;
-    printLink(nick, linkOf(targetOf({ config: config.file }).wayIn, { join: code, nick }), words, { json });
+    const text = `open this link to be ${nick}, the first operator. It works once, within a week; until then each start replaces it`;
+    printLink(nick, linkOf(targetOf({ config: config.file }).wayIn, { join: code, nick }), text, { json });
   } catch (error) {
     onFailure((error as Error).message);
   }

@@ -12,11 +12,11 @@ import {
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
 import { Authenticator } from '../../gateway/authenticator';
 import { type ClusterLink, connectOver } from '../../gateway/cluster-connection';
-import { pageService } from '../../gateway/http/web-connection';
+import { webService } from '../../gateway/http/web-connection';
 import { ircMessage } from '../../gateway/irc/push-message';
 import { ircService } from '../../gateway/irc/service';
 import { type Deliver, PushSender } from '../../gateway/push/sender';
-import { pageMessage } from '../../gateway/push/web-message';
+import { webMessage } from '../../gateway/push/web-message';
 import { GatewayLink } from '../../gateway/shared-connection';
 import { type Logger, logOf } from '../../lib/log';
 import { freshRandom, thisMachine } from '../../lib/machine';
@@ -46,7 +46,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     machine: thisMachine,
     log,
   });
-  const page = pageService(link, limits.clientIntake.frameBytes);
+  const web = webService(link, limits.clientIntake.frameBytes);
   const http =
     flags.webPort === undefined
       ? undefined
@@ -54,7 +54,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   return {
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,
-    protocols: { irc: irc.open, page },
+    protocols: { irc: irc.open, web },
     /** Handles the requests of the web port; undefined: there is none. */
     onRequest: http?.handle,
     hasBalancer: () => link.sharedLink.isUp,
@@ -102,7 +102,7 @@ function pushSenderOf(link: ClusterLink, secret: Uint8Array, url: string, server
     connect: (hooks) => new Client({ ...link, ...visit, ...hooks }),
     doorKey: gatewayKeyOf(secret),
     vapid: publicKey,
-    write: (push) => (push.form === 'page' ? pageMessage(push) : ircMessage(push, server)),
+    write: (push) => (push.form === 'web' ? webMessage(push) : ircMessage(push, server)),
     deliver,
     machine: thisMachine,
     log: logOf('gateway'),

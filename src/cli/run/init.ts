@@ -8,7 +8,7 @@ import { BALANCER, serverHolder } from '../../config/keys/holders';
 import { makeKeys } from '../../config/keys/make';
 import { loadConfig } from '../../config/load';
 import { showPath } from '../../config/problems';
-import { A_URL, CLUSTER_SIZES, clusterSchema, hostOf, isAddress, isPageUrl, isThisHost } from '../../config/schema';
+import { A_URL, CLUSTER_SIZES, clusterSchema, hostOf, isAddress, isWebAppUrl, isThisHost } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
@@ -61,10 +61,10 @@ const MAX_PORT = 65_535;
  */
 export async function init(flags: InitFlags): Promise<string> {
   const { url, nick } = flags;
-  if (url !== undefined && !isPageUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
+  if (url !== undefined && !isWebAppUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
   const isHere = flags.hosts === undefined;
-  const page = isHere ? url : undefined;
-  if (nick !== undefined && !page)
+  const webUrl = isHere ? url : undefined;
+  if (nick !== undefined && !webUrl)
     throw new ExitError(EXIT.usage, `--nick ${nick}: only with --url, and without --hosts`);
   const hosts = hostsOf(flags);
   const out = flags.out ?? (url && folderOf(hostOf(url)));
@@ -72,17 +72,17 @@ export async function init(flags: InitFlags): Promise<string> {
   const balancers = balancersOf(flags, hosts.length);
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
   // On the host of a page this runs as root or in a container, which is nobody's device.
-  const operator = flags.operator ?? (page && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
+  const operator = flags.operator ?? (webUrl && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
   const secret = newGatewaySecret();
   const people = {
     ...(operator !== undefined && { firstOperator: operator }),
-    ...(page && { firstNick: firstNickOf(nick) }),
+    ...(webUrl && { firstNick: firstNickOf(nick) }),
     doorKey: gatewayKeyOf(secret),
   };
-  const config = configurationOf(flags, hosts, balancers, people, page);
+  const config = configurationOf(flags, hosts, balancers, people, webUrl);
   const file = path.join(out, FILE);
   const folders = isHere ? config.servers.map(({ dataDir }) => dataDir) : hosts.map(folderOf);
-  const others = page && config.door ? oneHostFiles(page, config.door.webPort) : {};
+  const others = webUrl && config.door ? oneHostFiles(webUrl, config.door.webPort) : {};
   await refuseExisting(out, [FILE, ...Object.keys(others)], [KEYS, ...folders]);
   try {
     for (const folder of folders) makeFolder(path.join(out, folder), BY_UMASK);
@@ -97,7 +97,7 @@ export async function init(flags: InitFlags): Promise<string> {
   } catch (cause) {
     throw cannotWrite(file, cause);
   }
-  if (page) return oneHostSteps(out, page, flags.basePort);
+  if (webUrl) return oneHostSteps(out, webUrl, flags.basePort);
   return isHere ? nextSteps(file, config, ports) : nextStepsOnHosts(file, config, hosts, ports);
 }
 
@@ -154,24 +154,24 @@ function configurationOf(
   hosts: readonly string[],
   count: number,
   people: { readonly firstOperator?: string },
-  page: string | undefined,
+  webUrl: string | undefined,
 ) {
   const address = (host = THIS_HOST, offset = 0) => `tcp://${host}:${basePort + offset}`;
   const balancerAt = (index: number) => {
     const offset = index === 0 ? 0 : PORTS_EACH * (hosts.length + index);
     // Processes of this host need no name server. Terminals come from elsewhere.
-    const listen = page && !isThisHost(hostOf(page)) && { listen: { clients: address('*', offset) } };
+    const listen = webUrl && !isThisHost(hostOf(webUrl)) && { listen: { clients: address('*', offset) } };
     return { clients: address(hosts[index], offset), servers: address(hosts[index], offset + 1), ...listen };
   };
   const config = {
-    cluster: cluster ?? (page ? folderOf(hostOf(page)).slice(0, 64) : `synod-${hosts.length}`),
+    cluster: cluster ?? (webUrl ? folderOf(hostOf(webUrl)).slice(0, 64) : `synod-${hosts.length}`),
     ...(count === 1 && { balancer: balancerAt(0) }),
     ...(count !== 1 && { balancers: Array.from({ length: count }, (_, at) => ({ id: at + 1, ...balancerAt(at) })) }),
     storage: storage ?? 'disk',
     keys: KEYS,
     access: open ? 'open' : 'closed',
     ...(url !== undefined && { url }),
-    ...(page && { door: gatewayFor(page, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
+    ...(webUrl && { door: gatewayFor(webUrl, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
     people,
     servers: hosts.map((host, index) => ({
       id: index + 1,

@@ -79,8 +79,8 @@ function tooMuchMemory(
       const native = nativeMemory();
       if (native <= nativeBytes + clientBytes * counted) return;
       const megabytes = Math.round(native / MIB);
-      const words = `ZeroMQ uses ${megabytes} MiB, far more than it should: this process ends, to be started again`;
-      resolve(new ExitError(EXIT.memory, words));
+      const text = `ZeroMQ uses ${megabytes} MiB, far more than it should: this process ends, to be started again`;
+      resolve(new ExitError(EXIT.memory, text));
     }, memoryCheckMs).unref();
   });
 }

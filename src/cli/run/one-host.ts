@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { badNick, nickName } from '../../chat/names';
-import { pageAddress } from '../../config/keys/invitation-link';
+import { webAppAddress } from '../../config/keys/invitation-link';
 import { defaultLimits } from '../../config/limits';
 import { hostOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -55,7 +55,7 @@ export function oneHostFiles(url: string, webPort: number): Readonly<Record<stri
     'synod.service': `${shipped('synod.service')}\n${common.slice(common.indexOf('[Unit]'))}`,
     'compose.yaml': shipped('compose.yaml'),
     '.env': hasProxy(url) ? `${owner}COMPOSE_PROFILES=caddy\n` : owner,
-    ...(hasProxy(url) && { Caddyfile: caddyfileOf(new URL(pageAddress(url)), webPort) }),
+    ...(hasProxy(url) && { Caddyfile: caddyfileOf(new URL(webAppAddress(url)), webPort) }),
   };
 }
 
@@ -86,7 +86,7 @@ export function oneHostSteps(folder: string, url: string, clientsPort: number): 
   const out = shellWord(folder);
   const ifProxy = (...lines: readonly string[]) => (hasProxy(url) ? lines : []);
   return [
-    `${folder}: all that this host needs for ${pageAddress(url)}. Keep it secret: it has the keys.`,
+    `${folder}: all that this host needs for ${webAppAddress(url)}. Keep it secret: it has the keys.`,
     ...ifProxy(
       `Let ${hostOf(url)} lead to this host. Open the ports 80 and ${new URL(url).port || 443}, and ${clientsPort} for terminals.`,
     ),

@@ -146,18 +146,18 @@ export class Supervised {
   replace(): void {
     if (this.wish !== 'run' || !this.child) return;
     this.wish = 'replace';
-    this.ask('SIGTERM');
+    this.sendSignal('SIGTERM');
   }
 
   stop(signal: EndingSignal): void {
-    const wasAsked = this.wish === 'replace';
+    const wasRequested = this.wish === 'replace';
     this.wish = 'stop';
     clearTimeout(this.restart);
     if (!this.child) this.onEnd(128 + constants.signals[signal]);
-    else if (!wasAsked) this.ask(signal);
+    else if (!wasRequested) this.sendSignal(signal);
   }
 
-  private ask(signal: EndingSignal): void {
+  private sendSignal(signal: EndingSignal): void {
     this.signal(signal);
     this.kill ??= setTimeout(() => this.signal('SIGKILL'), END_WITHIN_MS);
   }

@@ -4,7 +4,7 @@ import type { Command } from '../../chat/commands';
 import type { LineKind } from '../../chat/features/messages';
 import { isConversation } from '../../chat/names';
 import type { Invitation } from '../session/invitations';
-import type { Question } from '../session/queries';
+import type { Query } from '../session/queries';
 
 /** What a line of input asks for. */
 export type Action =
@@ -13,7 +13,7 @@ export type Action =
   /** Switch to a room that is open, or to a conversation. */
   | { readonly type: 'switch'; readonly room: string }
   /** A question to the server. */
-  | { readonly type: 'ask'; readonly question: Question }
+  | { readonly type: 'query'; readonly query: Query }
   /** Own posts. `which`: '' for the last one, `all`, or a number counted from the last one. */
   | { readonly type: 'retry' | 'cancel'; readonly which: string }
   /** Help. `about`: the name of a command, `operators` for their commands, or '' for all others. */
@@ -63,8 +63,8 @@ export function invite(invitation: Invitation): Action {
   return { type: 'invite', invitation };
 }
 
-export function ask(question: Question): Action {
-  return { type: 'ask', question };
+export function sendQuery(query: Query): Action {
+  return { type: 'query', query };
 }
 
 export function problem(message: string): Action {

@@ -1,7 +1,7 @@
 /** Commands for the operators of the whole cluster. */
 
 import { AUDIT_ROOM } from '../../chat/names';
-import { ask, problem } from './actions';
+import { sendQuery, problem } from './actions';
 import type { CommandEntry } from './entry';
 import { MAX_HISTORY } from './queries';
 
@@ -17,7 +17,7 @@ export const FOR_OPERATORS: readonly CommandEntry[] = [
       const limit = count === '' ? DEFAULT_AUDIT_LINES : Number(count);
       const isCount = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY;
       return isCount
-        ? ask({ type: 'history', room: AUDIT_ROOM, before: 0, limit })
+        ? sendQuery({ type: 'history', room: AUDIT_ROOM, before: 0, limit })
         : problem(`/audit takes 1 to ${MAX_HISTORY}`);
     },
   },

@@ -1,5 +1,5 @@
 /** The command for a person's own devices. */
-import { type Action, ask, invite, post, problem } from './actions';
+import { type Action, sendQuery, invite, post, problem } from './actions';
 import type { CommandEntry } from './entry';
 
 export const DEVICES: readonly CommandEntry[] = [
@@ -13,7 +13,7 @@ export const DEVICES: readonly CommandEntry[] = [
 
 export function devices(typed: string): Action {
   const [, verb, name = ''] = /^(\S*)\s*(.*)$/s.exec(typed) ?? [];
-  if (verb === '') return ask({ type: 'query', what: 'devices', name: '' });
+  if (verb === '') return sendQuery({ type: 'query', what: 'devices', name: '' });
   if (verb === 'add' && name === '') return invite({ type: 'invite' });
   if (verb === 'password') return invite({ type: 'add-password', name });
   if (verb === 'token') return invite({ type: 'add-token', name });

@@ -2,7 +2,7 @@
 
 import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
-import { type Action, ask, needs, post, problem, say } from './actions';
+import { type Action, sendQuery, needs, post, problem, say } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_OPERATORS, PEOPLE_JSON } from './people';
 import { PROGRAMS_JSON } from './programs';
@@ -88,7 +88,7 @@ export const JSON_FORMS: readonly JsonForm[] = [
   ...PEOPLE_JSON,
   ...PROGRAMS_JSON,
   jsonForm('place', { time: count, room: optional(text) }, ({ time }, room) =>
-    ask({ type: 'place', room, time, position: 0 }),
+    sendQuery({ type: 'place', room, time, position: 0 }),
   ),
 ];
 

@@ -1,13 +1,13 @@
 /** `/people`: who is here, and all that `synod invite` and `synod people` do. */
 
 import { optional, text } from '../../lib/schema';
-import type { Question } from '../session/queries';
-import { type Action, ask, bareNick, invite, needs, post } from './actions';
+import type { Query } from '../session/queries';
+import { type Action, sendQuery, bareNick, invite, needs, post } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
-const here = (mask: string) => ask({ type: 'query', what: 'people', name: mask });
-const list = (after: string) => ask({ type: 'query', what: 'accounts', name: after });
-const show = (nick: string) => ask({ type: 'query', what: 'account', name: nick });
+const here = (mask: string) => sendQuery({ type: 'query', what: 'people', name: mask });
+const list = (after: string) => sendQuery({ type: 'query', what: 'accounts', name: after });
+const show = (nick: string) => sendQuery({ type: 'query', what: 'account', name: nick });
 
 export const PEOPLE: CommandEntry = {
   name: 'people',
@@ -36,13 +36,13 @@ export const PEOPLE_FOR_OPERATORS = [
  * What an admin is shown before an action that ends the tokens of somebody's webhooks and bots. They then enter it again.
  * @returns undefined: the action ends none
  */
-export function reviewBefore(action: Action): { readonly question: Question; readonly advice: string } | undefined {
+export function reviewBefore(action: Action): { readonly query: Query; readonly advice: string } | undefined {
   const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;
   const nick = sent?.type === 'remove-person' ? sent.who : sent?.type === 'recover' ? sent.nick : undefined;
   if (nick === undefined) return undefined;
   const keep = '/hook take-over NAME keeps one with the same URL, /hook renew NAME with a new one; /bot does the same';
   return {
-    question: { type: 'query', what: 'owned-bots', name: nick },
+    query: { type: 'query', what: 'owned-bots', name: nick },
     advice: `Nothing was changed yet: enter it again to confirm. The webhooks and bots of ${nick} then stop working. ${keep}`,
   };
 }

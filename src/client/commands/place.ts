@@ -4,7 +4,7 @@ import { conversationName, fold, isConversation, nicksIn } from '../../chat/name
 import { toDate } from '../../lib/format';
 
 /** `position`: a position in the log. `index`: the index of a line in its room. `time`: milliseconds since the epoch. */
-export type Place =
+export type HistoryLocation =
   | { readonly type: 'position'; readonly position: number; readonly room?: string }
   | { readonly type: 'index'; readonly index: number }
   | { readonly type: 'time'; readonly time: number };
@@ -36,7 +36,7 @@ export function linkedRoom(room: string, nick: string): string | undefined {
 }
 
 /** @param now milliseconds since the epoch @returns undefined if it is not a place */
-export function parsePlace(text: string, now: number): Place | undefined {
+export function parsePlace(text: string, now: number): HistoryLocation | undefined {
   if (text.startsWith('synod://')) return parseLink(text);
   const line = /^(#?)(\d{1,15})$/.exec(text);
   if (line) {

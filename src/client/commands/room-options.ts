@@ -3,7 +3,7 @@
 import { isConversation } from '../../chat/names';
 import type { RoomRule } from '../../chat/rooms';
 import { text } from '../../lib/schema';
-import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem } from './actions';
+import { type Action, sendQuery, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
 /** The rules, as people call them. */
@@ -21,7 +21,7 @@ export const ROOM_RULES: readonly CommandEntry[] = [
     usage: '[NICK]',
     help: 'invite somebody into this room; without a nick: list who may join this private room and is not in it',
     action: (nick, _, room) => {
-      if (nick === '') return ofRoom('invitations', room, (name) => ask({ type: 'query', what: 'invited', name }));
+      if (nick === '') return ofRoom('invitations', room, (name) => sendQuery({ type: 'query', what: 'invited', name }));
       if (isConversation(room))
         return problem('a conversation takes nobody else in; /msg with all their nicks begins another one');
       return inRoom(room, (name) => post({ type: 'ask-in', room: name, nick: bareNick(nick) }));
@@ -33,7 +33,7 @@ export const ROOM_RULES: readonly CommandEntry[] = [
     usage: '[RULE on|off]',
     help: `show the rules of this room, or change one: ${[...RULES.keys()].join(', ')}`,
     action: (typed, _, room) => {
-      if (typed === '') return ofRoom('rules', room, (name) => ask({ type: 'query', what: 'rules', name }));
+      if (typed === '') return ofRoom('rules', room, (name) => sendQuery({ type: 'query', what: 'rules', name }));
       const [word = '', on, more] = typed.split(/\s+/);
       const rule = RULES.get(word) ?? [...RULES.values()].find((one) => one === word);
       if (!rule) return needs('rules', `one of ${[...RULES.keys()].join(', ')}, and on or off`);

@@ -5,7 +5,7 @@ import { LEVELS } from '../../chat/levels';
 import { isConversation } from '../../chat/names';
 import { count, optional, text } from '../../lib/schema';
 import { emojiOf, withEmoji } from '../text/emoji';
-import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, problem, say, window } from './actions';
+import { type Action, sendQuery, bareNick, bareRoom, inRoom, needs, ofRoom, post, problem, say, window } from './actions';
 import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
 
 const LINE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
@@ -71,9 +71,9 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[#INDEX]',
     help: 'show a line with all that it answers, and all answers to it',
     action: (line, _, room) =>
-      ofLine('thread', line, room, (name, index) => ask({ type: 'thread', room: name, index })),
+      ofLine('thread', line, room, (name, index) => sendQuery({ type: 'thread', room: name, index })),
     json: jsonForm('thread', { room: optional(text), index: count }, ({ index }, room) =>
-      ask({ type: 'thread', room, index }),
+      sendQuery({ type: 'thread', room, index }),
     ),
     onLine: { title: 'Thread', key: 'o' },
   },
@@ -131,7 +131,7 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[all|mentions|muted]',
     help: 'choose which lines of this room notify you, on all your devices; without a level: list them',
     action: (typed, _, room) => {
-      if (typed === '') return ask({ type: 'query', what: 'levels', name: '' });
+      if (typed === '') return sendQuery({ type: 'query', what: 'levels', name: '' });
       const level = LEVELS.find((one) => one === typed);
       return level
         ? inRoom(room, (name) => post({ type: 'level', room: name, level }))
@@ -150,7 +150,7 @@ export const TALK: readonly CommandEntry[] = [
     help: 'show or set the topic; - removes it',
     action: (text, _, room) => {
       if (text !== '') return setTopic(room, text === '-' ? '' : text);
-      return ofRoom('topic', room, (name) => ask({ type: 'query', what: 'rooms', name }));
+      return ofRoom('topic', room, (name) => sendQuery({ type: 'query', what: 'rooms', name }));
     },
   },
   {

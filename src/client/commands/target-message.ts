@@ -1,7 +1,7 @@
 /** Commands about a line need not name it. Then each kind of client says which line is meant. */
 import type { MessageEvent } from '../session/events';
 import { correctionIn, isCorrection } from '../text/correction';
-import { type Action, ask, post, problem } from './actions';
+import { type Action, sendQuery, post, problem } from './actions';
 
 export const NO_LINE = 'there is no line here yet';
 export const UNCONFIRMED = 'your last line is not confirmed yet; try again when it is';
@@ -27,9 +27,9 @@ export function withLineMeant(action: Action, typed: string, linesIn: (room: str
     const index = picked ?? last();
     return index ? make(index) : problem(NO_LINE);
   };
-  if (action.type === 'ask' && action.question.type === 'thread' && action.question.index === 0) {
-    const { question } = action;
-    return anyIn(question.room, (index) => ask({ ...question, index }));
+  if (action.type === 'query' && action.query.type === 'thread' && action.query.index === 0) {
+    const { query } = action;
+    return anyIn(query.room, (index) => sendQuery({ ...query, index }));
   }
   if (action.type !== 'command') return action;
   const { command } = action;

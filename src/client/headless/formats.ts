@@ -4,7 +4,7 @@ import type { Action, WindowCommand } from '../commands/actions';
 import { helpLines, parseInput, parseJsonInput } from '../commands/input';
 import type { ClientEvent } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
-import { dayInWords, isSameDay } from '../text/dates';
+import { formatDay, isSameDay } from '../text/dates';
 import {
   answerLines,
   auditLines,
@@ -18,7 +18,7 @@ import {
   threadLines,
 } from '../text/events';
 import type { RecentLines } from '../text/recent';
-import { ignoredAfter, ignoredInWords, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
+import { ignoredAfter, formatIgnored, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
 import { inertLine } from '../text/sanitize';
 
 /** How lines are read and printed. Each returned text includes its line breaks; '' prints nothing. */
@@ -78,7 +78,7 @@ export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
       const changed = ignoreList.change(after.ignored);
       if ('problem' in changed) return `-- error: ${inertLine(changed.problem)}\n`;
       ignored = changed.ignored;
-      return `-- ${inertLine(ignoredInWords(ignored))}\n`;
+      return `-- ${inertLine(formatIgnored(ignored))}\n`;
     },
   };
 }
@@ -90,7 +90,7 @@ class Page {
   dated(time: number, line: string): readonly string[] {
     const isNewDay = !isSameDay(time, this.lastTime);
     this.lastTime = time;
-    return isNewDay ? [`-- ${dayInWords(time)} --`, line] : [line];
+    return isNewDay ? [`-- ${formatDay(time)} --`, line] : [line];
   }
 }
 

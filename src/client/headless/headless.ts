@@ -5,7 +5,7 @@
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
-import { asksForConfirmation, type Command } from '../../chat/commands';
+import { needsConfirmation, type Command } from '../../chat/commands';
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation } from '../../chat/names';
 import { EXIT } from '../../lib/exit';
@@ -16,7 +16,7 @@ import { type LinesAtHand, withLineMeant } from '../commands/target-message';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
 import { RecentLines } from '../text/recent';
-import { CALL_PAUSE_MS, calls } from '../text/relevance';
+import { NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { inertLine } from '../text/sanitize';
 import type { LineFormat } from './formats';
 import { Output, readLines } from './streams';
@@ -41,7 +41,7 @@ export interface HeadlessOptions extends Omit<ConnectOptions, 'onEvent' | 'ready
   /** Prints an error for a person. */
   readonly complain: (line: string) => void;
   /** Gets the person's attention, because somebody mentioned them or wrote to them alone. */
-  readonly call?: (() => void) | undefined;
+  readonly notify?: (() => void) | undefined;
   /** Words that count as the user's nick does for that. */
   readonly highlights?: readonly string[];
   /** Whether to stay after the input has ended. */
@@ -93,7 +93,7 @@ class Headless {
   private deleting: TypedDeletion | undefined;
   /** By folded name. */
   private levels: ReadonlyMap<string, Level> = new Map();
-  private calledAtMs = Number.NEGATIVE_INFINITY;
+  private notifiedAtMs = Number.NEGATIVE_INFINITY;
   /** Ends the wait for confirmations. */
   private patience: NodeJS.Timeout | undefined;
   /** Whether there is no more input. */
@@ -144,7 +144,7 @@ class Headless {
     if (review) {
       this.deleting = { typed: text, room: this.currentRoom.room, line, hasWarned: true };
       this.complain(review.advice);
-      return this.client.ask(review.question, origin);
+      return this.client.sendQuery(review.query, origin);
     }
     if (action.type === 'invite') this.deleting = undefined;
     switch (action.type) {
@@ -156,8 +156,8 @@ class Headless {
       case 'switch':
         this.currentRoom.switchTo(action.room);
         return this.output.write(this.options.format.switched(action.room));
-      case 'ask':
-        return this.client.ask(action.question, origin);
+      case 'query':
+        return this.client.sendQuery(action.query, origin);
       case 'help':
         return this.output.write(this.options.format.help(action.about));
       case 'window':
@@ -220,8 +220,8 @@ class Headless {
 
   private onEvent(event: ClientEvent): void {
     this.noteState(event);
-    if (event.type === 'welcome' && this.options.call)
-      this.client.ask({ type: 'query', what: 'levels', name: '' }, LEVELS);
+    if (event.type === 'welcome' && this.options.notify)
+      this.client.sendQuery({ type: 'query', what: 'levels', name: '' }, LEVELS);
     if (event.type === 'answer' && event.what === 'levels') {
       this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));
       if (event.id === LEVELS.id) return this.maybeClose();
@@ -244,7 +244,7 @@ class Headless {
       this.hasShownWaiting = true;
       const limit = this.options.history;
       for (const room of limit > 0 ? event.rooms.filter(isConversation) : []) {
-        this.client.ask({ type: 'history', room, before: 0, limit });
+        this.client.sendQuery({ type: 'history', room, before: 0, limit });
       }
     }
     const lines = event.type === 'history' ? event.lines : event.type === 'message' ? [event] : [];
@@ -262,7 +262,7 @@ class Headless {
 
   private onError(error: ErrorEvent): void {
     const { deleting } = this;
-    if (asksForConfirmation(error.code) && deleting && deleting.line === error.line) {
+    if (needsConfirmation(error.code) && deleting && deleting.line === error.line) {
       this.deleting = { ...deleting, hasWarned: true };
       const message = `${error.message}. Nothing was changed: enter it again to confirm`;
       return this.options.format.errorsAreEvents ? this.print({ ...error, message }) : this.complain(message);
@@ -322,18 +322,18 @@ class Headless {
   }
 
   private onUnconfirmed(): void {
-    const open = this.openInWords();
+    const open = this.formatOutstanding();
     if (this.closing || open === '') return this.finishWith(this.outcome.status);
     this.endWith(EXIT.unconfirmed, UNCONFIRMED, `${open} in ${this.options.timeoutMs / 1000} s`);
   }
 
   /** What has no outcome yet, in words; '' if there is nothing. */
-  private openInWords(): string {
-    const { unconfirmedLines: posts, unconfirmed: commands, unanswered: questions } = this.client;
+  private formatOutstanding(): string {
+    const { unconfirmedLines: posts, unconfirmed: commands, unanswered: queries } = this.client;
     if (posts > 0) return `${counted(posts, 'post')} not confirmed`;
     if (commands > 0)
       return this.hasJoined ? `${counted(commands, 'command')} not confirmed` : `could not join #${this.options.room}`;
-    return questions > 0 ? `${counted(questions, 'question')} not answered` : '';
+    return queries > 0 ? `${counted(queries, 'question')} not answered` : '';
   }
 
   private endWith(status: number, code: string, message: string): void {
@@ -351,7 +351,7 @@ class Headless {
     this.closing = true;
     this.client.close();
     this.after(CLOSE_MS, () => {
-      if (this.client.unconfirmedLines > 0) this.complain(this.openInWords());
+      if (this.client.unconfirmedLines > 0) this.complain(this.formatOutstanding());
       this.client.giveUp();
     });
   }
@@ -378,18 +378,18 @@ class Headless {
     this.nick = this.client.nick;
     if (text === '') return;
     this.output.write(text);
-    this.maybeCall(event);
+    this.maybeNotify(event);
   }
 
-  private maybeCall(event: ClientEvent): void {
-    const { call, machine, highlights = [] } = this.options;
-    if (!call || event.type !== 'message' || event.earlier) return;
+  private maybeNotify(event: ClientEvent): void {
+    const { notify, machine, highlights = [] } = this.options;
+    if (!notify || event.type !== 'message' || event.earlier) return;
     const level = this.levels.get(fold(event.room)) ?? usualLevel(event.room);
-    const isCall = event.nick !== this.nick && calls(event, { nick: this.nick, highlights, onlineAfter: 0 }, level);
+    const isNotifying = event.nick !== this.nick && notifies(event, { nick: this.nick, highlights, onlineAfter: 0 }, level);
     const nowMs = machine.clock.monotonicMs();
-    if (!isCall || nowMs - this.calledAtMs < CALL_PAUSE_MS) return;
-    this.calledAtMs = nowMs;
-    call();
+    if (!isNotifying || nowMs - this.notifiedAtMs < NOTIFY_PAUSE_MS) return;
+    this.notifiedAtMs = nowMs;
+    notify();
   }
 
   private complain(line: string): void {

@@ -66,11 +66,11 @@ function byToken(token: string): ReturnType<typeof identityOfToken> & ReturnType
   return { ...targetOfKey('the token', way), ...identityOfToken(secret) };
 }
 
-function byKey({ key, nick: asked, identity }: WithKey, { chat }: Limits) {
-  checkTexts({ key, nick: asked, identity: identity ?? '' });
+function byKey({ key, nick: requested, identity }: WithKey, { chat }: Limits) {
+  checkTexts({ key, nick: requested, identity: identity ?? '' });
   if (identity === '') throw badOption('identity', 'the name of a file');
-  const nick = nickName(asked, chat);
-  if (nick === undefined) throw new SynodError('bad-option', `nick: ${badNick(asked, chat).message}`);
+  const nick = nickName(requested, chat);
+  if (nick === undefined) throw new SynodError('bad-option', `nick: ${badNick(requested, chat).message}`);
   const otherSigner = () => readOrMakeIdentity(identityFile(fold(nick)));
   try {
     const signer = readOrMakeIdentity(identity ?? identityFile());

@@ -210,14 +210,14 @@ class OpenChat implements Chat {
 
   async history(room: string, { before = 0, limit = 20 } = {}): Promise<readonly Message[]> {
     checkTexts({ room });
-    const { lines } = await this.answer(() => this.session.ask({ type: 'history', room, ...pageOf(before, limit) }));
+    const { lines } = await this.answer(() => this.session.sendQuery({ type: 'history', room, ...pageOf(before, limit) }));
     return lines.filter((line) => line.type === 'message').map((line) => messageOf(line, this.session));
   }
 
   async search(text: string, { before = 0, limit = 20 } = {}): Promise<Found> {
     checkTexts({ text });
-    const question = { type: 'search', room: '', text, ...pageOf(before, limit) } as const;
-    const found = await this.answer(() => this.session.ask(question));
+    const query = { type: 'search', room: '', text, ...pageOf(before, limit) } as const;
+    const found = await this.answer(() => this.session.sendQuery(query));
     const messages = found.lines.map((line) => ({ ...messageOf(line, this.session), matches: line.matches }));
     return { messages, before: found.before, isComplete: found.indexed === undefined };
   }
@@ -225,7 +225,7 @@ class OpenChat implements Chat {
   async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[]> {
     checkTexts({ name });
     if (!isQueryKind(what)) throw badOption('what', 'the name of a query');
-    const answer: ClientEvent = await this.answer(() => this.session.ask({ type: 'query', what, name }));
+    const answer: ClientEvent = await this.answer(() => this.session.sendQuery({ type: 'query', what, name }));
     const { rows, markers } = answer as { readonly rows?: unknown; readonly markers?: unknown };
     return (rows ?? markers) as readonly RowOf<What>[];
   }
@@ -269,20 +269,20 @@ class OpenChat implements Chat {
     return this.reading(() => this.session.post(command));
   }
 
-  private async answer<Answer extends object>(
-    ask: () => Promise<Answer | ErrorEvent>,
-  ): Promise<Exclude<Answer, ErrorEvent>> {
-    const answer = this.state === 'open' ? await this.reading(ask) : CLOSED;
+  private async answer<Result extends object>(
+    sendQuery: () => Promise<Result | ErrorEvent>,
+  ): Promise<Exclude<Result, ErrorEvent>> {
+    const answer = this.state === 'open' ? await this.reading(sendQuery) : CLOSED;
     if ('type' in answer && answer.type === 'error') throw errorOf(answer as ErrorEvent);
-    return answer as Exclude<Answer, ErrorEvent>;
+    return answer as Exclude<Result, ErrorEvent>;
   }
 
   /** Reads from the cluster until the answer is there, however many events wait. */
-  private async reading<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
-    const asked = ask();
+  private async reading<Result>(sendQuery: () => Promise<Result>): Promise<Result> {
+    const requested = sendQuery();
     this.awaited += 1;
     this.unread.readOn();
-    const answer = await asked;
+    const answer = await requested;
     this.awaited -= 1;
     return answer;
   }

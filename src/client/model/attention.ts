@@ -6,7 +6,7 @@ import type { AnswerEvent, InboxEvent, MessageEvent, TypingEvent } from '../sess
 import { TYPING_AGAIN_MS, TYPING_MS } from '../session/limits';
 import { latestOf } from '../session/mentions';
 import { isIgnored, isMention, withoutIgnored } from '../text/relevance';
-import { ask, type Effect, noEffects, type Updated } from './effects';
+import { sendQuery, type Effect, noEffects, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -41,9 +41,9 @@ export const LEVELS_ID = 'levels';
 
 // ---- Levels -------------------------------------------------------------------------------------------------------
 
-export const ASK_LEVELS: Effect = ask({ type: 'query', what: 'levels', name: '' }, LEVELS_ID);
+export const QUERY_LEVELS: Effect = sendQuery({ type: 'query', what: 'levels', name: '' }, LEVELS_ID);
 
-const LEVEL_WORDS: Readonly<Record<Level, string>> = {
+const LEVEL_TEXTS: Readonly<Record<Level, string>> = {
   all: 'every line here notifies you',
   mentions: 'only mentions notify you here',
   muted: 'muted: nothing here notifies you, or counts as unread',
@@ -60,7 +60,7 @@ export function onLevels(model: ChatModel, { rows }: AnswerEvent<'levels'>): Cha
 /** Says what the level of the room in view has become, here or on another device. */
 export function tellLevel({ current: before }: ChatModel, model: ChatModel): ChatModel {
   const { level } = model.current;
-  return level === before.level ? model : notice(model, LEVEL_WORDS[level]);
+  return level === before.level ? model : notice(model, LEVEL_TEXTS[level]);
 }
 
 /** What lists of rooms show of a room. */
@@ -120,7 +120,7 @@ export function onTyping(
 }
 
 /** Who is typing in the room that is shown, in words; '' if nobody is. */
-export function typingWords({ typists, current, time }: ChatModel): string {
+export function formatTyping({ typists, current, time }: ChatModel): string {
   // An absolute difference, because this machine's clock may have been set back.
   const here = typists.filter((one) => one.room === current.key && Math.abs(time - one.time) < TYPING_MS);
   const nicks = here.map(({ nick }) => nick).sort();

@@ -4,7 +4,7 @@ import type { HistoryEvent, MessageEvent, RoomEvent, ThreadEvent } from '../sess
 import { afterLater, changesText } from '../session/rooms';
 import { threadLines } from '../text/events';
 import { isInSameRoom } from '../text/recent';
-import { ask, type Effect, noEffects, type Updated } from './effects';
+import { sendQuery, type Effect, noEffects, type Updated } from './effects';
 import { List } from './list';
 import { appendNotice, findMessage, type Line, lastLogLine, type NoticeLine, replaceMessage } from './messages';
 import type { ChatModel } from './model';
@@ -16,7 +16,7 @@ import { recountUnread } from './unread';
 const MAX_QUOTED = 256;
 const QUOTING_LINES = 64;
 /** How many of them are asked for at a time. */
-const MAX_ASKED = 4;
+const MAX_REQUESTED = 4;
 const QUOTE = 'quote ';
 
 /** Shows an event in the lines that it changes. Those that are not loaded will come with the event in them. */
@@ -110,14 +110,14 @@ export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
   if (isSame || !room.hasReplies) return noEffects(model);
   const effects: Effect[] = [];
   const quoted = new Map(room.quoted);
-  const free = MAX_ASKED - [...quoted.values()].filter((one) => one === 'asked').length;
+  const free = MAX_REQUESTED - [...quoted.values()].filter((one) => one === 'requested').length;
   const end = lines.length - (scrolled?.below ?? 0);
   for (let at = end - 1; at >= Math.max(0, end - QUOTING_LINES) && effects.length < free; at -= 1) {
     const line = lines.at(at);
     const target = line?.type === 'message' ? line.target : undefined;
     if (!target || quoted.has(target) || findMessage(lines, target) !== undefined) continue;
-    quoted.set(target, 'asked');
-    effects.push(ask({ type: 'history', room: name, before: target + 1, limit: 1 }, `${QUOTE}${target} ${name}`));
+    quoted.set(target, 'requested');
+    effects.push(sendQuery({ type: 'history', room: name, before: target + 1, limit: 1 }, `${QUOTE}${target} ${name}`));
   }
   if (effects.length === 0) return noEffects(model);
   return { model: replaceRoom(model, room, { ...room, quoted: new Map([...quoted].slice(-MAX_QUOTED)) }), effects };
@@ -131,7 +131,7 @@ export function onQuoted(
   if (!id.startsWith(QUOTE)) return undefined;
   const [, number, name = ''] = id.split(' ');
   const [index, room] = [Number(number), model.rooms.get(fold(name))];
-  if (room?.quoted.get(index) !== 'asked') return model;
+  if (room?.quoted.get(index) !== 'requested') return model;
   const line = lines.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
   return replaceRoom(model, room, { ...room, quoted: new Map(room.quoted).set(index, line ?? 'gone') });
 }

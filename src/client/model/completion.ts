@@ -12,7 +12,7 @@ import { COMMANDS, meaningOf } from '../commands/table';
 import type { AnswerEvent } from '../session/events';
 import { emojiNamed } from '../text/emoji';
 import { setDraft } from './drafts';
-import { ask, type Effect, noEffects, type Updated } from './effects';
+import { sendQuery, type Effect, noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { findRoom, roomsOf } from './rooms';
 
@@ -46,7 +46,7 @@ export interface Candidate {
 }
 
 /** The words that can be completed. */
-interface Words {
+interface Vocabulary {
   /** Nicks; people who spoke last come first. */
   readonly people: readonly string[];
   /** Open rooms, and conversations as `@nick`. */
@@ -66,13 +66,13 @@ const RECENT_LINES = 200;
 
 /** The id of the question for all rooms. */
 const ROOMS_ID = 'rooms to complete';
-export const ASK_ALL_ROOMS: Effect = ask({ type: 'query', what: 'rooms', name: '' }, ROOMS_ID);
+export const QUERY_ALL_ROOMS: Effect = sendQuery({ type: 'query', what: 'rooms', name: '' }, ROOMS_ID);
 
 /** Matches while somebody types the name of a room to join. */
 const JOINING = /^\/join +\S*$/i;
 
 /** The words that may follow some commands. */
-const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => readonly string[]])[] = [
+const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Vocabulary) => readonly string[]])[] = [
   [JOINING, ({ rooms, others }) => [...others, ...rooms]],
   [/^\/(leave|names) +\S*$/i, ({ rooms }) => rooms],
   [/^\/help +\S*$/i, () => COMMANDS.map(({ name }) => name)],
@@ -91,7 +91,7 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => re
 /** Opens the menu, or chooses its next candidate. @param by -1: the one before */
 export function complete(model: ChatModel, by: -1 | 1 = 1): Updated {
   const { menu } = model;
-  if (!menu) return askRooms(model, openMenu(model));
+  if (!menu) return queryRooms(model, openMenu(model));
   const { length } = menu.candidates;
   return noEffects(choose(model, { ...menu, at: (menu.at + length + by) % length }));
 }
@@ -103,10 +103,10 @@ export function cancelCompletion(model: ChatModel): ChatModel {
 }
 
 /** `/join` also completes rooms that are not known here yet, so it asks the server for them. */
-function askRooms(before: ChatModel, model: ChatModel): Updated {
+function queryRooms(before: ChatModel, model: ChatModel): Updated {
   if (!isJoining(before) || model.link.state !== 'online') return noEffects(model);
   const completing = model.current.draft;
-  return { model: { ...model, completing }, effects: [ASK_ALL_ROOMS] };
+  return { model: { ...model, completing }, effects: [QUERY_ALL_ROOMS] };
 }
 
 /** Shows all rooms, unless the person typed or chose something meanwhile. @returns undefined if the question was another one */
@@ -135,7 +135,7 @@ function openMenu(model: ChatModel): ChatModel {
 /** What the word before the cursor may become; undefined: nothing. */
 export function menuFor(model: ChatModel): Menu | undefined {
   const typed = typedIn(model);
-  const candidates = candidatesFor(typed.before, wordsOf(model));
+  const candidates = candidatesFor(typed.before, vocabularyOf(model));
   return candidates.length === 0 ? undefined : { ...typed, candidates, at: 0 };
 }
 
@@ -153,7 +153,7 @@ export function accept(model: ChatModel, { before, after, candidates, at }: Menu
   return setDraft(model, completed + after, completed.length);
 }
 
-function wordsOf(model: ChatModel): Words {
+function vocabularyOf(model: ChatModel): Vocabulary {
   const { lines, people } = model.current;
   const speakers = new Set<string>();
   for (let at = 1; at <= Math.min(RECENT_LINES, lines.length); at += 1) {
@@ -173,7 +173,7 @@ function wordsOf(model: ChatModel): Words {
 }
 
 /** What the word before the cursor may become, the likeliest first. */
-function candidatesFor(before: string, words: Words): readonly Candidate[] {
+function candidatesFor(before: string, words: Vocabulary): readonly Candidate[] {
   const word = lastWord(before);
   const [, name] = /^:([a-z0-9_+-]*):?$/i.exec(word) ?? [];
   if (name !== undefined) return emojiCandidates(name.toLowerCase());
@@ -192,7 +192,7 @@ function lastWord(text: string): string {
   return /(?:^|[\s,])["'“‘«(]*([^\s,]*)$/.exec(text.slice(-MAX_NAME_UNITS))?.[1] ?? '';
 }
 
-function candidatesOf(before: string, word: string, words: Words): readonly Candidate[] {
+function candidatesOf(before: string, word: string, words: Vocabulary): readonly Candidate[] {
   const { people, rooms } = words;
   if (word.startsWith('/') && before === word) {
     return COMMANDS.map(({ name, usage, help }) => ({ text: `/${name}`, note: `${usage}  ${help}`.trimStart() }));

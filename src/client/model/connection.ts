@@ -3,12 +3,12 @@
 import { isConversation } from '../../chat/names';
 import type { DiscontinuityEvent, StatusEvent } from '../session/events';
 import { missingText } from '../text/events';
-import { ASK_LEVELS } from './attention';
+import { QUERY_LEVELS } from './attention';
 import { andThen, noEffects, type Updated } from './effects';
 import { fetchLastLines } from './fetch-messages';
-import { askAbout } from './joining';
+import { queriesAbout } from './joining';
 import type { ChatModel } from './model';
-import { askMarkers } from './read-markers';
+import { queryMarkers } from './read-markers';
 import { isJoined } from './room';
 import { errorNotice, roomsOf } from './rooms';
 
@@ -61,14 +61,14 @@ export function onStatus(model: ChatModel, link: StatusEvent): Updated {
     nextTry: undefined,
   };
   if (!isOnline || model.link.state === 'online') return noEffects(next);
-  const asked = andThen(askMarkers(next), askAboutRooms);
-  return model.connecting ? andThen(asked, fetchLastLines) : asked;
+  const updated = andThen(queryMarkers(next), queryOwnRooms);
+  return model.connecting ? andThen(updated, fetchLastLines) : updated;
 }
 
 /** People may have come and gone while there was no server, and levels may have changed. No event tells that. */
-function askAboutRooms(model: ChatModel): Updated {
+function queryOwnRooms(model: ChatModel): Updated {
   const own = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name));
-  return { model, effects: [ASK_LEVELS, ...own.flatMap(({ name }) => askAbout(name))] };
+  return { model, effects: [QUERY_LEVELS, ...own.flatMap(({ name }) => queriesAbout(name))] };
 }
 
 /** Shows that lines are missing. */

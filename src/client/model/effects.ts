@@ -5,7 +5,7 @@ import type { Command } from '../../chat/commands';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';
-import type { Question } from '../session/queries';
+import type { Query } from '../session/queries';
 import type { ChatModel } from './model';
 
 export type Effect = SessionEffect | ViewEffect;
@@ -14,7 +14,7 @@ export type Effect = SessionEffect | ViewEffect;
 type SessionEffect =
   | { readonly type: 'post'; readonly command: Command; readonly id: string }
   /** `id` comes back in the answer, or in an error. */
-  | { readonly type: 'ask'; readonly question: Question; readonly id: string }
+  | { readonly type: 'query'; readonly query: Query; readonly id: string }
   /** A room has been read up to an index. */
   | { readonly type: 'read'; readonly room: string; readonly index: number }
   /** The person writes in a room, or has stopped. */
@@ -74,11 +74,11 @@ export function joinId(room: string): string {
 }
 
 /** @param id comes back in the answer, or in an error */
-export function ask(question: Question, id = ''): Extract<Effect, { readonly type: 'ask' }> {
-  return { type: 'ask', question, id };
+export function sendQuery(query: Query, id = ''): Extract<Effect, { readonly type: 'query' }> {
+  return { type: 'query', query, id };
 }
 
-export type SessionOfView = Pick<Client, 'post' | 'cancel' | 'markRead' | 'typing' | 'ask' | 'invite' | 'close'>;
+export type SessionOfView = Pick<Client, 'post' | 'cancel' | 'markRead' | 'typing' | 'sendQuery' | 'invite' | 'close'>;
 
 /** Does nothing for effects that are not for the session. */
 export function passToSession(session: SessionOfView, effect: Effect): void {
@@ -91,8 +91,8 @@ export function passToSession(session: SessionOfView, effect: Effect): void {
       return session.markRead(effect.room, effect.index);
     case 'typing':
       return session.typing(effect.room, effect.on);
-    case 'ask':
-      return session.ask(effect.question, { id: effect.id, line: 0 });
+    case 'query':
+      return session.sendQuery(effect.query, { id: effect.id, line: 0 });
     case 'invite':
       return session.invite(effect.invitation);
     case 'close':

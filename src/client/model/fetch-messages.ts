@@ -5,7 +5,7 @@
 
 import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
-import { andThen, ask, noEffects, type Updated } from './effects';
+import { andThen, sendQuery, noEffects, type Updated } from './effects';
 import { arrive, isArrival } from './goto';
 import { findAfter, firstLogLine, gapBefore, isLogLine, linesBefore, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
@@ -16,7 +16,7 @@ import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom,
 const HISTORY_LINES = 100;
 const GAP_LINES = 500;
 /** A gap of at most this many lines is filled automatically. */
-const MAX_UNASKED_GAP = 1000;
+const MAX_AUTO_FETCHED_GAP = 1000;
 
 const GAP = 'gap ';
 
@@ -40,7 +40,7 @@ export function scrollTo(model: ChatModel, scrolled: Scrolled | undefined, reser
 export function fetchFirstLines(model: ChatModel): Updated {
   const { name, lines, readThrough, earlier } = model.current;
   const isOpen = isConversation(name) || readThrough !== undefined;
-  return isOpen && earlier === 'unasked' && !firstLogLine(lines) ? fetchEarlier(model) : noEffects(model);
+  return isOpen && earlier === 'unrequested' && !firstLogLine(lines) ? fetchEarlier(model) : noEffects(model);
 }
 
 /** Fetches the last lines of all rooms that the person was in before the chat opened, so that unread lines are counted. */
@@ -51,12 +51,12 @@ export function fetchLastLines(model: ChatModel): Updated {
 
 function fetchEarlier(model: ChatModel, room = model.current): Updated {
   if (room.name === NO_ROOM || earlierLines(room) !== 'maybe') return noEffects(model);
-  const asked = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'asked' }));
+  const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'requested' }));
   const oldest = firstLogLine(room.lines);
   // A presence line has the index of the message before it, and that message is needed, too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
-  const question = { type: 'history', room: room.name, before, limit: HISTORY_LINES } as const;
-  return { model: asked, effects: [ask(question, earlierId(room.name))] };
+  const query = { type: 'history', room: room.name, before, limit: HISTORY_LINES } as const;
+  return { model: next, effects: [sendQuery(query, earlierId(room.name))] };
 }
 
 /** Fetches the nearest gap above the last visible line. @returns undefined if there is none */
@@ -71,26 +71,26 @@ export function fetchNearestGap(model: ChatModel): Updated | undefined {
 export function fetchNewGap(room: RoomModel): Updated<RoomModel> {
   const at = room.lines.length - 1;
   const gap = gapBefore(room, at);
-  return gap > 0 && gap <= MAX_UNASKED_GAP ? askForGap(room, at, 'last') : noEffects(room);
+  return gap > 0 && gap <= MAX_AUTO_FETCHED_GAP ? queryGap(room, at, 'last') : noEffects(room);
 }
 
 /** Fetches the last lines of the gap before a line; or its first ones, for somebody who reads down to it. */
 export function fetchGap(model: ChatModel, room: RoomModel, at: number, part: 'first' | 'last' = 'last'): Updated {
-  const { model: asked, effects } = askForGap(room, at, part);
-  return { model: asked === room ? model : replaceRoom(model, room, asked), effects };
+  const { model: next, effects } = queryGap(room, at, part);
+  return { model: next === room ? model : replaceRoom(model, room, next), effects };
 }
 
-function askForGap(room: RoomModel, at: number, part: 'first' | 'last'): Updated<RoomModel> {
+function queryGap(room: RoomModel, at: number, part: 'first' | 'last'): Updated<RoomModel> {
   const line = room.lines.at(at);
-  if (!isLogLine(line) || room.gapAsked !== undefined || linesBefore(line) <= room.deletedThrough)
+  if (!isLogLine(line) || room.gapRequested !== undefined || linesBefore(line) <= room.deletedThrough)
     return noEffects(room);
   const gap = gapBefore(room, at);
   const limit = Math.min(gap, GAP_LINES);
   const firstEnd = Math.max(linesBefore(line) - gap, room.deletedThrough) + limit;
   const before = (part === 'first' ? Math.min(firstEnd, linesBefore(line)) : linesBefore(line)) + 1;
   return {
-    model: { ...room, gapAsked: before },
-    effects: [ask({ type: 'history', room: room.name, before, limit }, GAP + room.name)],
+    model: { ...room, gapRequested: before },
+    effects: [sendQuery({ type: 'history', room: room.name, before, limit }, GAP + room.name)],
   };
 }
 
@@ -112,29 +112,29 @@ export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
 function continueGap(model: ChatModel, { room: name, lines, more }: HistoryEvent): Updated {
   const before = findRoom(model, name) as RoomModel;
   const [first] = lines;
-  const reached = first ? linesBefore(first) : (before.gapAsked ?? 0) - 1;
+  const reached = first ? linesBefore(first) : (before.gapRequested ?? 0) - 1;
   const deletedThrough = more ? before.deletedThrough : Math.max(before.deletedThrough, reached);
-  const room = { ...before, gapAsked: undefined, deletedThrough };
+  const room = { ...before, gapRequested: undefined, deletedThrough };
   const next = replaceRoom(model, before, room);
   const at = findAfter(room.lines, reached);
   const gap = at === undefined ? 0 : gapBefore(room, at);
-  if (!first || at === undefined || gap === 0 || gap > MAX_UNASKED_GAP) return noEffects(next);
+  if (!first || at === undefined || gap === 0 || gap > MAX_AUTO_FETCHED_GAP) return noEffects(next);
   return fetchGap(next, room, at);
 }
 
 /** Lines could not be fetched. They can be asked for again. @returns undefined if the error is about something else */
 export function onFetchError(model: ChatModel, { id = '', code, message }: ErrorEvent): ChatModel | undefined {
-  const room = roomsOf(model).find(({ name, earlier }) => earlier === 'asked' && id === earlierId(name));
+  const room = roomsOf(model).find(({ name, earlier }) => earlier === 'requested' && id === earlierId(name));
   if (room) {
     const isNew = code === 'no-such-room';
-    const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: isNew ? 'none' : 'unasked' }));
+    const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: isNew ? 'none' : 'unrequested' }));
     // A conversation exists only from its first message on. Until then it is no error that the server does not know it.
     return isNew && isConversation(room.name) ? next : errorNotice(next, `error: ${message}`);
   }
   const withGap = roomsOf(model).find(({ name }) => id === GAP + name);
   if (!withGap) return undefined;
   return errorNotice(
-    changeRoom(model, withGap.name, (same) => ({ ...same, gapAsked: undefined })),
+    changeRoom(model, withGap.name, (same) => ({ ...same, gapRequested: undefined })),
     `error: ${message}`,
   );
 }

@@ -5,9 +5,9 @@
 
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/actions';
-import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
+import { linkedRoom, type HistoryLocation, parsePlace, placeProblem } from '../commands/place';
 import type { HistoryEvent, PlaceEvent } from '../session/events';
-import { ask, joinRoom, noEffects, type Updated } from './effects';
+import { sendQuery, joinRoom, noEffects, type Updated } from './effects';
 import { findAfter, findMessage, lastLogLine, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -69,18 +69,18 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
   const isTime = place.type === 'time';
   const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);
   const going = setOut(model, id, isTime ? undefined : place.position);
-  const question = isTime
-    ? ask({ type: 'place', room, time: place.time, position: 0 }, id)
-    : ask({ type: 'place', room, time: 0, position: place.position }, id);
-  if (findRoom(model, room)) return { model: going, effects: [question] };
-  if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [question] };
+  const effect = isTime
+    ? sendQuery({ type: 'place', room, time: place.time, position: 0 }, id)
+    : sendQuery({ type: 'place', room, time: 0, position: place.position }, id);
+  if (findRoom(model, room)) return { model: going, effects: [effect] };
+  if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [effect] };
   // Only members can ask about a room: join it first.
   const joining = { ...going, joinedFrom: model.current.key };
-  return { model: joining, effects: [joinRoom(room, false), question] };
+  return { model: joining, effects: [joinRoom(room, false), effect] };
 }
 
 /** A link names its room. A position may be of a line that a search has found in another room. */
-function roomOfPlace({ search, current, nick }: ChatModel, place: Place): string | undefined {
+function roomOfPlace({ search, current, nick }: ChatModel, place: HistoryLocation): string | undefined {
   if (place.type !== 'position') return current.name;
   const found = search?.lines.find(({ position }) => position === place.position);
   return place.room === undefined ? (found?.room ?? current.name) : linkedRoom(place.room, nick);
@@ -151,7 +151,7 @@ function goToIndex(model: ChatModel, name: string, index: number): Updated {
   const id = gotoId(room.name, `#${index}`);
   return {
     model: { ...model, destination: model.destination && { ...model.destination, id, index } },
-    effects: [ask({ type: 'history', room: room.name, before, limit: LINES_AROUND }, id)],
+    effects: [sendQuery({ type: 'history', room: room.name, before, limit: LINES_AROUND }, id)],
   };
 }
 
@@ -188,15 +188,15 @@ export function arrive(model: ChatModel, event: HistoryEvent): Updated {
   // The page was cut short, because its lines are long or have many reactions.
   const isCut = event.more && event.lines.some((one) => one.index > index);
   if (isCut)
-    return { model, effects: [ask({ type: 'history', room: name, before: index + 1, limit: LINES_BEFORE }, event.id)] };
+    return { model, effects: [sendQuery({ type: 'history', room: name, before: index + 1, limit: LINES_BEFORE }, event.id)] };
   const remark = `line #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
   if (event.lines.length > 0) return reveal(withRemark(arrived, `${remark} #${line.index}`), room, at);
   // The server knows which message is the oldest one left.
   const id = gotoId(name, 'first');
-  const asking = withRemark(model, remark);
+  const next = withRemark(model, remark);
   return {
-    model: { ...asking, destination: asking.destination && { ...asking.destination, id } },
-    effects: [ask({ type: 'place', room: name, time: 0, position: 0 }, id)],
+    model: { ...next, destination: next.destination && { ...next.destination, id } },
+    effects: [sendQuery({ type: 'place', room: name, time: 0, position: 0 }, id)],
   };
 }
 

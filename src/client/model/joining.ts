@@ -3,7 +3,7 @@ import { fold, isConversation, roomLabel } from '../../chat/names';
 import type { RoomEvent, WelcomeEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
 import { takeDraftAlong } from './drafts';
-import { ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
+import { sendQuery, type Effect, joinRoom, noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeRoom, closeRoom, findRoom, inOrder, NO_ROOM, notIn, notice, roomsOf, showRoom } from './rooms';
@@ -23,8 +23,8 @@ export interface Joining {
 export const TOPIC_ID = 'topic';
 
 /** Asks who is in a room, and for its topic. */
-export function askAbout(name: string): readonly Effect[] {
-  return [ask({ type: 'query', what: 'names', name }), ask({ type: 'query', what: 'rooms', name }, TOPIC_ID)];
+export function queriesAbout(name: string): readonly Effect[] {
+  return [sendQuery({ type: 'query', what: 'names', name }), sendQuery({ type: 'query', what: 'rooms', name }, TOPIC_ID)];
 }
 
 /** The person has joined a room, here or on another device. */
@@ -41,8 +41,8 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
   const { current, joinedFrom } = model;
   const key = fold(room);
   const isThere = current.key === NO_ROOM || current.key === key;
-  const isAsked = session === model.session && !model.otherRooms.includes(key);
-  const isWanted = isAsked && joinedFrom === current.key && current.draft === '';
+  const isRequested = session === model.session && !model.otherRooms.includes(key);
+  const isWanted = isRequested && joinedFrom === current.key && current.draft === '';
   return isThere || isWanted ? takeDraftAlong(showRoom({ ...model, joinedFrom: key }, key), room) : undefined;
 }
 

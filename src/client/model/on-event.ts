@@ -1,6 +1,6 @@
 /** What the session reports, and which part of the model takes it. Pure. */
 
-import { asksForConfirmation } from '../../chat/commands';
+import { needsConfirmation } from '../../chat/commands';
 import { AUDIT_ROOM, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import {
@@ -20,7 +20,7 @@ import { onAllRooms } from './completion';
 import { onAlarm, onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostNews, failEcho, roomOfPost } from './echoes';
-import { ask, joinId, noEffects, type Updated } from './effects';
+import { sendQuery, joinId, noEffects, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onPlace } from './goto';
 import { onWelcome, TOPIC_ID } from './joining';
@@ -68,7 +68,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onRestored(model, event));
     case 'error':
       if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
-        return { model, effects: [ask({ type: 'query', what: 'similar', name: model.joining.room })] };
+        return { model, effects: [sendQuery({ type: 'query', what: 'similar', name: model.joining.room })] };
       }
       return noEffects(
         onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event.id ?? ''), event),
@@ -124,7 +124,7 @@ function forgetLogs(model: ChatModel): ChatModel {
     ...changeRooms(model, forgetLog),
     position: 0,
     readMarkers: undefined,
-    areMarkersAsked: false,
+    areMarkersRequested: false,
     alarm: undefined,
     alarmHidden: false,
     allRooms: [],
@@ -147,10 +147,10 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     JOIN_REFUSALS.includes(code) &&
     roomsOf(model).find(({ name, echoes }) => id === joinId(name) && echoes.length === 0);
   if (refused) return errorNotice(leaveRoom(model, refused.name), `error: ${message}`);
-  const asked = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onQuoted(model, { id });
-  if (asked) return asked;
+  const next = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onQuoted(model, { id });
+  if (next) return next;
   const request = model.deletion;
-  if (asksForConfirmation(code) && request?.id === id) {
+  if (needsConfirmation(code) && request?.id === id) {
     const told = { ...model, deletion: { ...request, isTold: true } };
     return notice(told, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
   }
@@ -206,7 +206,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   const room = isTopic || event.what === 'names' ? findRoom(model, event.name) : undefined;
   const next = room ? replaceRoom(model, room, afterAnswer(room, event)) : model;
   if (isTopic) return event.id === TOPIC_ID ? next : notice(next, text + topicSetter(model, event));
-  return !room || room.namesAsked ? notice(next, text) : next;
+  return !room || room.namesRequested ? notice(next, text) : next;
 }
 
 /** Who set the topic, and when, if that line is loaded. */

@@ -5,7 +5,7 @@ import type { Level } from '../../chat/levels';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
-import { CALL_PAUSE_MS, calls, isIgnored, isOfOthers } from '../text/relevance';
+import { NOTIFY_PAUSE_MS, notifies, isIgnored, isOfOthers } from '../text/relevance';
 import { inertLine } from '../text/sanitize';
 import { onTyping } from './attention';
 import { changeLines, changeTarget } from './changes';
@@ -13,7 +13,7 @@ import { leaveRoom } from './drafts';
 import { andThen, type Effect, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
 import { goOnAfterJoin } from './goto';
-import { askAbout, onEntered, showJoined } from './joining';
+import { queriesAbout, onEntered, showJoined } from './joining';
 import { appendNotice, lastLogLine } from './messages';
 import type { ChatModel } from './model';
 import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
@@ -93,11 +93,11 @@ function closeIdleConversation(model: ChatModel): ChatModel {
 function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer, level: Level): Effect | undefined {
   const { preferences, notifiedAt, time } = model;
   if (preferences.notify === 'off' || event.earlier || event.deleted || viewer.seesEnd) return undefined;
-  if (!isOfOthers(viewer, event) || !calls(event, viewer, level)) return undefined;
+  if (!isOfOthers(viewer, event) || !notifies(event, viewer, level)) return undefined;
   // An absolute difference, because this machine's clock may have been set back.
-  if (Math.abs(time - notifiedAt) < CALL_PAUSE_MS) return undefined;
-  const short = (words: string) =>
-    [...inertLine(words.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
+  if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS) return undefined;
+  const short = (text: string) =>
+    [...inertLine(text.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
   const title = isConversation(event.room) ? 'synod' : `synod #${short(event.room)}`;
   return { type: 'notify', how: preferences.notify, title, text: short(`${event.nick}: ${event.text}`) };
 }
@@ -124,7 +124,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   };
   if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
   if (!isOwnDeed || event.event !== 'join') return noEffects(model);
-  const effects = askAbout(event.room);
+  const effects = queriesAbout(event.room);
   // Lines from before the join may have opened the room already, but then its list of people is still empty.
   if (room?.people.length) return { model, effects };
   return andThen({ model: onEntered(model, event), effects }, (next) => goOnAfterJoin(next, event.room));

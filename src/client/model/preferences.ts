@@ -1,7 +1,7 @@
 /** `/set`. The view stores the preferences; the model has their present values. Pure. */
 
 import type { Preferences } from '../../config/preferences';
-import { ignoredInWords } from '../text/relevance';
+import { formatIgnored } from '../text/relevance';
 import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { changeRooms, errorNotice, notice, viewerOf } from './rooms';
@@ -11,11 +11,11 @@ import { recountUnread } from './unread';
 export function setPreference(model: ChatModel, key: string, value: string): Updated {
   const { preferences, preferenceNames } = model;
   if (key === '') {
-    const rows = preferenceNames.map((name) => `  ${preferenceInWords(preferences, name)}`);
+    const rows = preferenceNames.map((name) => `  ${formatPreference(preferences, name)}`);
     return noEffects(notice(model, ['your settings', ...rows].join('\n')));
   }
   const isKnown = preferenceNames.some((name) => name === key);
-  if (value === '' && isKnown) return noEffects(notice(model, preferenceInWords(preferences, key)));
+  if (value === '' && isKnown) return noEffects(notice(model, formatPreference(preferences, key)));
   return { model, effects: [{ type: 'set-preference', key, text: value }] };
 }
 
@@ -26,7 +26,7 @@ export function onPreferenceSet(
   result: Preferences | { readonly problem: string },
 ): ChatModel {
   if ('problem' in result) return errorNotice(model, `error: ${result.problem}`);
-  const text = key === 'ignored' ? ignoredInWords(result.ignored) : preferenceInWords(result, key);
+  const text = key === 'ignored' ? formatIgnored(result.ignored) : formatPreference(result, key);
   return notice(withPreferences(model, result), text);
 }
 
@@ -38,7 +38,7 @@ export function withPreferences(model: ChatModel, preferences: Preferences): Cha
   return changeRooms(changed, (room) => recountUnread(room, viewerOf(changed)));
 }
 
-function preferenceInWords(preferences: Preferences, key: string): string {
+function formatPreference(preferences: Preferences, key: string): string {
   const value = Object.hasOwn(preferences, key) ? preferences[key as keyof Preferences] : undefined;
   const isUnset = value === undefined || (Array.isArray(value) && value.length === 0);
   return `${key}: ${isUnset ? 'not set' : Array.isArray(value) ? value.join(', ') : value}`;

@@ -4,7 +4,7 @@
  */
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
-import { ask, type Effect, noEffects, type Updated } from './effects';
+import { sendQuery, type Effect, noEffects, type Updated } from './effects';
 import { logLineBefore } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel, Scrolled } from './room';
@@ -16,9 +16,9 @@ export interface ReadMarkers {
   readonly readMarkers: ReadonlyMap<string, number> | undefined;
   /** The rooms that were read further by the present change. `tellRead` empties this list. */
   readonly newlyRead: readonly RoomModel[];
-  readonly areMarkersAsked: boolean;
+  readonly areMarkersRequested: boolean;
   /** When the servers were last asked, milliseconds since the epoch. */
-  readonly markersAskedAt: number;
+  readonly markersRequestedAt: number;
   /** After how many ticks they are asked once more; 0 if that is not planned. */
   readonly markersInTicks: number;
 }
@@ -26,8 +26,8 @@ export interface ReadMarkers {
 export const NO_MARKERS: ReadMarkers = {
   readMarkers: undefined,
   newlyRead: [],
-  areMarkersAsked: false,
-  markersAskedAt: 0,
+  areMarkersRequested: false,
+  markersRequestedAt: 0,
   markersInTicks: 0,
 };
 
@@ -49,35 +49,35 @@ export function hasUnread(model: ChatModel): boolean {
 }
 
 /** Asks how far this person has read elsewhere. */
-export function askMarkers(model: ChatModel): Updated {
-  if (model.areMarkersAsked || model.link.state !== 'online') return noEffects(model);
-  const effects = [ask({ type: 'query', what: 'markers', name: '' }, ID)];
-  return { model: { ...model, areMarkersAsked: true, markersAskedAt: model.time }, effects };
+export function queryMarkers(model: ChatModel): Updated {
+  if (model.areMarkersRequested || model.link.state !== 'online') return noEffects(model);
+  const effects = [sendQuery({ type: 'query', what: 'markers', name: '' }, ID)];
+  return { model: { ...model, areMarkersRequested: true, markersRequestedAt: model.time }, effects };
 }
 
 /** Asks now, and once more soon: the first question may overtake what another device is about to tell the servers. */
-export function askMarkersTwice(model: ChatModel): Updated {
-  return askMarkers({ ...model, markersInTicks: SOON_TICKS });
+export function queryMarkersTwice(model: ChatModel): Updated {
+  return queryMarkers({ ...model, markersInTicks: SOON_TICKS });
 }
 
 /** Asks again from time to time, because lines that are unread here may have been read elsewhere. */
-export function askMarkersAgain(model: ChatModel): Updated {
+export function queryMarkersAgain(model: ChatModel): Updated {
   // An absolute difference, because this machine's clock may have been set back.
-  const isDue = Math.abs(model.time - model.markersAskedAt) >= MARKERS_MS;
+  const isDue = Math.abs(model.time - model.markersRequestedAt) >= MARKERS_MS;
   const next = { ...model, markersInTicks: Math.max(0, model.markersInTicks - 1) };
-  return model.markersInTicks === 1 || (isDue && hasUnread(model)) ? askMarkers(next) : noEffects(next);
+  return model.markersInTicks === 1 || (isDue && hasUnread(model)) ? queryMarkers(next) : noEffects(next);
 }
 
 /** The question failed. @returns undefined if the error is about something else */
 export function onMarkersError(model: ChatModel, id: string): ChatModel | undefined {
-  return id === ID ? { ...model, areMarkersAsked: false } : undefined;
+  return id === ID ? { ...model, areMarkersRequested: false } : undefined;
 }
 
 export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatModel {
   const isFirst = model.readMarkers === undefined;
   const readMarkers = new Map(markers.map(({ room, index }) => [fold(room), index]));
   const viewer = viewerOf(model);
-  const marked = changeRooms({ ...model, areMarkersAsked: false, readMarkers }, (room) => {
+  const marked = changeRooms({ ...model, areMarkersRequested: false, readMarkers }, (room) => {
     const index = readMarkers.get(room.key);
     return index === undefined ? room : applyReadMarker(room, index, isFirst, room === model.current, viewer);
   });

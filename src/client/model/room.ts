@@ -54,20 +54,20 @@ export interface RoomModel {
   /** Messages up to this index are known to be deleted. */
   readonly deletedThrough: number;
   /** While a gap is being filled: messages before this index were asked for. */
-  readonly gapAsked: number | undefined;
+  readonly gapRequested: number | undefined;
   /** The index of the message that was picked, or that the last `/goto` found. */
   readonly highlighted: number | undefined;
   /** Lines that replies answer and that are not loaded, by index. */
-  readonly quoted: ReadonlyMap<number, MessageEvent | 'asked' | 'gone'>;
+  readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
   /** Whether it has had a reply, and a notice that lists lines. Without them, nobody has to look through its lines for such. */
   readonly hasReplies: boolean;
   readonly hasListing: boolean;
   /** undefined if the end of the room is shown. */
   readonly scrolled: Scrolled | undefined;
   /** Whether there are earlier lines to fetch. `unasked`: none were fetched yet, so the last lines are fetched unasked. */
-  readonly earlier: 'unasked' | 'maybe' | 'asked' | 'none';
+  readonly earlier: 'unrequested' | 'maybe' | 'requested' | 'none';
   /** Whether the person asked who is here. Then the answer is printed; otherwise it only updates the list of people. */
-  readonly namesAsked: boolean;
+  readonly namesRequested: boolean;
   /** What the person has written here and not sent. */
   readonly draft: string;
   /** Where they write in the draft, in UTF-16 units from its start. */
@@ -115,9 +115,9 @@ const NOTHING_HEARD = {
   readThrough: undefined,
   divider: undefined,
   deletedThrough: 0,
-  gapAsked: undefined,
+  gapRequested: undefined,
   highlighted: undefined,
-  earlier: 'unasked',
+  earlier: 'unrequested',
   quoted: new Map(),
   hasReplies: false,
   hasListing: false,
@@ -137,7 +137,7 @@ export function newRoom(name: string, draftId: number): RoomModel {
     level: usualLevel(name),
     people: [],
     scrolled: undefined,
-    namesAsked: false,
+    namesRequested: false,
     draft: '',
     cursor: 0,
     draftId,
@@ -209,7 +209,7 @@ export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
   const people = event.rows.map(({ name: nick, online, away, operator, bot }) => {
     return { nick, away: online && away !== '', offline: !online, operator, bot };
   });
-  return { ...room, people, namesAsked: false };
+  return { ...room, people, namesRequested: false };
 }
 
 /** Adds what another room has of the same conversation. */
@@ -241,10 +241,10 @@ export function earlierId(room: string): string {
 }
 
 /** Whether there are earlier lines to fetch. There are none before the room's first message. */
-export function earlierLines({ lines, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unasked'> {
+export function earlierLines({ lines, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unrequested'> {
   const oldest = firstLogLine(lines);
   if (oldest && linesBefore(oldest) === 0) return 'none';
-  return earlier === 'unasked' ? 'maybe' : earlier;
+  return earlier === 'unrequested' ? 'maybe' : earlier;
 }
 
 /** Moves the divider to the first unread message, or removes it: the person has seen the old one. */

@@ -9,7 +9,7 @@ import { reviewBefore } from '../commands/people';
 import type { LineCommand } from '../commands/table';
 import { NO_LINE, UNCONFIRMED, withLineMeant } from '../commands/target-message';
 import type { MessageEvent } from '../session/events';
-import type { Question } from '../session/queries';
+import type { Query } from '../session/queries';
 import { kindOf } from '../session/rooms';
 import { withEmoji } from '../text/emoji';
 import { eventText } from '../text/events';
@@ -19,7 +19,7 @@ import { copiedOf } from '../text/markdown';
 import { ignoredAfter, isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
-import { andThen, ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
+import { andThen, sendQuery, type Effect, joinRoom, noEffects, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
 import { findMessage, lastMessageOf, logLineBefore, scrollToEnd } from './messages';
@@ -77,7 +77,7 @@ export function enter(model: ChatModel): Updated {
   if (problem !== '') return noEffects(errorNotice(model, problem));
   const next = setDraft(model, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
-  const done = deletes ? askFirst(next, deletes, draft) : runAfterReview(next, action, draft);
+  const done = deletes ? confirmFirst(next, deletes, draft) : runAfterReview(next, action, draft);
   const last = (done.model.notices ?? done.model.current.lines).at(-1);
   const isRefused = last?.type === 'notice' && last.isError && last !== model.current.lines.at(-1);
   if (isRefused && done.model.current.key === model.current.key)
@@ -101,7 +101,7 @@ function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
   // A message shows by itself that it waits, also if a join goes before it.
   if (effects.some((effect) => effect.type === 'post' && isPost(effect.command))) return model;
   // A server without a majority answers questions, but no commands.
-  const waits = effects.some(({ type }) => type === 'post' || type === 'invite' || (type === 'ask' && server === 0));
+  const waits = effects.some(({ type }) => type === 'post' || type === 'invite' || (type === 'query' && server === 0));
   if (!waits || state === 'online' || state === 'slowed') return model;
   const until = server === 0 ? 'you are connected' : 'a majority of the servers is up';
   const [command = ''] = typed.trim().split(/\s/);
@@ -109,9 +109,9 @@ function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
 }
 
 /** @param typed the line that the person has entered for it */
-export function run(model: ChatModel, asked: Action, typed = ''): Updated {
+export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   const { current, person } = model;
-  const action = withLineMeant(asked, typed, () => ({
+  const action = withLineMeant(requested, typed, () => ({
     picked: current.highlighted,
     isPosting: current.echoes.length > 0,
     last: () => lineMeant(current),
@@ -122,8 +122,8 @@ export function run(model: ChatModel, asked: Action, typed = ''): Updated {
       return runCommand(model, action.command);
     case 'switch':
       return noEffects(switchTo(model, ownNameFor(model, action.room)));
-    case 'ask':
-      return askServer(model, action.question);
+    case 'query':
+      return queryServer(model, action.query);
     case 'help':
       return showHelp(model, action.about);
     case 'retry':
@@ -195,8 +195,8 @@ export function beginCommand(model: ChatModel, { start, of, action }: LineComman
 }
 
 /** Posts a command. A message is shown at once, as an echo. */
-function post(model: ChatModel, asked: Command): Updated {
-  const command = asked.type === 'direct' ? { ...asked, nick: ownNameFor(model, `@${asked.nick}`).slice(1) } : asked;
+function post(model: ChatModel, requested: Command): Updated {
+  const command = requested.type === 'direct' ? { ...requested, nick: ownNameFor(model, `@${requested.nick}`).slice(1) } : requested;
   const id = String(model.posts + 1);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
@@ -225,7 +225,7 @@ function ownNameFor({ nick }: ChatModel, name: string): string {
 }
 
 /** Deletes lines only after the person was told how many, and has entered the same command again. */
-function askFirst(
+function confirmFirst(
   model: ChatModel,
   command: Extract<Command, { readonly confirmed: boolean }>,
   typed: string,
@@ -244,7 +244,7 @@ function runAfterReview(model: ChatModel, action: Action, typed: string): Update
   const review = model.deletion?.typed === typed ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, deletion: undefined }, action, typed);
   const deletion = { typed, room: model.current.name, id: '', isTold: true };
-  return { model: notice({ ...model, deletion }, review.advice), effects: [ask(review.question)] };
+  return { model: notice({ ...model, deletion }, review.advice), effects: [sendQuery(review.query)] };
 }
 
 /** Closes a conversation, unless one of its posts has no outcome: nobody would see the outcome. */
@@ -264,17 +264,17 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 }
 
 /** Asks the servers. Their answers are printed. */
-function askServer(model: ChatModel, question: Question): Updated {
-  if (question.type === 'search') return startSearch(model, question.text);
-  if (question.type === 'why') {
+function queryServer(model: ChatModel, query: Query): Updated {
+  if (query.type === 'search') return startSearch(model, query.text);
+  if (query.type === 'why') {
     // Without a place, the question is about the message that `/goto` highlighted.
     const { highlighted } = model.current;
-    const isOpen = question.index === 0 && question.position === 0;
-    return { model, effects: [ask(isOpen && highlighted ? { ...question, index: highlighted } : question)] };
+    const isOpen = query.index === 0 && query.position === 0;
+    return { model, effects: [sendQuery(isOpen && highlighted ? { ...query, index: highlighted } : query)] };
   }
-  const isAboutPeople = question.type === 'query' && question.what === 'names' && findRoom(model, question.name);
-  const asked = isAboutPeople ? changeRoom(model, question.name, (room) => ({ ...room, namesAsked: true })) : model;
-  return { model: asked, effects: [ask(question)] };
+  const isAboutPeople = query.type === 'query' && query.what === 'names' && findRoom(model, query.name);
+  const requested = isAboutPeople ? changeRoom(model, query.name, (room) => ({ ...room, namesRequested: true })) : model;
+  return { model: requested, effects: [sendQuery(query)] };
 }
 
 /** Prints the help on one command. How the list of all commands is shown is up to the view. */
@@ -362,24 +362,24 @@ function copy(model: ChatModel, index: number): Updated {
 }
 
 /** Without a line that is named or picked, it is about the last file in view. */
-function save(model: ChatModel, asked: number, path: string): Updated {
-  const line = namedOrLast(model.current, asked, (one) => one.file !== undefined);
+function save(model: ChatModel, requested: number, path: string): Updated {
+  const line = namedOrLast(model.current, requested, (one) => one.file !== undefined);
   if (!line?.file) return noEffects(errorNotice(model, 'there is no such file in view'));
   return { model: pick(model, undefined), effects: [{ type: 'save', file: line.file, path }] };
 }
 
 /** The line that is named or picked, or else the last one in view of which this is true. */
-function namedOrLast(room: RoomModel, asked: number, is: (line: MessageEvent) => boolean): MessageEvent | undefined {
+function namedOrLast(room: RoomModel, requested: number, is: (line: MessageEvent) => boolean): MessageEvent | undefined {
   const { lines, scrolled, highlighted } = room;
-  const named = asked || highlighted;
+  const named = requested || highlighted;
   const candidates = named ? [messageAt(room, named)] : [...lines.first(lines.length - (scrolled?.below ?? 0))];
   return candidates.findLast((line): line is MessageEvent => line?.type === 'message' && is(line));
 }
 
 /** Without a line that is named or picked, it is about the last long one in view. */
-function toggleFold(model: ChatModel, asked: number): ChatModel {
+function toggleFold(model: ChatModel, requested: number): ChatModel {
   const { scrolled, unfolded } = model.current;
-  const line = namedOrLast(model.current, asked, ({ text }) => folded(text) !== undefined);
+  const line = namedOrLast(model.current, requested, ({ text }) => folded(text) !== undefined);
   if (!line) return errorNotice(model, 'there is no long message to show more of');
   const others = unfolded.filter((index) => index !== line.index);
   const next = others.length < unfolded.length ? others : [...others, line.index].slice(-MAX_UNFOLDED);

@@ -4,13 +4,13 @@ import { linkTo } from '../commands/place';
 import { searchFor } from '../commands/queries';
 import type { FoundEvent, FoundLine } from '../session/events';
 import { withoutIgnored } from '../text/relevance';
-import { ask, noEffects, type Updated } from './effects';
+import { sendQuery, noEffects, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 
 export interface Search extends Omit<FoundEvent, 'type' | 'id'> {
   /** Whether an answer is awaited. */
-  readonly isAsked: boolean;
+  readonly isRequested: boolean;
 }
 
 /** The most lines that are kept of one search. */
@@ -22,8 +22,8 @@ function idOf({ text, before }: Pick<Search, 'text' | 'before'>): string {
 }
 
 export function startSearch(model: ChatModel, text: string): Updated {
-  const search = { text, room: '', lines: [], before: 0, isAsked: true };
-  return { model: { ...model, search }, effects: [ask(searchFor(text), idOf(search)), { type: 'found' }] };
+  const search = { text, room: '', lines: [], before: 0, isRequested: true };
+  return { model: { ...model, search }, effects: [sendQuery(searchFor(text), idOf(search)), { type: 'found' }] };
 }
 
 export function hasMore({ before, lines }: Search): boolean {
@@ -33,15 +33,15 @@ export function hasMore({ before, lines }: Search): boolean {
 /** Asks for older lines, if there may be any. */
 export function searchOn(model: ChatModel): Updated {
   const { search } = model;
-  if (!search || search.isAsked || !hasMore(search)) return noEffects(model);
-  const effects = [ask(searchFor(search.text, search.before), idOf(search))];
-  return { model: { ...model, search: { ...search, isAsked: true } }, effects };
+  if (!search || search.isRequested || !hasMore(search)) return noEffects(model);
+  const effects = [sendQuery(searchFor(search.text, search.before), idOf(search))];
+  return { model: { ...model, search: { ...search, isRequested: true } }, effects };
 }
 
 export function onFound(model: ChatModel, { type, id, ...found }: FoundEvent): ChatModel {
   const { search } = model;
-  if (!search?.isAsked || id !== idOf(search)) return model;
-  return { ...model, search: { ...search, ...found, lines: [...search.lines, ...found.lines], isAsked: false } };
+  if (!search?.isRequested || id !== idOf(search)) return model;
+  return { ...model, search: { ...search, ...found, lines: [...search.lines, ...found.lines], isRequested: false } };
 }
 
 /** Ends the search if the error is about it. */

@@ -18,8 +18,8 @@ import { fetchFirstLines } from './fetch-messages';
 import { countAfterArrival, goToPlace } from './goto';
 import type { ChatModel } from './model';
 import {
-  askMarkersAgain,
-  askMarkersTwice,
+  queryMarkersAgain,
+  queryMarkersTwice,
   markVisibleRead,
   NO_MARKERS,
   tellRead,
@@ -126,7 +126,7 @@ export function afterChange(
 
 /** A second has passed. @param nextTryMs until the client looks for the cluster again, if that is planned */
 export function onTick(model: ChatModel, nextTryMs: number | undefined): Updated {
-  return askMarkersAgain({ ...model, nextTry: nextTryMs === undefined ? undefined : model.time + nextTryMs });
+  return queryMarkersAgain({ ...model, nextTry: nextTryMs === undefined ? undefined : model.time + nextTryMs });
 }
 
 /** Asks for read markers when the view gets the focus: the person may have read on elsewhere. */
@@ -134,5 +134,5 @@ export function onFocus(model: ChatModel, focused: boolean): Updated {
   const next = { ...model, focused };
   if (!focused) return tellReadNow(next);
   const isBack = !model.focused && model.current.key !== NO_ROOM;
-  return askMarkersTwice(isBack ? changeCurrent(next, withoutOldDivider) : next);
+  return queryMarkersTwice(isBack ? changeCurrent(next, withoutOldDivider) : next);
 }

@@ -10,6 +10,6 @@ export function onUpload(model: ChatModel, step: UploadEvent): ChatModel {
   return { ...model, uploads: at < 0 ? [...uploads, step] : uploads.with(at, step) };
 }
 
-export function uploadWords({ name, sent, bytes }: UploadEvent): string {
+export function formatUpload({ name, sent, bytes }: UploadEvent): string {
   return `${Math.floor((100 * sent) / Math.max(1, bytes))} % of ${formatBytes(bytes)}: ${name}`;
 }

@@ -12,13 +12,13 @@ import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/
 /** Silence is counted in ticks, so that a pause of this process does not count. There are none while nothing is awaited. */
 const TICK_MS = 250;
 /** Posts may go unanswered because of the servers. So after this silence the balancer is asked something that it answers itself. */
-const ASK_AFTER_TICKS = 2;
+const PROBE_AFTER_TICKS = 2;
 /** After this silence the others are asked. It doubles with each move, because the client's own network may be what is slow. */
 const PATIENCE_TICKS = 4;
 const MOST_PATIENCE_TICKS = 16;
 /** After this long with one balancer, patience is as short as at first. */
 const SETTLED_MS = 60_000;
-const ASK_EVERY_TICKS = 4;
+const PROBE_EVERY_TICKS = 4;
 
 const NO_PAYLOAD = new Uint8Array(0);
 const INFO_REQUEST = [encodeClient({ type: 'info-request' }), NO_PAYLOAD];
@@ -121,9 +121,9 @@ class Failover implements Dealer {
     this.ticks += 1;
     if (this.balancers.machine.clock.monotonicMs() - this.movedMs >= SETTLED_MS) this.patienceTicks = PATIENCE_TICKS;
     if (this.silentTicks !== undefined) this.silentTicks += 1;
-    const asksAll = this.others.length > 0 && this.ticks % ASK_EVERY_TICKS === 0;
-    if (asksAll || this.silentTicks === ASK_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
-    if (asksAll) for (const other of this.others) sendIfUp(other, INFO_REQUEST);
+    const probesAll = this.others.length > 0 && this.ticks % PROBE_EVERY_TICKS === 0;
+    if (probesAll || this.silentTicks === PROBE_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
+    if (probesAll) for (const other of this.others) sendIfUp(other, INFO_REQUEST);
     if (this.standing !== 'serves' || this.isSilent) this.look();
   }
 

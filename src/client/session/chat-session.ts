@@ -14,7 +14,7 @@ import type {
   WelcomeEvent,
 } from './events';
 import type { Invitation } from './invitations';
-import type { Question } from './queries';
+import type { Query } from './queries';
 import { type AnswerTo, Requests } from './requests';
 import type { FileToSend } from './transfers';
 
@@ -140,13 +140,13 @@ export class ChatSession {
 
   /** @param name the room or person that is asked about @returns undefined: there is none, or no answer */
   async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[] | undefined> {
-    const answer = await this.requests.withId((id) => this.client.ask({ type: 'query', what, name }, { id, line: 0 }));
+    const answer = await this.requests.withId((id) => this.client.sendQuery({ type: 'query', what, name }, { id, line: 0 }));
     const rows = answer.type === 'answer' ? answer.rows : answer.type === 'markers' ? answer.markers : undefined;
     return rows as readonly RowOf<What>[] | undefined;
   }
 
-  ask<Asked extends Question>(question: Asked): Promise<AnswerTo<Asked> | ErrorEvent> {
-    return this.requests.ask(question);
+  sendQuery<Sent extends Query>(query: Sent): Promise<AnswerTo<Sent> | ErrorEvent> {
+    return this.requests.sendQuery(query);
   }
 
   /** Says that the person writes in a room, or has stopped. */

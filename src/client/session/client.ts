@@ -12,7 +12,7 @@ import { balancerKeyOf, connectBalancers, type SharedLink } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
 import { formOf, type Invitation, newCode } from './invitations';
-import type { Question, Questions } from './queries';
+import type { Query, Queries } from './queries';
 import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
 import { Transfers } from './transfers';
@@ -74,7 +74,7 @@ export class Client {
     this.alarm = new Alarm(machine, () => this.perform(this.session.tick(this.now(), this.listening)));
     this.transfers = new Transfers({
       post: (command, id) => this.post(command, id),
-      ask: (question, then) => this.askQuietly(question, then),
+      sendQuery: (query, then) => this.queryQuietly(query, then),
       emit: options.onEvent,
       randomBytes: (count) => machine.randomBytes(count),
     });
@@ -196,14 +196,14 @@ export class Client {
     this.perform(this.session.active(on, this.now()));
   }
 
-  /** @see Questions.askQuietly */
-  askQuietly(...asked: Parameters<Questions['askQuietly']>): void {
-    this.perform(this.session.askQuietly(this.now(), ...asked));
+  /** @see Questions.queryQuietly */
+  queryQuietly(...args: Parameters<Queries['queryQuietly']>): void {
+    this.perform(this.session.queryQuietly(this.now(), ...args));
   }
 
   /** Asks the server. The answer comes as an event. */
-  ask(question: Question, origin = NO_ORIGIN): void {
-    this.perform(this.session.ask(question, this.now(), origin));
+  sendQuery(query: Query, origin = NO_ORIGIN): void {
+    this.perform(this.session.sendQuery(query, this.now(), origin));
   }
 
   /**

@@ -7,7 +7,7 @@ import type { RefusalReason } from '../../protocol/transport/security';
 import type { LinkState } from '../../protocol/transport/transport';
 import type { ClientRequest } from '../../protocol/wire/client';
 import { type Attachment, OLDEST_VERSION, type ToClientFrame, type Token } from '../../protocol/wire/frames';
-import { refusalInWords } from '../text/refusal';
+import { formatRefusal } from '../text/refusal';
 import type { EffectQueue } from './effects';
 import type { ClientLimits } from './limits';
 import { Retry } from './retry';
@@ -231,7 +231,7 @@ export class Link {
     this.detach('connecting');
     this.helloAgain.arm(nowMs);
     const refusal = refused && { address: this.endpoint || 'the balancer', bound: false, why: refused };
-    this.refusalText = refusal ? refusalInWords(refusal, 'this client') : '';
+    this.refusalText = refusal ? formatRefusal(refusal, 'this client') : '';
     this.out.emitStatus('connecting', 0, this.refusalText || 'the connection to the balancer is lost');
     return true;
   }
@@ -287,8 +287,8 @@ export class Link {
 
   private emitNoAnswer(): void {
     const { endpoint } = this;
-    const words = endpoint === '' ? 'the balancer does not answer' : `nothing answers at ${endpoint}`;
-    this.out.emitStatus('connecting', 0, `${words}: is the cluster running?`);
+    const text = endpoint === '' ? 'the balancer does not answer' : `nothing answers at ${endpoint}`;
+    this.out.emitStatus('connecting', 0, `${text}: is the cluster running?`);
   }
 
   private hello(nowMs: number): void {

@@ -2,19 +2,19 @@
 import type { ServerGlance } from '../../protocol/wire/client';
 import type { ErasedEvent } from './events';
 
-const ASK_MS = 1000;
+const POLL_MS = 1000;
 /** After this time it says how far they are, even if one that runs has not finished. */
 const PATIENCE_MS = 90_000;
 
 export class Erasures {
   /** The last own deletion, until its erasure was reported. */
   private awaited: { readonly position: number; readonly sinceMs: number } | undefined;
-  private isAsking = false;
-  private askAtMs = 0;
+  private isQuerying = false;
+  private queryAtMs = 0;
 
   /** @param ask gets the state of all servers; none if there is no answer */
   constructor(
-    private readonly ask: (onServers: (servers: readonly ServerGlance[]) => void) => void,
+    private readonly sendQuery: (onServers: (servers: readonly ServerGlance[]) => void) => void,
     private readonly emit: (event: ErasedEvent) => void,
   ) {}
 
@@ -32,11 +32,11 @@ export class Erasures {
   }
 
   tick(nowMs: number): void {
-    if (!this.awaited || this.isAsking || nowMs < this.askAtMs) return;
-    this.isAsking = true;
-    this.askAtMs = nowMs + ASK_MS;
-    this.ask((servers) => {
-      this.isAsking = false;
+    if (!this.awaited || this.isQuerying || nowMs < this.queryAtMs) return;
+    this.isQuerying = true;
+    this.queryAtMs = nowMs + POLL_MS;
+    this.sendQuery((servers) => {
+      this.isQuerying = false;
       if (!this.awaited || servers.length === 0) return;
       const { position, sinceMs } = this.awaited;
       const others = servers.filter(({ erased }) => erased < position);

@@ -6,7 +6,7 @@
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { DetailedOther, LineMarks } from '../../chat/kinds';
-import type { Answer, QueryKind } from '../../chat/queries';
+import type { QueryResult, QueryKind } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
 import type { ServerGlance } from '../../protocol/wire/client';
 import type { Invitation } from './invitations';
@@ -299,7 +299,7 @@ export interface ErasedEvent {
 }
 
 /** The rows that its feature describes for each `what` (chat/features). */
-export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<Answer, { readonly what: What }> & {
+export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<QueryResult, { readonly what: What }> & {
   readonly type: 'answer';
   /** The room or person that was asked about; '' for all. */
   readonly name: string;

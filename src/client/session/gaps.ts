@@ -7,7 +7,7 @@ import { isConversation } from '../../chat/names';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { DiscontinuityEvent } from './events';
 import { MAX_PAGE_LINES } from './limits';
-import type { AskHistory } from './queries';
+import type { QueryHistory } from './queries';
 
 /** A gap between two lines that were delivered one after the other. */
 type Gap = Pick<DiscontinuityEvent, 'room' | 'after' | 'before'>;
@@ -16,7 +16,7 @@ export class GapDetector {
   /** The index of the last line delivered, by room. */
   private readonly lastIndexes = new Map<string, number>();
   /** The ids of questions for the lines of a gap. */
-  private readonly questions = new Set<number>();
+  private readonly queryIds = new Set<number>();
   /** The highest sequence number of an own line. Own lines arrive in the order of these numbers. */
   private ownSeq = 0;
   /** The answers of a consumer are one command, so they have the same number and round. */
@@ -26,8 +26,8 @@ export class GapDetector {
 
   /** @param forget drops a question whose answer is no longer needed */
   constructor(
-    private readonly askHistory: AskHistory,
-    private readonly forget: (question: number) => void,
+    private readonly queryHistory: QueryHistory,
+    private readonly forget: (queryId: number) => void,
     private readonly onMissing: (event: DiscontinuityEvent) => void,
   ) {}
 
@@ -43,7 +43,7 @@ export class GapDetector {
 
   /** How many gaps wait for the server to say whether lines are missing. */
   get unexplained(): number {
-    return this.questions.size;
+    return this.queryIds.size;
   }
 
   /**
@@ -66,8 +66,8 @@ export class GapDetector {
   restart(): void {
     this.lastIndexes.clear();
     this.ownSeq = 0;
-    for (const question of this.questions) this.forget(question);
-    this.questions.clear();
+    for (const queryId of this.queryIds) this.forget(queryId);
+    this.queryIds.clear();
   }
 
   private checkIndex(event: WireEvent, isOwn: boolean): void {
@@ -83,16 +83,16 @@ export class GapDetector {
   private explain(gap: Gap): void {
     const { room, after, before } = gap;
     const lines = before - after - 1;
-    const question = this.askHistory({ room, before, limit: Math.min(lines, MAX_PAGE_LINES) }, (events) => {
-      this.questions.delete(question as number);
+    const queryId = this.queryHistory({ room, before, limit: Math.min(lines, MAX_PAGE_LINES) }, (events) => {
+      this.queryIds.delete(queryId as number);
       const found = events.filter((event) => isPostedLine(event) && event.index > after);
       const [first] = found;
       // A full page may not reach back to the start of the gap. The lines before it were not delivered either, so they count.
       const isFullPage = found.length === MAX_PAGE_LINES && first;
       this.count(gap, isFullPage ? found.length + first.index - after - 1 : found.length);
     });
-    if (question === undefined) this.count(gap, lines);
-    else this.questions.add(question);
+    if (queryId === undefined) this.count(gap, lines);
+    else this.queryIds.add(queryId);
   }
 
   private count(gap: Gap, missing: number): void {

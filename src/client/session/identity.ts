@@ -146,7 +146,7 @@ export class Identity {
   }
 
   /** Asks for another nick, because somebody else has the last one. */
-  askFor(nick: string): void {
+  useNick(nick: string): void {
     this.nickThen = nick;
     this.nickNow = nick;
   }

@@ -34,7 +34,7 @@ export interface LeaseOptions {
 export class Lease {
   /** Resolves with the fencing number when it is held, or with why it will not be. */
   readonly granted: Promise<number | ErrorEvent>;
-  private state: 'asking' | 'held' | 'over' = 'asking';
+  private state: 'requesting' | 'held' | 'over' = 'requesting';
   /** The id of the claim; '' if there is none to give up. */
   private claim = '';
   /** When the latest confirmed `lock` or `renew` was first sent. */
@@ -87,7 +87,7 @@ export class Lease {
     const { state } = this;
     this.finish();
     if (state === 'held') this.options.onLost(why);
-    if (state !== 'asking') return;
+    if (state !== 'requesting') return;
     this.settle(why);
     void this.withdraw();
   }
@@ -109,7 +109,7 @@ export class Lease {
   }
 
   private async run(): Promise<void> {
-    while (this.state === 'asking') {
+    while (this.state === 'requesting') {
       void this.withdraw();
       this.claim = Array.from(this.machine.randomBytes(ID_BYTES), (byte) => byte.toString(36)).join('');
       const { name, room, why: text, leaseMs, wait } = this.options;

@@ -14,7 +14,7 @@ export interface ClientLimits {
   /** The longest message that the servers allow, in bytes of UTF-8. */
   readonly textBytes: number;
   /** How many questions without an answer may be sent; more wait here. */
-  readonly questionsAtOnce: number;
+  readonly queriesAtOnce: number;
   /** The time between two pings of the balancer. */
   readonly pingMs: number;
   /** A balancer that is silent for this long counts as gone. */
@@ -27,7 +27,7 @@ export interface ClientLimits {
 /** The longest name of a room or person that is sent, in UTF-16 units. A longer one is valid nowhere. */
 export const MAX_NAME_UNITS = 256;
 /** The most questions without an answer, including those that wait here. */
-export const MAX_QUESTIONS = 256;
+export const MAX_QUERIES = 256;
 /**
  * How many events may wait for the earlier lines of a joined room. If there are more, the room is shown without those lines.
  */

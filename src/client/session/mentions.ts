@@ -5,8 +5,8 @@ import { hasWord, withoutCode } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
 import { ANYTHING } from '../../chat/search-query';
 import { type FoundLine, type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
-import { MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
-import type { Questions } from './queries';
+import { MAX_NAME_UNITS, MAX_QUERIES } from './limits';
+import type { Queries } from './queries';
 import { findLines } from './searches';
 
 /** Not the middle of an address for mail, or of a link. */
@@ -21,31 +21,31 @@ const INBOX_LINES = 50;
 
 export class Mentions {
   /** When the servers were last asked about somebody in a room. */
-  private readonly asked = new Map<string, number>();
+  private readonly requested = new Map<string, number>();
 
   constructor(
-    private readonly questions: Questions,
+    private readonly queries: Queries,
     private readonly emit: (event: InboxEvent) => void,
   ) {}
 
   /** A line of this session is in the log. If somebody whom it mentions will not read it now, an answer `absent` says so. */
   onOwnLine({ room, text }: Pick<MessageEvent, 'room' | 'text'>, nowMs: number): void {
     if (!text.includes('@')) return;
-    for (const [key, atMs] of this.asked) if (nowMs - atMs > AGAIN_MS) this.asked.delete(key);
+    for (const [key, atMs] of this.requested) if (nowMs - atMs > AGAIN_MS) this.requested.delete(key);
     const named = Array.from(withoutCode(text).matchAll(AT_NICK), ([, nick = '']) => fold(nick.replace(/\.+$/, '')));
     const nicks = [...new Set(named)]
-      .filter((nick) => nick !== 'here' && !this.asked.has(`${room} ${nick}`))
+      .filter((nick) => nick !== 'here' && !this.requested.has(`${room} ${nick}`))
       .slice(0, MAX_IN_CONVERSATION);
     const name = [room, ...nicks].join(' ');
-    if (nicks.length === 0 || this.asked.size >= MAX_REMEMBERED || name.length > MAX_NAME_UNITS) return;
-    for (const nick of nicks) this.asked.set(`${room} ${nick}`, nowMs);
-    if (this.questions.size < MAX_QUESTIONS) this.questions.askAbsent(name);
+    if (nicks.length === 0 || this.requested.size >= MAX_REMEMBERED || name.length > MAX_NAME_UNITS) return;
+    for (const nick of nicks) this.requested.set(`${room} ${nick}`, nowMs);
+    if (this.queries.size < MAX_QUERIES) this.queries.queryAbsent(name);
   }
 
   /** Searches the person's rooms for their nick. */
-  inbox(nick: string, asking: { readonly after: number; readonly origin: Origin }): void {
-    const { questions } = this;
-    questions.askUnread(asking, (all) => {
+  inbox(nick: string, options: { readonly after: number; readonly origin: Origin }): void {
+    const { queries } = this;
+    queries.queryUnread(options, (all) => {
       const conversations = all
         .filter(({ name }) => isConversation(name))
         .map(({ name, lines, read }) => ({ room: name, unread: lines - read }));
@@ -57,9 +57,9 @@ export class Mentions {
           .map(({ matches, ...line }) =>
             line.index > (readIn.get(line.room) ?? 0) ? { ...line, unread: true as const } : line,
           );
-        this.emit({ type: 'inbox', conversations, lines: latestOf(mentions), ...idOf(asking.origin) });
+        this.emit({ type: 'inbox', conversations, lines: latestOf(mentions), ...idOf(options.origin) });
       };
-      findLines(questions, query, { onError: () => tell([]) }, ({ lines }) => tell(lines));
+      findLines(queries, query, { onError: () => tell([]) }, ({ lines }) => tell(lines));
     });
   }
 }

@@ -442,8 +442,8 @@ function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
 
 /** The error for a command of an earlier process. It quotes the command, which is on no screen any more. */
 function notDone(command: Command): string {
-  const words = Object.values(command).join(' ').trimEnd();
-  const quoted = words.length > MAX_QUOTED_UNITS ? `${words.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : words;
+  const text = Object.values(command).join(' ').trimEnd();
+  const quoted = text.length > MAX_QUOTED_UNITS ? `${text.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : text;
   return `not done, as ${FOR_OTHER_LOG}: ${quoted}`;
 }
 

@@ -14,7 +14,7 @@ import {
   type ClientRequest,
   type ServerGlance,
   type ServerMessage,
-  TOO_MANY_QUESTIONS,
+  TOO_MANY_QUERIES,
   type WireEvent,
 } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
@@ -27,55 +27,55 @@ import {
   NO_ORIGIN,
   type Origin,
 } from './events';
-import { type ClientLimits, MAX_NAME_UNITS, MAX_QUESTIONS, MAX_THREAD_LINES } from './limits';
+import { type ClientLimits, MAX_NAME_UNITS, MAX_QUERIES, MAX_THREAD_LINES } from './limits';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
-import type { SearchQuestion } from './searches';
+import type { SearchQuery } from './searches';
 
-type SentQuestion = Extract<
+type SentQuery = Extract<
   ClientRequest,
   { readonly type: 'history' | 'search' | 'query' | 'why' | 'cluster' | 'place' | 'piece' | 'content' | 'pushes' }
 >;
-type WithoutId<Full> = Full extends SentQuestion ? Omit<Full, 'id'> : never;
+type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A question without its id, which `ask` assigns. */
-export type Question = PlainQuestion | SearchQuestion | ThreadQuestion | { readonly type: 'inbox' };
-export type QuietQuestion = Extract<SingleQuestion, { readonly type: 'piece' | 'content' | 'pushes' }>;
-type SingleQuestion = WithoutId<SentQuestion>;
-type PlainQuestion = Exclude<SingleQuestion, QuietQuestion | { readonly type: 'search' }>;
+export type Query = PlainQuery | SearchQuery | ThreadQuery | { readonly type: 'inbox' };
+export type QuietQuery = Extract<SingleQuery, { readonly type: 'piece' | 'content' | 'pushes' }>;
+type SingleQuery = WithoutId<SentQuery>;
+type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'search' }>;
 /** The thread of the line with this index; 0: of the last line. */
-type ThreadQuestion = { readonly type: 'thread'; readonly room: string; readonly index: number };
+type ThreadQuery = { readonly type: 'thread'; readonly room: string; readonly index: number };
 
-export type Answer = Extract<
+export type QueryReply = Extract<
   ServerMessage,
   { readonly type: 'history' | 'found' | 'answer' | 'why' | 'cluster' | 'place' | 'stored' | 'content' | 'pushes' }
 >;
 type ErrorAnswer = Extract<ServerMessage, { readonly type: 'error' }>;
 
 /** A page of a room's lines: those before an index, or the latest for index 0. */
-export type HistoryPage = Omit<Extract<Question, { readonly type: 'history' }>, 'type'>;
+export type HistoryPage = Omit<Extract<Query, { readonly type: 'history' }>, 'type'>;
 
 /**
  * Asks for earlier lines.
  * @param onEvents gets the events, oldest first; an empty list if there are none, or if the server refuses
  * @returns the question's id; undefined if it could not be asked
  */
-export type AskHistory = (page: HistoryPage, onEvents: OnEvents) => number | undefined;
+export type QueryHistory = (page: HistoryPage, onEvents: OnEvents) => number | undefined;
 /** @param later the events that have one of the lines as their target */
 type OnEvents = (events: readonly WireEvent[], later: readonly WireEvent[]) => void;
 
 /** How a question is asked. */
-export interface Asking {
+export interface QueryOptions {
   /** The sequence number of the command whose outcome the question waits for; 0 for none. */
   readonly after?: number;
   readonly origin?: Origin;
   /** Gets the answer. Then no event is emitted. */
-  readonly onAnswer?: (answer: Answer) => void;
+  readonly onAnswer?: (answer: QueryReply) => void;
   /** Called if there is no answer. Then no error is emitted. */
   readonly onError?: (code: string, message: string) => void;
 }
 
-interface Pending extends Asking {
-  readonly question: SentQuestion;
+interface Pending extends QueryOptions {
+  readonly query: SentQuery;
   readonly origin: Origin;
   after: number;
   /** Whether the question was sent to the present server. */
@@ -90,7 +90,7 @@ export interface OwnKnowledge {
   deliveryOf(position: number): { readonly resends: number; readonly afterMs: number } | undefined;
 }
 
-export class Questions {
+export class Queries {
   private readonly pending = new Map<number, Pending>();
   private readonly again: Retry;
   private readonly atOnce: number;
@@ -100,15 +100,15 @@ export class Questions {
 
   /** @param send returns false if questions of this kind cannot be sent now */
   constructor(
-    { resendMs, resendMostMs, questionsAtOnce }: ClientLimits,
+    { resendMs, resendMostMs, queriesAtOnce }: ClientLimits,
     random: Random,
     private readonly out: EffectQueue,
     private readonly nowMs: () => number,
-    private readonly send: (question: SentQuestion) => boolean,
+    private readonly send: (query: SentQuery) => boolean,
     private readonly own: OwnKnowledge,
   ) {
     this.again = new Retry(resendMs, resendMostMs, random);
-    this.atOnce = questionsAtOnce;
+    this.atOnce = queriesAtOnce;
   }
 
   get size(): number {
@@ -116,56 +116,56 @@ export class Questions {
   }
 
   /** @returns the question's id; undefined if it cannot be asked, which emits an error */
-  ask(question: SingleQuestion, { after = 0, origin = NO_ORIGIN, ...asking }: Asking = {}): number | undefined {
-    const refusal = this.refusalOf(question);
+  sendQuery(query: SingleQuery, { after = 0, origin = NO_ORIGIN, ...options }: QueryOptions = {}): number | undefined {
+    const refusal = this.refusalOf(query);
     if (refusal) {
       this.out.emitError(refusal.code, refusal.message, origin);
       return undefined;
     }
     this.lastId += 1;
     const id = this.lastId;
-    this.pending.set(id, { ...asking, question: Object.assign({}, question, { id }), after, origin, isSent: false });
+    this.pending.set(id, { ...options, query: Object.assign({}, query, { id }), after, origin, isSent: false });
     this.again.arm(this.nowMs());
     this.sendNext();
     return id;
   }
 
   /** Asks for earlier lines on behalf of a part of the session. */
-  askHistory(page: HistoryPage, onEvents: OnEvents, after = 0): number | undefined {
-    const onAnswer = (answer: Answer) =>
+  queryHistory(page: HistoryPage, onEvents: OnEvents, after = 0): number | undefined {
+    const onAnswer = (answer: QueryReply) =>
       answer.type === 'history' ? onEvents(eventsOf(answer.runs), eventsOf(answer.later)) : onEvents([], []);
-    return this.ask({ type: 'history', ...page }, { after, onAnswer, onError: () => onEvents([], []) });
+    return this.sendQuery({ type: 'history', ...page }, { after, onAnswer, onError: () => onEvents([], []) });
   }
 
   /** Asks for the state of all servers on behalf of a part of the session. @param onServers gets none without an answer */
-  askServers(onServers: (servers: readonly ServerGlance[]) => void): void {
-    const onAnswer = (answer: Answer) => onServers(answer.type === 'cluster' ? answer.servers : []);
-    if (this.pending.size >= MAX_QUESTIONS) onServers([]);
-    else this.ask({ type: 'cluster' }, { onAnswer, onError: () => onServers([]) });
+  queryServers(onServers: (servers: readonly ServerGlance[]) => void): void {
+    const onAnswer = (answer: QueryReply) => onServers(answer.type === 'cluster' ? answer.servers : []);
+    if (this.pending.size >= MAX_QUERIES) onServers([]);
+    else this.sendQuery({ type: 'cluster' }, { onAnswer, onError: () => onServers([]) });
   }
 
   /** Asks who will not read a mention. Only an answer that names somebody becomes an event. @param name as the query has it */
-  askAbsent(name: string): void {
-    const onAnswer = (answer: Answer) => {
+  queryAbsent(name: string): void {
+    const onAnswer = (answer: QueryReply) => {
       if (answer.type === 'answer' && answer.what === 'absent' && answer.rows.length > 0)
         this.out.emit({ type: 'answer', what: 'absent', name, rows: answer.rows });
     };
-    this.ask({ type: 'query', what: 'absent', name }, { onAnswer, onError: () => {} });
+    this.sendQuery({ type: 'query', what: 'absent', name }, { onAnswer, onError: () => {} });
   }
 
-  askUnread(asking: Pick<Asking, 'after' | 'origin'>, onRooms: (rooms: readonly RowOf<'unread'>[]) => void): void {
-    const onAnswer = (answer: Answer) =>
+  queryUnread(options: Pick<QueryOptions, 'after' | 'origin'>, onRooms: (rooms: readonly RowOf<'unread'>[]) => void): void {
+    const onAnswer = (answer: QueryReply) =>
       onRooms(answer.type === 'answer' && answer.what === 'unread' ? answer.rows : []);
-    this.ask({ type: 'query', what: 'unread', name: '' }, { ...asking, onAnswer });
+    this.sendQuery({ type: 'query', what: 'unread', name: '' }, { ...options, onAnswer });
   }
 
   /** Each line names the one that it answers, and those that answer it. So this asks for one after the other, the nearest first. */
-  thread({ room, index }: ThreadQuestion, asking: Pick<Asking, 'after' | 'origin'>): void {
+  thread({ room, index }: ThreadQuery, options: Pick<QueryOptions, 'after' | 'origin'>): void {
     const found: MessageEvent[] = [];
     const wanted = new Set([index]);
     const indexes = wanted.values();
-    const askFor = (next: number) => {
-      const onAnswer = (answer: Answer) => {
+    const queryAt = (next: number) => {
+      const onAnswer = (answer: QueryReply) => {
         const line = answer.type === 'history' ? lastLineIn(answer) : undefined;
         // The room may no longer keep it.
         if (line && (next === 0 || line.index === next) && !found.some((one) => one.index === line.index)) {
@@ -173,23 +173,23 @@ export class Questions {
           for (const linked of [line.target ?? [], line.replies ?? []].flat()) wanted.add(linked);
         }
         const { done, value } = indexes.next();
-        if (!done && found.length < MAX_THREAD_LINES) return askFor(value);
-        if (found.length === 0) return this.out.emitError('no-such-line', 'there is no such line', asking.origin);
+        if (!done && found.length < MAX_THREAD_LINES) return queryAt(value);
+        if (found.length === 0) return this.out.emitError('no-such-line', 'there is no such line', options.origin);
         const lines = found.sort((a, b) => a.index - b.index);
-        this.out.emit({ type: 'thread', room, lines, more: !done, ...idOf(asking.origin) });
+        this.out.emit({ type: 'thread', room, lines, more: !done, ...idOf(options.origin) });
       };
       const before = next && Math.min(next + 1, Number.MAX_SAFE_INTEGER);
-      this.ask({ type: 'history', room, before, limit: 1 }, { ...asking, onAnswer });
+      this.sendQuery({ type: 'history', room, before, limit: 1 }, { ...options, onAnswer });
     };
-    askFor(indexes.next().value as number);
+    queryAt(indexes.next().value as number);
   }
 
   /** Asks for a transfer of a file, or for pushes. @param then gets the answer or the error, and no event is emitted */
-  askQuietly(question: QuietQuestion, then: (answer: Answer | ErrorEvent) => void): void {
+  queryQuietly(query: QuietQuery, then: (answer: QueryReply | ErrorEvent) => void): void {
     const onError = (code: string, message: string) => then({ type: 'error', code, message });
-    const refusal = this.refusalOf(question);
+    const refusal = this.refusalOf(query);
     if (refusal) onError(refusal.code, refusal.message);
-    else this.ask(question, { onAnswer: then, onError });
+    else this.sendQuery(query, { onAnswer: then, onError });
   }
 
   /** Drops a question whose answer is no longer needed. */
@@ -197,23 +197,23 @@ export class Questions {
     this.settle(id);
   }
 
-  onAnswer(answer: Answer): void {
+  onAnswer(answer: QueryReply): void {
     if (answer.id === 0 && answer.type === 'answer' && answer.what === 'levels') {
       return this.out.emit({ type: 'answer', what: 'levels', name: '', rows: answer.rows, isNews: true });
     }
-    const asked = this.settle(answer.id);
-    if (!asked) return;
-    if (asked.onAnswer) return asked.onAnswer(answer);
-    const event = this.eventFor(asked.question, answer);
-    if (event) this.out.emit(Object.assign({}, event, idOf(asked.origin)));
+    const entry = this.settle(answer.id);
+    if (!entry) return;
+    if (entry.onAnswer) return entry.onAnswer(answer);
+    const event = this.eventFor(entry.query, answer);
+    if (event) this.out.emit(Object.assign({}, event, idOf(entry.origin)));
   }
 
   /** An error about a question, or (with the id 0) about something else. */
   onError({ id, code, message }: ErrorAnswer): void {
-    if (code === TOO_MANY_QUESTIONS) return; // It is asked again later.
-    const asked = this.settle(id);
-    if (asked?.onError) asked.onError(code, message);
-    else if (asked || id === 0) this.out.emitError(code, message, asked?.origin);
+    if (code === TOO_MANY_QUERIES) return; // It is asked again later.
+    const entry = this.settle(id);
+    if (entry?.onError) entry.onError(code, message);
+    else if (entry || id === 0) this.out.emitError(code, message, entry?.origin);
   }
 
   /** Commands up to this sequence number have an outcome now. */
@@ -225,53 +225,53 @@ export class Questions {
 
   /** The command with this sequence number is gone, and those after it have lower numbers now. */
   onRemoved(seq: number): void {
-    for (const asked of this.pending.values()) if (asked.after >= seq) asked.after -= 1;
+    for (const entry of this.pending.values()) if (entry.after >= seq) entry.after -= 1;
     this.sendNext();
   }
 
   /** Continues in a new session. @param after the sequence number of its command that all questions wait for */
   restart(after: number): void {
     this.settledThrough = 0;
-    for (const asked of this.pending.values()) Object.assign(asked, { after, isSent: false });
+    for (const entry of this.pending.values()) Object.assign(entry, { after, isSent: false });
   }
 
   /** Sends all questions again, to a new server. */
-  askAll(): void {
+  resendAll(): void {
     this.again.arm(this.nowMs());
-    for (const asked of this.pending.values()) asked.isSent = false;
+    for (const entry of this.pending.values()) entry.isSent = false;
     this.sendNext();
   }
 
   tick(): void {
     if (this.pending.size === 0 || !this.again.due(this.nowMs())) return;
-    for (const asked of this.pending.values()) asked.isSent = false;
+    for (const entry of this.pending.values()) entry.isSent = false;
     this.sendNext();
   }
 
   private settle(id: number): Pending | undefined {
-    const asked = this.pending.get(id);
+    const entry = this.pending.get(id);
     this.pending.delete(id);
-    if (asked?.isSent) this.sendNext();
-    return asked;
+    if (entry?.isSent) this.sendNext();
+    return entry;
   }
 
   /** Sends the questions that need not wait, in order and a few at a time. Questions about the cluster are sent at once. */
   private sendNext(): void {
     let sent = 0;
-    for (const asked of this.pending.values()) {
-      if (asked.question.type !== 'cluster') {
-        if (sent === this.atOnce || asked.after > this.settledThrough) continue;
+    for (const entry of this.pending.values()) {
+      if (entry.query.type !== 'cluster') {
+        if (sent === this.atOnce || entry.after > this.settledThrough) continue;
         sent += 1;
       }
-      if (!asked.isSent) asked.isSent = this.send(asked.question);
+      if (!entry.isSent) entry.isSent = this.send(entry.query);
     }
   }
 
-  private refusalOf(question: SingleQuestion): { readonly code: string; readonly message: string } | undefined {
-    if (this.pending.size >= MAX_QUESTIONS) {
-      return { code: TOO_MANY_QUESTIONS, message: `${MAX_QUESTIONS} questions have no answer yet` };
+  private refusalOf(query: SingleQuery): { readonly code: string; readonly message: string } | undefined {
+    if (this.pending.size >= MAX_QUERIES) {
+      return { code: TOO_MANY_QUERIES, message: `${MAX_QUERIES} questions have no answer yet` };
     }
-    const name = nameIn(question);
+    const name = nameIn(query);
     if (name.length > MAX_NAME_UNITS || !name.isWellFormed()) {
       return { code: 'not-found', message: `there is no ${name.slice(0, 32).toWellFormed()}…` };
     }
@@ -279,28 +279,28 @@ export class Questions {
   }
 
   /** The event for an answer; undefined if the server answered something else than was asked. */
-  private eventFor(question: SentQuestion, answer: Answer): ClientEvent | undefined {
+  private eventFor(query: SentQuery, answer: QueryReply): ClientEvent | undefined {
     switch (answer.type) {
       case 'history': {
-        if (question.type !== 'history') return undefined;
+        if (query.type !== 'history') return undefined;
         const later = eventsOf(answer.later);
         const lines = eventsOf(answer.runs)
           .filter(this.own.shows)
           .flatMap((event) => eventOf(event) ?? [])
           .map((line) => (line.type === 'message' ? withLater(line, later) : line));
-        return { type: 'history', room: question.room, lines, more: answer.more };
+        return { type: 'history', room: query.room, lines, more: answer.more };
       }
       case 'answer': {
-        if (question.type !== 'query') return undefined;
+        if (query.type !== 'query') return undefined;
         if (answer.what === 'markers') return { type: 'markers', markers: answer.rows };
-        return { type: 'answer', what: answer.what, name: question.name, rows: answer.rows } as AnswerEvent;
+        return { type: 'answer', what: answer.what, name: query.name, rows: answer.rows } as AnswerEvent;
       }
       case 'why': {
-        if (question.type !== 'why') return undefined;
+        if (query.type !== 'why') return undefined;
         const { position, round, time, ballot } = answer.agreement;
         return {
           type: 'why',
-          room: question.room,
+          room: query.room,
           position,
           round,
           time,
@@ -310,14 +310,14 @@ export class Questions {
         };
       }
       case 'cluster': {
-        if (question.type !== 'cluster') return undefined;
+        if (query.type !== 'cluster') return undefined;
         const { server, ballot, servers } = answer;
         return { type: 'cluster', server, leader: ballot.server, ballot: ballotText(ballot), servers };
       }
       case 'place': {
-        if (question.type !== 'place') return undefined;
+        if (query.type !== 'place') return undefined;
         const { index, position } = answer;
-        return { type: 'place', room: question.room, time: question.time, index, ...(position > 0 && { position }) };
+        return { type: 'place', room: query.room, time: query.time, index, ...(position > 0 && { position }) };
       }
       case 'found': // Searches, transfers and the sender of pushes take their answers themselves.
       case 'stored':
@@ -328,7 +328,7 @@ export class Questions {
   }
 }
 
-function lastLineIn({ runs, later }: Extract<Answer, { readonly type: 'history' }>): MessageEvent | undefined {
+function lastLineIn({ runs, later }: Extract<QueryReply, { readonly type: 'history' }>): MessageEvent | undefined {
   const line = eventsOf(runs)
     .map(eventOf)
     .findLast((event) => event?.type === 'message');
@@ -336,8 +336,8 @@ function lastLineIn({ runs, later }: Extract<Answer, { readonly type: 'history' 
 }
 
 /** The name of the room or person that a question is about; '' for none. */
-function nameIn(question: SingleQuestion): string {
-  return 'name' in question ? question.name : 'room' in question ? question.room : '';
+function nameIn(query: SingleQuery): string {
+  return 'name' in query ? query.name : 'room' in query ? query.room : '';
 }
 
 /** `counter.server`; '' for none. */

@@ -4,10 +4,10 @@ import type { Command } from '../../chat/commands';
 import type { Client } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent } from './events';
 import type { Invitation } from './invitations';
-import type { Question } from './queries';
+import type { Query } from './queries';
 
 type AnswerType<Type> = Type extends 'search' ? 'found' : Type extends 'query' ? 'answer' : Type;
-export type AnswerTo<Asked extends Question> = Extract<ClientEvent, { readonly type: AnswerType<Asked['type']> }>;
+export type AnswerTo<Sent extends Query> = Extract<ClientEvent, { readonly type: AnswerType<Sent['type']> }>;
 
 export class Requests {
   /** What waits for an event with this id. */
@@ -30,8 +30,8 @@ export class Requests {
     return this.withId((id) => this.client().invite(invitation, { id, line: 0 }, room));
   }
 
-  ask<Asked extends Question>(question: Asked): Promise<AnswerTo<Asked> | ErrorEvent> {
-    return this.withId((id) => this.client().ask(question, { id, line: 0 }));
+  sendQuery<Sent extends Query>(query: Sent): Promise<AnswerTo<Sent> | ErrorEvent> {
+    return this.withId((id) => this.client().sendQuery(query, { id, line: 0 }));
   }
 
   /** @param send gives the client something whose outcome has this id */

@@ -10,7 +10,7 @@ import { fold, isConversation } from '../../chat/names';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { MessageEvent, RoomEvent } from './events';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_LINES } from './limits';
-import type { AskHistory } from './queries';
+import type { QueryHistory } from './queries';
 
 /** The client enters a room in which the person is already. No event of the log says so. */
 interface Entry {
@@ -25,7 +25,7 @@ interface Entry {
 interface DelayedEvent {
   readonly event: WireEvent | Entry;
   /** The id of the question for the lines before a join; undefined for other events. */
-  question: number | undefined;
+  queryId: number | undefined;
   /** The lines before a join; undefined until they have come. */
   earlier: readonly WireEvent[] | undefined;
   /** The events that have one of those lines as their target. */
@@ -58,7 +58,7 @@ export class Rooms {
   /** The rooms that the person is in. */
   private readonly joined = new Set<string>();
   /** The rooms that this client was told to join, by key, and those of them that it is in. */
-  private readonly asked = new Set<string>();
+  private readonly requested = new Set<string>();
   private readonly entered = new Set<string>();
   /** How many lines each room has, as far as is known. */
   private readonly lines = new Map<string, number>();
@@ -85,8 +85,8 @@ export class Rooms {
   /** @param forget drops a question whose answer is no longer needed */
   constructor(
     private readonly options: RoomsOptions,
-    private readonly askHistory: AskHistory,
-    private readonly forget: (question: number) => void,
+    private readonly queryHistory: QueryHistory,
+    private readonly forget: (queryId: number) => void,
     private readonly emit: (event: MessageEvent | RoomEvent) => void,
     private readonly me: () => { readonly session: string; readonly nick: string },
   ) {}
@@ -108,8 +108,8 @@ export class Rooms {
 
   /** The client was told to join or leave a room. */
   onCommand(command: Command): void {
-    if (command.type === 'join') this.asked.add(keyOf(command.room));
-    if (command.type === 'leave') this.asked.delete(keyOf(command.room));
+    if (command.type === 'join') this.requested.add(keyOf(command.room));
+    if (command.type === 'leave') this.requested.delete(keyOf(command.room));
   }
 
   /** The server says in which rooms the person is. @param position from which on this client reads the log */
@@ -131,9 +131,9 @@ export class Rooms {
 
   /** Notes that these joins are in the log, at or before this position. */
   onJoined(rooms: readonly string[], position: number): void {
-    for (const asked of rooms) {
-      const room = [...this.joined].find((name) => keyOf(name) === keyOf(asked));
-      if (room === undefined) this.joining.set(asked, position);
+    for (const requested of rooms) {
+      const room = [...this.joined].find((name) => keyOf(name) === keyOf(requested));
+      if (room === undefined) this.joining.set(requested, position);
       else if (!this.rejoined.delete(room)) this.entering.push(room);
     }
   }
@@ -141,7 +141,7 @@ export class Rooms {
   /** Enters rooms in which the person was before. To be called when all of the log was read, so that the last lines are known. */
   enter(): void {
     for (const room of this.entering.splice(0)) {
-      if (!this.asked.has(keyOf(room)) && this.options.onlyJoined) continue;
+      if (!this.requested.has(keyOf(room)) && this.options.onlyJoined) continue;
       this.entered.add(room);
       const event = { kind: 'entry', room, position: this.position, index: this.lines.get(room) ?? 0 } as const;
       this.takeTurn(event, this.countWantedBefore(event));
@@ -152,12 +152,12 @@ export class Rooms {
   onEvent(event: WireEvent, isOwn: boolean): void {
     const { kind, room, position, index } = event;
     this.position = position;
-    if (isOwn) for (const [asked, through] of this.joining) if (through <= position) this.joining.delete(asked);
+    if (isOwn) for (const [requested, through] of this.joining) if (through <= position) this.joining.delete(requested);
     if (isConversation(room)) return this.takeTurn(event, 0);
     this.lines.set(room, index);
     const isJoin = isOwn && kind === 'join';
     if (isJoin) this.joined.add(room);
-    if (isJoin && this.asked.has(keyOf(room))) this.entered.add(room);
+    if (isJoin && this.requested.has(keyOf(room))) this.entered.add(room);
     if (this.entered.has(room) || !this.options.onlyJoined) {
       this.takeTurn(event, isJoin ? this.countWantedBefore(event) : 0);
     }
@@ -174,7 +174,7 @@ export class Rooms {
     this.joined.delete(before);
     this.joined.add(name);
     if (this.entered.delete(before)) this.entered.add(name);
-    if (this.asked.delete(keyOf(before))) this.asked.add(keyOf(name));
+    if (this.requested.delete(keyOf(before))) this.requested.add(keyOf(name));
     this.entering = this.entering.map((room) => (room === before ? name : room));
     this.lines.set(name, this.lines.get(before) ?? 0);
     this.lines.delete(before);
@@ -183,13 +183,13 @@ export class Rooms {
   /** Shows an event, once all before it are shown. @param wanted how many earlier lines of its room come first */
   private takeTurn(event: WireEvent | Entry, wanted: number): void {
     if (wanted === 0 && this.delayed.length === 0) return this.show(event);
-    const delayed: DelayedEvent = { event, question: undefined, earlier: [] };
+    const delayed: DelayedEvent = { event, queryId: undefined, earlier: [] };
     if (wanted > 0) {
       const page = { room: event.room, before: event.index + 1, limit: wanted };
-      delayed.question = this.askHistory(page, (lines, later) =>
+      delayed.queryId = this.queryHistory(page, (lines, later) =>
         this.onEarlier(Object.assign(delayed, { later }), lines),
       );
-      if (delayed.question !== undefined) delayed.earlier = undefined;
+      if (delayed.queryId !== undefined) delayed.earlier = undefined;
       else if (this.delayed.length === 0) return this.show(event);
     }
     this.delayed.push(delayed);
@@ -232,8 +232,8 @@ export class Rooms {
   /** Shows the first delayed join without the lines before it. */
   private showFirstWithout(): void {
     const [first] = this.delayed;
-    if (first?.question === undefined) return;
-    this.forget(first.question);
+    if (first?.queryId === undefined) return;
+    this.forget(first.queryId);
     this.onEarlier(first, []);
   }
 

@@ -1,56 +1,56 @@
 /** A search. A server may stop early, so that others get their turn: then it is asked again for the lines before. */
 
 import { eventsOf } from '../../chat/events';
-import { ANYTHING, parseQuery, type Query } from '../../chat/search-query';
+import { ANYTHING, parseQuery, type ParsedQuery } from '../../chat/search-query';
 import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/search-words';
 import type { EffectQueue } from './effects';
 import { type FoundEvent, type FoundLine, idOf } from './events';
-import type { Answer, Asking, Questions } from './queries';
+import type { QueryReply, QueryOptions, Queries } from './queries';
 import { eventOf } from './rooms';
 
 /** `text`: as it is typed, with its filters. `room`: '' for all. `before`: a position; 0 for the end. */
-export interface SearchQuestion {
+export interface SearchQuery {
   readonly type: 'search';
   readonly text: string;
   readonly room: string;
   readonly before: number;
   readonly limit: number;
   /** Filters that are not in the text. */
-  readonly filters?: Partial<Query>;
+  readonly filters?: Partial<ParsedQuery>;
 }
 
 /** Emits `found`, or an error. */
-export function search(questions: Questions, out: EffectQueue, question: SearchQuestion, asking: Asking): void {
-  const { text, room, before, limit, filters } = question;
+export function search(queries: Queries, out: EffectQueue, request: SearchQuery, options: QueryOptions): void {
+  const { text, room, before, limit, filters } = request;
   const query = parseQuery(text, { ...ANYTHING, room, ...filters });
-  if (typeof query === 'string') return out.emitError('bad-text', query, asking.origin);
-  findLines(questions, { ...query, before, limit }, asking, (found) =>
-    out.emit({ type: 'found', room: query.room, text, ...found, ...idOf(asking.origin) }),
+  if (typeof query === 'string') return out.emitError('bad-text', query, options.origin);
+  findLines(queries, { ...query, before, limit }, options, (found) =>
+    out.emit({ type: 'found', room: query.room, text, ...found, ...idOf(options.origin) }),
   );
 }
 
 export function findLines(
-  questions: Questions,
-  query: Query & { readonly before: number; readonly limit: number },
-  asking: Asking,
+  queries: Queries,
+  query: ParsedQuery & { readonly before: number; readonly limit: number },
+  options: QueryOptions,
   then: (found: Pick<FoundEvent, 'lines' | 'before' | 'indexed'>) => void,
 ): void {
   const terms = termsOf(query.text);
   const lines: FoundLine[] = [];
   let indexed = 100;
-  const onAnswer = (answer: Answer) => {
+  const onAnswer = (answer: QueryReply) => {
     if (answer.type !== 'found') return;
     for (const line of eventsOf(answer.runs).map(eventOf)) {
       if (line?.type === 'message') lines.push({ ...line, matches: apart(placesOf(terms, line.text).flat()) });
     }
     const { before } = answer;
     indexed = Math.min(indexed, answer.indexed);
-    if (before > 0 && lines.length < query.limit) askBefore(before);
+    if (before > 0 && lines.length < query.limit) queryBefore(before);
     else then({ lines, before, ...(indexed < 100 && { indexed }) });
   };
-  const askBefore = (before: number) =>
-    questions.ask({ type: 'search', ...query, before, limit: query.limit - lines.length }, { ...asking, onAnswer });
-  askBefore(query.before);
+  const queryBefore = (before: number) =>
+    queries.sendQuery({ type: 'search', ...query, before, limit: query.limit - lines.length }, { ...options, onAnswer });
+  queryBefore(query.before);
 }
 
 /** In order. Those that overlap become one. */

@@ -31,7 +31,7 @@ import { type ClientLimits, MAX_NAME_UNITS } from './limits';
 import { Mentions } from './mentions';
 import { Outages, type Progress } from './outages';
 import { acksIn, Posts } from './posts';
-import { type AskHistory, type Question, Questions } from './queries';
+import { type QueryHistory, type Query, Queries } from './queries';
 import { ReadMarkers } from './read-markers';
 import { LogReader } from './reader';
 import { Retry } from './retry';
@@ -98,7 +98,7 @@ export class ClientSession {
   private readonly markers: ReadMarkers;
   private readonly reader: LogReader;
   private readonly rooms: Rooms;
-  private readonly questions: Questions;
+  private readonly queries: Queries;
   private readonly gaps: GapDetector;
   private readonly outages: Outages;
   private readonly erasures: Erasures;
@@ -110,9 +110,9 @@ export class ClientSession {
     const resumed = outbox?.saved;
     const { out } = this;
     const isSaved = outbox !== undefined;
-    const request = (asked: ClientRequest) => this.link.request(asked, this.nowMs);
-    const askHistory: AskHistory = (page, onEvents) => this.questions.askHistory(page, onEvents);
-    const forget = (question: number) => this.questions.forget(question);
+    const request = (requested: ClientRequest) => this.link.request(requested, this.nowMs);
+    const queryHistory: QueryHistory = (page, onEvents) => this.queries.queryHistory(page, onEvents);
+    const forget = (queryId: number) => this.queries.forget(queryId);
 
     this.spareNicks = [...spareNicks];
     this.after = options.after ?? Number.POSITIVE_INFINITY;
@@ -136,18 +136,18 @@ export class ClientSession {
       read: (after) => request({ type: 'read', after, ...(this.watched && { watched: this.watched }) }),
       take: (event) => this.onEvent(event),
     });
-    this.questions = new Questions(
+    this.queries = new Queries(
       limits,
       random,
       out,
       () => this.nowMs,
-      (question) => {
+      (query) => {
         // A server that cannot open a session yet can already say how the servers are.
-        const canAsk =
+        const canQuery =
           this.stage === 'reading' ||
-          (this.stage === 'opening' && (question.type === 'cluster' || !!options.withoutSession));
-        if (canAsk) request(question);
-        return canAsk;
+          (this.stage === 'opening' && (query.type === 'cluster' || !!options.withoutSession));
+        if (canQuery) request(query);
+        return canQuery;
       },
       {
         deliveryOf: (position) => this.posts.deliveryOf(position),
@@ -156,18 +156,18 @@ export class ClientSession {
     );
     this.rooms = new Rooms(
       options,
-      askHistory,
+      queryHistory,
       forget,
       (event) => out.emit(event),
       () => this.identity,
     );
-    this.gaps = new GapDetector(askHistory, forget, (event) => out.emit(event));
+    this.gaps = new GapDetector(queryHistory, forget, (event) => out.emit(event));
     this.outages = new Outages(this.gaps, (event) => out.emit(event));
     this.erasures = new Erasures(
-      (onServers) => this.questions.askServers(onServers),
+      (onServers) => this.queries.queryServers(onServers),
       (event) => out.emit(event),
     );
-    this.mentions = new Mentions(this.questions, (event) => out.emit(event));
+    this.mentions = new Mentions(this.queries, (event) => out.emit(event));
     const { identity, posts, reader, rooms } = this;
     this.saver = new SessionSaver({ identity, posts, reader, rooms }, out, isSaved);
     if (resumed) this.saver.restore(resumed);
@@ -214,7 +214,7 @@ export class ClientSession {
 
   /** Questions without an answer, including those for the earlier lines of a joined room. */
   get unanswered(): number {
-    return this.questions.size;
+    return this.queries.size;
   }
 
   /**
@@ -228,8 +228,8 @@ export class ClientSession {
 
   /** How long after the last call the next `tick` is due, milliseconds; it may be never. */
   get tickMs(): number {
-    const { stage, reader, posts, questions, erasures, markers } = this;
-    const isResting = reader.isResting && posts.size + questions.size === 0 && erasures.isResting && markers.isResting;
+    const { stage, reader, posts, queries, erasures, markers } = this;
+    const isResting = reader.isResting && posts.size + queries.size === 0 && erasures.isResting && markers.isResting;
     return stage === 'reading' && isResting ? Math.max(TICK_MS, this.link.restMs(this.nowMs)) : TICK_MS;
   }
 
@@ -266,7 +266,7 @@ export class ClientSession {
   cancel(id: string, nowMs: number): Effects {
     this.nowMs = nowMs;
     const seq = this.posts.cancel(id);
-    if (seq > 0) this.questions.onRemoved(seq);
+    if (seq > 0) this.queries.onRemoved(seq);
     else this.out.emitError('was-sent', 'it was sent already');
     return this.finishStep();
   }
@@ -315,22 +315,22 @@ export class ClientSession {
   }
 
   /** Asks the server. The answer comes as an event with the id of `origin`, or as an error. */
-  ask(question: Question, nowMs: number, origin = NO_ORIGIN): Effects {
+  sendQuery(query: Query, nowMs: number, origin = NO_ORIGIN): Effects {
     this.nowMs = nowMs;
     // Read markers may be on their way, such as the last ones of the window before this one.
-    const markers = question.type === 'query' && question.what === 'markers' ? this.posts.sentThrough : 0;
-    const asking = { after: Math.max(this.posts.lastChange, markers), origin };
-    if (question.type === 'search') search(this.questions, this.out, question, asking);
-    else if (question.type === 'thread') this.questions.thread(question, asking);
-    else if (question.type === 'inbox') this.mentions.inbox(this.nick, asking);
-    else this.questions.ask(question, asking);
+    const markers = query.type === 'query' && query.what === 'markers' ? this.posts.sentThrough : 0;
+    const options = { after: Math.max(this.posts.lastChange, markers), origin };
+    if (query.type === 'search') search(this.queries, this.out, query, options);
+    else if (query.type === 'thread') this.queries.thread(query, options);
+    else if (query.type === 'inbox') this.mentions.inbox(this.nick, options);
+    else this.queries.sendQuery(query, options);
     return this.out.take();
   }
 
-  /** @see Questions.askQuietly */
-  askQuietly(nowMs: number, ...asked: Parameters<Questions['askQuietly']>): Effects {
+  /** @see Questions.queryQuietly */
+  queryQuietly(nowMs: number, ...args: Parameters<Queries['queryQuietly']>): Effects {
     this.nowMs = nowMs;
-    this.questions.askQuietly(...asked);
+    this.queries.queryQuietly(...args);
     return this.out.take();
   }
 
@@ -344,7 +344,7 @@ export class ClientSession {
     if (!listening) this.link.onHeard(nowMs);
     if (this.link.tick(nowMs)) this.onDisconnected();
     if (this.stage === 'opening' && this.openAgain.due(nowMs)) this.link.request({ type: 'greet' }, nowMs);
-    if (this.stage !== 'detached') this.questions.tick();
+    if (this.stage !== 'detached') this.queries.tick();
     if (this.stage === 'reading') {
       this.reader.tick(nowMs);
       this.posts.tick(nowMs);
@@ -471,7 +471,7 @@ export class ClientSession {
       this.openAgain.arm(this.nowMs);
       this.link.request({ type: 'greet' }, this.nowMs);
     }
-    this.questions.askAll();
+    this.queries.resendAll();
   }
 
   private onChallenge({ nonce }: MessageOf<'challenge'>): void {
@@ -507,7 +507,7 @@ export class ClientSession {
     this.isRestored = false;
     this.rooms.onWelcome(rooms, this.reader.position, time);
     this.outages.onSentAgain(this.posts.flushAll(this.nowMs));
-    this.questions.askAll();
+    this.queries.resendAll();
     this.reader.catchUp(this.nowMs);
     if (this.nowMs - this.activeMs < ACTIVE_WAIT_MS) this.link.request({ type: 'active', on: true }, this.nowMs);
   }
@@ -538,7 +538,7 @@ export class ClientSession {
   private onNickInUse(code: string, message: string): void {
     const spare = this.spareNicks.shift();
     if (spare === undefined) return this.fail(code, message + (this.options.nickAdvice ?? ''));
-    this.identity.askFor(spare);
+    this.identity.useNick(spare);
     this.open();
   }
 
@@ -562,7 +562,7 @@ export class ClientSession {
       this.erasures.forget();
       this.reader.restart(0);
     }
-    this.questions.restart(posts.lastChange);
+    this.queries.restart(posts.lastChange);
     identity.replace(sameLog);
     this.isRestored = false;
     this.open();
@@ -599,7 +599,7 @@ export class ClientSession {
         return;
       }
       case 'cluster':
-        return this.questions.onAnswer(message);
+        return this.queries.onAnswer(message);
     }
     if (this.stage === 'opening' && !this.options.withoutSession) return; // It is about the session before.
     switch (message.type) {
@@ -614,7 +614,7 @@ export class ClientSession {
         this.onAcks(acksIn(message.runs, this.identity.session));
         return this.read(() => this.reader.onPage(message, order === 'late', this.nowMs));
       case 'history':
-        this.questions.onAnswer(message);
+        this.queries.onAnswer(message);
         this.outages.onProgress(this.progress);
         return this.sendPosts();
       case 'found':
@@ -624,12 +624,12 @@ export class ClientSession {
       case 'stored':
       case 'content':
       case 'pushes':
-        return this.questions.onAnswer(message);
+        return this.queries.onAnswer(message);
       case 'pushes-due':
         return this.options.onPushesDue?.();
       case 'error':
         if (message.code === 'not-open') return this.open();
-        this.questions.onError(message);
+        this.queries.onError(message);
         return this.outages.onProgress(this.progress);
       case 'slowed':
         return this.link.emitSlowed(message.perSecond);
@@ -651,7 +651,7 @@ export class ClientSession {
     if (deleted > 0) this.erasures.onDeleted(deleted, this.nowMs);
     this.rooms.onJoined(joined, position);
     if (this.reader.live) this.rooms.enter();
-    this.questions.onSettled(this.posts.settledThrough);
+    this.queries.onSettled(this.posts.settledThrough);
     this.outages.onProgress(this.progress);
     this.reader.onAcknowledged(position, this.nowMs);
     // Posts may have been slowed down. Now none is waiting.
@@ -662,7 +662,7 @@ export class ClientSession {
   private onFailed({ seq, code, message }: MessageOf<'failed'>): void {
     if (code === 'session-gone') return this.onRefused(code, message);
     this.posts.onFailed(seq, code, message, this.nowMs);
-    this.questions.onSettled(this.posts.settledThrough);
+    this.queries.onSettled(this.posts.settledThrough);
     this.outages.onProgress(this.progress);
     this.sendPosts();
   }
@@ -696,7 +696,7 @@ export class ClientSession {
     const isOwn = event.nick === identity.nick || isRenamed;
     if (isOwn && event.kind === 'nick') identity.onNick(event.text, event.position);
     const found = this.posts.onEvent(event, this.nowMs);
-    if (found > 0) this.questions.onRemoved(found);
+    if (found > 0) this.queries.onRemoved(found);
     this.gaps.onEvent(event, isOwn, event.session === identity.session);
     this.rooms.onEvent(event, isOwn);
     if (event.session === identity.session && event.kind === 'message') this.mentions.onOwnLine(event, this.nowMs);

@@ -8,7 +8,7 @@ import { idOfSecret } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { hexOf } from '../../lib/format';
 import type { AckEvent, ClientEvent, ErrorEvent, UploadEvent } from './events';
-import type { Answer, QuietQuestion } from './queries';
+import type { QueryReply, QuietQuery } from './queries';
 
 export interface FileToSend {
   /** A room, or people: `@bob`. '': the file gets no line yet, and waits an hour for the command `share`. */
@@ -29,12 +29,12 @@ export interface FileToSend {
   readonly preview?: Uint8Array | undefined;
 }
 
-export type Content = Extract<Answer, { readonly type: 'content' }>;
+export type Content = Extract<QueryReply, { readonly type: 'content' }>;
 
 /** What a client does for transfers. */
 export interface Carrier {
   post(command: Command, id: string): void;
-  ask(question: QuietQuestion, then: (answer: Answer | ErrorEvent) => void): void;
+  sendQuery(query: QuietQuery, then: (answer: QueryReply | ErrorEvent) => void): void;
   emit(event: ClientEvent): void;
   randomBytes(count: number): Uint8Array;
 }
@@ -68,7 +68,7 @@ export class Transfers {
   private uploads: readonly Upload[] = [];
   private turn = Promise.resolve();
   /** What waits for an outcome or an answer. */
-  private readonly waiting = new Map<string, (event: Answer | AckEvent | ErrorEvent) => void>();
+  private readonly waiting = new Map<string, (event: QueryReply | AckEvent | ErrorEvent) => void>();
   private lastId = 0;
   private hasEnded = false;
   private interrupt = () => {};
@@ -100,7 +100,7 @@ export class Transfers {
 
   /** A part of a file: from `offset` on, and maybe less than `length`. @throws TransferError */
   read(file: string, offset: number, length: number, isPreview = false): Promise<Content> {
-    return this.ask({ type: 'content', file, offset, length, isPreview });
+    return this.sendQuery({ type: 'content', file, offset, length, isPreview });
   }
 
   /** All bytes from one offset up to another, as fast as they are taken. @throws TransferError */
@@ -152,7 +152,7 @@ export class Transfers {
   /** A server takes only the next piece. If one gets lost, those after it are sent again. */
   private async sendPieces(upload: Upload, id: string): Promise<void> {
     const { file } = upload;
-    const send = (index: number, bytes: Uint8Array) => this.ask<'stored'>({ type: 'piece', file: id, index, bytes });
+    const send = (index: number, bytes: Uint8Array) => this.sendQuery<'stored'>({ type: 'piece', file: id, index, bytes });
     const { pieceBytes, previewBytes } = await send(0, new Uint8Array(0));
     const whole = Math.ceil(file.bytes / pieceBytes);
     const all = whole + (previewBytes > 0 ? 1 : 0);
@@ -192,8 +192,8 @@ export class Transfers {
     return this.await((id) => this.carrier.post(command, id));
   }
 
-  private ask<Type>(question: QuietQuestion): Promise<Extract<Answer, { readonly type: Type }>> {
-    return this.await((id) => this.carrier.ask(question, (answer) => this.waiting.get(id)?.(answer)));
+  private sendQuery<Type>(query: QuietQuery): Promise<Extract<QueryReply, { readonly type: Type }>> {
+    return this.await((id) => this.carrier.sendQuery(query, (answer) => this.waiting.get(id)?.(answer)));
   }
 
   private await<Result>(send: (id: string) => void): Promise<Result> {

@@ -392,8 +392,8 @@ export function notificationSequence({ how, title, text }: Notification, environ
   const { TERM = '', TMUX, VTE_VERSION } = environment;
   const knows777Only = TERM.startsWith('rxvt') || VTE_VERSION !== undefined;
   // A semicolon ends the title.
-  const words = knows777Only ? `777;notify;${title.replaceAll(';', ',')};${text}` : `9;${title}: ${text}`;
-  const sequence = `\u001b]${words}${BELL}`;
+  const description = knows777Only ? `777;notify;${title.replaceAll(';', ',')};${text}` : `9;${title}: ${text}`;
+  const sequence = `\u001b]${description}${BELL}`;
   // tmux passes on sequences that it does not know only in this envelope.
   return TMUX ? `\u001bPtmux;${sequence.replaceAll('\u001b', '\u001b\u001b')}\u001b\\` : sequence;
 }

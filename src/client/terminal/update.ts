@@ -21,7 +21,7 @@ import { onMouse } from './input/on-mouse';
 import type { Size, WindowState, WindowUpdated } from './state';
 import { visibleIn, withChat, withNotice } from './to-model';
 import { paneOf } from './view/layout';
-import { askCluster, onCluster, onClusterError } from './view/overlay';
+import { queryCluster, onCluster, onClusterError } from './view/overlay';
 import { noticeWidth } from './view/room-view';
 
 export type WindowEvent =
@@ -91,7 +91,7 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
     case 'resize':
       return noEffects({ ...state, size: event.size });
     case 'tick':
-      return andThen(askCluster(state), (asked) => withChat(asked, onTick(chat, event.nextTryMs)));
+      return andThen(queryCluster(state), (next) => withChat(next, onTick(chat, event.nextTryMs)));
     case 'focus':
       return withChat(state, onFocus(chat, event.focused));
     case 'preference-set':

@@ -169,7 +169,7 @@ class ChatWindow {
     for (const timer of this.timers) clearTimeout(timer);
     const { unconfirmedLines: lines, savedIn } = this.client;
     this.client.dispose();
-    if (ended === EXIT.unconfirmed || (savedIn !== '' && lines > 0)) complain(unconfirmedInWords(lines, savedIn));
+    if (ended === EXIT.unconfirmed || (savedIn !== '' && lines > 0)) complain(formatUnconfirmed(lines, savedIn));
     for (const { name } of this.unsent) complain(`${name} was not sent`);
     if (ended === EXIT.failure && this.lastError !== '') complain(this.lastError);
     return ended;
@@ -383,7 +383,7 @@ function statusOf(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
 
-function unconfirmedInWords(lines: number, savedIn: string): string {
+function formatUnconfirmed(lines: number, savedIn: string): string {
   const posts = `${lines} of your posts ${lines === 1 ? 'was' : 'were'} not confirmed`;
   return savedIn === '' ? posts : `${posts}. The next window sends them from ${savedIn}`;
 }

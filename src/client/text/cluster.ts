@@ -13,10 +13,10 @@ export function whyLines(event: WhyEvent): readonly string[] {
   const chosen = ballot === '' ? [] : [`ballot ${ballot}, led by server ${leader}`];
   // Nobody else can open a link into a conversation of two.
   const link = isConversation(room) ? [] : [`link: ${linkTo(room, position)}`];
-  return [where, ...chosen, ...link, resendsInWords(event)];
+  return [where, ...chosen, ...link, formatResends(event)];
 }
 
-function resendsInWords({ resends, afterMs = 0 }: WhyEvent): string {
+function formatResends({ resends, afterMs = 0 }: WhyEvent): string {
   if (resends === undefined) return 'only the client that posted it knows whether it was sent again';
   const again = resends === 0 ? 'sent once' : `sent again ${counted(resends, 'time')}`;
   return `${again}, acknowledged ${afterMs} ms after it was posted`;
@@ -34,11 +34,11 @@ export function clusterLines(event: ClusterEvent, width = Number.POSITIVE_INFINI
   return [
     clusterHealth(event),
     `${led}; as seen by server ${server}, which serves you`,
-    ...(fits ? lines : servers.map(serverInWords)),
+    ...(fits ? lines : servers.map(formatServer)),
   ];
 }
 
-function serverInWords({ id, state, committed, lag, clients, silentMs }: ClusterEvent['servers'][number]): string {
+function formatServer({ id, state, committed, lag, clients, silentMs }: ClusterEvent['servers'][number]): string {
   const since = state === 'silent' ? ` for ${(silentMs / 1000).toFixed(0)} s` : '';
   return `${id} ${state}${since}: round ${committed}, lag ${lag}, clients ${clients}`;
 }
@@ -48,11 +48,11 @@ function serverInWords({ id, state, committed, lag, clients, silentMs }: Cluster
 /** Only servers in these states vote, so only they count for a majority. */
 const VOTING: readonly string[] = ['leader', 'follower', 'candidate', 'catching-up'] satisfies readonly GlanceState[];
 
-const WORDS = ['none', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight'];
+const NUMBER_TEXTS = ['none', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight'];
 
 /** Whether posting works, and how many more servers may fail before it stops. */
 export function clusterHealth({ servers, leader }: Pick<ClusterEvent, 'servers' | 'leader'>): string {
-  return healthInWords(servers.filter(votes).length, servers.length, leader);
+  return formatHealth(servers.filter(votes).length, servers.length, leader);
 }
 
 /** Whether a server in this state counts for a majority. */
@@ -64,11 +64,11 @@ export function votes({ state }: { readonly state: string }): boolean {
  * @param there how many of `all` servers count for a majority
  * @param leader 0 for none
  */
-export function healthInWords(there: number, all: number, leader: number): string {
+export function formatHealth(there: number, all: number, leader: number): string {
   const spare = there - (Math.floor(all / 2) + 1);
   if (spare < 0) return `posting has stopped: ${countOf(there, all)}, ${needed(all)}`;
-  const words = `${present(there, all)}; ${spareInWords(spare, there === all)}`;
-  return leader === 0 ? `${words}; no leader yet: posting waits for an election` : words;
+  const text = `${present(there, all)}; ${formatSpare(spare, there === all)}`;
+  return leader === 0 ? `${text}; no leader yet: posting waits for an election` : text;
 }
 
 function present(there: number, all: number): string {
@@ -85,13 +85,13 @@ function needed(all: number): string {
   return `${majority} ${majority === 1 ? 'is' : 'are'} needed`;
 }
 
-function spareInWords(spare: number, all: boolean): string {
+function formatSpare(spare: number, all: boolean): string {
   if (spare === 0) return all ? 'its failure stops posting' : 'one more failure stops posting';
-  return all ? `${inWords(spare)} may fail` : `${inWords(spare)} more may fail`;
+  return all ? `${formatCount(spare)} may fail` : `${formatCount(spare)} more may fail`;
 }
 
-function inWords(many: number): string {
-  return WORDS[many] ?? String(many);
+function formatCount(many: number): string {
+  return NUMBER_TEXTS[many] ?? String(many);
 }
 
 /** A table as lines of text, beginning with the heads. Each column is as wide as its widest cell. */

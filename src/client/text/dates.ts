@@ -16,7 +16,7 @@ export function isSameDay(time: number, other: number): boolean {
 }
 
 /** `Tuesday, 24 November 2026`, in every locale. */
-export function dayInWords(time: number): string {
+export function formatDay(time: number): string {
   const date = toDate(time);
   return `${WEEKDAYS[date.getDay()]}, ${date.getDate()} ${MONTHS[date.getMonth()]} ${date.getFullYear()}`;
 }

@@ -1,9 +1,9 @@
 /** Events in words, for the window and for `--plain`. Text of others is made harmless for a terminal. */
 
 import type { Attachment } from '../../chat/attachments';
-import { wordsOf } from '../../chat/kinds';
+import { formatEvent } from '../../chat/kinds';
 import { isConversation, roomLabel } from '../../chat/names';
-import { answerWords } from '../../chat/queries';
+import { formatQueryResult } from '../../chat/queries';
 import { clipped } from '../../chat/text';
 import { counted, formatBytes } from '../../lib/format';
 import type {
@@ -98,7 +98,7 @@ export function shownText({
 }: Pick<MessageEvent, 'text' | 'edited' | 'deleted' | 'file'>): string {
   if (deleted) return '(deleted)';
   // An IRC client posts a file by its link.
-  const link = file && !text.includes(file.id) ? ` (${fileWords(file, text)}) ${file.url ?? ''}`.trimEnd() : '';
+  const link = file && !text.includes(file.id) ? ` (${formatFile(file, text)}) ${file.url ?? ''}`.trimEnd() : '';
   return `${text}${edited ? ' (edited)' : ''}${link}`;
 }
 
@@ -145,11 +145,11 @@ export function eventText(event: RoomEvent): string {
   const { event: kind, nick, text } = event;
   if (kind === 'away') return inertLine(`${nick} is away: ${text}`);
   if (kind === 'online' || kind === 'offline') return inertLine(`${nick} is ${kind === 'online' ? 'here' : kind}`);
-  return inertLine(wordsOf(kind, event));
+  return inertLine(formatEvent(kind, event));
 }
 
 /** What the link of an invitation does. */
-export function invitationWords({ what, nick }: Pick<InvitedEvent, 'what' | 'nick'>): string {
+export function formatInvitation({ what, nick }: Pick<InvitedEvent, 'what' | 'nick'>): string {
   const works = `it works once, within ${what === 'invite' ? 'ten minutes' : 'a week'}, in a browser or as synod chat LINK`;
   const ended = what === 'recover' ? `all devices and passwords of ${nick} have stopped working; ` : '';
   return inertLine(`${ended}whoever uses this link is ${what === 'invite' ? 'you' : nick}; ${works}`);
@@ -165,7 +165,7 @@ export function invitationLines(invited: InvitedEvent): readonly string[] {
   const byCode = `synod chat --join ${code}`;
   if (link === undefined)
     return [`${byCode} on the new device, within ${what === 'invite' ? 'ten minutes' : 'a week'}`];
-  return [invitationWords(invited), link, ...(what === 'invite' ? [`or, with a key file: ${byCode}`] : [])];
+  return [formatInvitation(invited), link, ...(what === 'invite' ? [`or, with a key file: ${byCode}`] : [])];
 }
 
 /** Says that lines were not delivered. */
@@ -176,7 +176,7 @@ export function missingText({ room, after, before, missing }: DiscontinuityEvent
 }
 
 /** How much a search has found, and what it has not looked at. @param shown how many of its lines are not of ignored nicks */
-export function foundWords({ room, text, lines, before, indexed }: Omit<FoundEvent, 'type'>, shown: number): string {
+export function formatFound({ room, text, lines, before, indexed }: Omit<FoundEvent, 'type'>, shown: number): string {
   const many = shown === 0 ? 'no line' : counted(shown, 'line');
   const rest = [
     before > 0 && ', and maybe earlier ones',
@@ -202,7 +202,7 @@ export function foundParts({ text, matches, file }: FoundLine, unitsBefore = EXC
   ];
   const parts = cuts.slice(1).map((to, at) => text.slice(cuts[at], to));
   if (start > 0) parts[0] = `…${parts[0]}`;
-  parts[parts.length - 1] += `${end < text.length ? '…' : ''}${file ? ` [${fileWords(file, text)}]` : ''}`;
+  parts[parts.length - 1] += `${end < text.length ? '…' : ''}${file ? ` [${formatFile(file, text)}]` : ''}`;
   return parts.map((part) => inertLine(part.toWellFormed().replace(/\s+/g, ' ')));
 }
 
@@ -216,11 +216,11 @@ export function foundLine(line: FoundLine, mark = (match: string) => `«${match}
 export function foundLines(found: FoundEvent, ignored: readonly string[]): readonly string[] {
   const lines = withoutIgnored(ignored, found.lines);
   // The positions can be used with /why.
-  return [foundWords(found, lines.length), ...lines.map((line) => `  ${line.position}: ${foundLine(line)}`)];
+  return [formatFound(found, lines.length), ...lines.map((line) => `  ${line.position}: ${foundLine(line)}`)];
 }
 
 /** The name and the size of a file. @param text of its line: the name is not said twice */
-export function fileWords({ name, bytes }: Attachment, text = ''): string {
+export function formatFile({ name, bytes }: Attachment, text = ''): string {
   return `${name === text ? '' : `${name}, `}${formatBytes(bytes)}`;
 }
 
@@ -239,8 +239,8 @@ export function datedLine(line: MessageEvent): string {
 
 /** The answer to a query, such as `/names`. */
 export function answerLines(answer: AnswerEvent): readonly string[] {
-  const inWords = (time: number, withClock = false) => (withClock ? `${dateOf(time)} ${clockOf(time)}` : dateOf(time));
-  return answerWords(answer, answer.name, inWords).map(inertLine);
+  const formatTime = (time: number, withClock = false) => (withClock ? `${dateOf(time)} ${clockOf(time)}` : dateOf(time));
+  return formatQueryResult(answer, answer.name, formatTime).map(inertLine);
 }
 
 /** What waits for the person. */

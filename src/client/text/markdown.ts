@@ -55,14 +55,14 @@ function newParser(more: readonly string[]): Parser {
   // Compilers underline with tildes.
   parser.block.ruler.at(
     'fence',
-    (state, line, end, isAsking) =>
+    (state, line, end, isSilent) =>
       state.src[(state.bMarks[line] as number) + (state.tShift[line] as number)] === '`' &&
-      fence?.(state, line, end, isAsking) === true,
+      fence?.(state, line, end, isSilent) === true,
     { alt: ['paragraph', 'blockquote', 'list'] },
   );
   // Marks within an address are part of it.
-  parser.inline.ruler.before('backticks', 'address', (state, isAsking) => {
-    if (isAsking || !state.src.startsWith('://', state.pos)) return false;
+  parser.inline.ruler.before('backticks', 'address', (state, isSilent) => {
+    if (isSilent || !state.src.startsWith('://', state.pos)) return false;
     const [address = ''] = /^[^\s`]*[^\s`*.,;:!?)]/.exec(state.src.slice(state.pos, state.posMax)) ?? [];
     state.pending += address;
     state.pos += address.length;
@@ -75,17 +75,17 @@ function newParser(more: readonly string[]): Parser {
   parser.block.ruler.before(
     'paragraph',
     'unmarked',
-    (state, line, _end, isAsking) =>
-      isAsking && (state.parentType === 'blockquote' || (state.sCount[line] as number) < state.blkIndent),
+    (state, line, _end, isSilent) =>
+      isSilent && (state.parentType === 'blockquote' || (state.sCount[line] as number) < state.blkIndent),
     { alt: ['blockquote', 'paragraph'] },
   );
   // A backslash at the start of a word hides marks. Elsewhere it is part of a path or a pattern, and in ¯\_(ツ)_/¯ it is an arm.
-  parser.inline.ruler.before('backticks', 'backslash', (state, isAsking) => {
+  parser.inline.ruler.before('backticks', 'backslash', (state, isSilent) => {
     const pair = state.src.slice(state.pos, state.pos + 2);
     if (!/^\\[*`_]$/.test(pair)) return false;
     const isHiding =
       pair !== '\\_' && /(^|\s)\\[*`]/.test(state.src.slice(Math.max(0, state.pos - 256), state.pos + 2));
-    if (!isAsking) state.pending += isHiding ? pair.slice(1) : pair;
+    if (!isSilent) state.pending += isHiding ? pair.slice(1) : pair;
     state.pos += 2;
     return true;
   });
@@ -111,12 +111,12 @@ export function copiedOf(text: string): string {
 
 /** The words of a message without its marks, on one line: for an excerpt. */
 export function plainOf(text: string): string {
-  const wordsOf = (block: Block): string => {
+  const textOfBlock = (block: Block): string => {
     if (block.type === 'code') return block.text;
     if (block.type === 'text') return block.spans.map((span) => span.text).join('');
-    return [...(block.type === 'item' ? [block.mark] : []), ...block.blocks.map(wordsOf)].join(' ');
+    return [...(block.type === 'item' ? [block.mark] : []), ...block.blocks.map(textOfBlock)].join(' ');
   };
-  return blocksOf(text).map(wordsOf).join(' ').replace(/\s+/g, ' ');
+  return blocksOf(text).map(textOfBlock).join(' ').replace(/\s+/g, ' ');
 }
 
 /** In Slack a fence may share its line with text or code. This mends a message with one block that was written so. */

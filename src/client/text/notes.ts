@@ -24,7 +24,7 @@ export interface Note {
 }
 
 /** What a service worker gets by a push: a line, or the tags of those that no longer call. */
-export type PagePush = Note | { readonly close: readonly string[] };
+export type WebAppPush = Note | { readonly close: readonly string[] };
 
 /**
  * Whether a subscription is one of Safari. There a tag replaces nothing, each push has to show something, and what is shown cannot be
@@ -44,8 +44,8 @@ export function noteOf(line: MessageEvent, reader: string): Note {
   const { room, index, position, time, nick, text, file, action, invitation } = line;
   const others = nicksIn(room).filter((one) => one !== nick);
   const place = isGroup(room) ? ` with ${others.join(', ')}` : isConversation(room) ? '' : ` in #${room}`;
-  const words = invitation === undefined ? plainOf(clipped(text, 2 * BODY_UNITS)) : `invites you to #${invitation}`;
-  const said = clipped(`${action ? `${nick} ` : ''}${words || file?.name || ''}`, BODY_UNITS);
+  const description = invitation === undefined ? plainOf(clipped(text, 2 * BODY_UNITS)) : `invites you to #${invitation}`;
+  const said = clipped(`${action ? `${nick} ` : ''}${description || file?.name || ''}`, BODY_UNITS);
   const link = linkTo(room, position, reader);
   return {
     tag: tagOf(line),

@@ -9,7 +9,7 @@ const OF_THE_OTHER: Readonly<Partial<Record<RefusalReason, string>>> = {
 };
 
 /** @param self what the text calls this process, if the other end refuses it */
-export function refusalInWords({ address, bound, why }: Refusal, self = 'this process'): string {
+export function formatRefusal({ address, bound, why }: Refusal, self = 'this process'): string {
   if (bound) return `refused a connection to ${address}: ${OF_THE_OTHER[why]}`;
   switch (why) {
     case 'key':

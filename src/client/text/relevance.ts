@@ -9,7 +9,7 @@ import type { WindowCommand } from '../commands/actions';
 import type { MessageEvent } from '../session/events';
 
 /** The least time between two notifications, milliseconds. */
-export const CALL_PAUSE_MS = 2000;
+export const NOTIFY_PAUSE_MS = 2000;
 
 /** The person who reads the lines. */
 export interface Viewer {
@@ -53,7 +53,7 @@ export function isMention(line: MessageEvent, viewer: Viewer): boolean {
 }
 
 /** Whether a new line of somebody else is worth a notification, in a room with this level. */
-export function calls(line: MessageEvent, viewer: Mentioned, level: Level): boolean {
+export function notifies(line: MessageEvent, viewer: Mentioned, level: Level): boolean {
   return level === 'all' || (level === 'mentions' && mentions(line, viewer));
 }
 
@@ -93,12 +93,12 @@ export function ignoredAfter(
     if (!isThere) return { say: `${nick} is not ignored` };
     return { ignored: ignored.filter((each) => fold(each) !== fold(nick)) };
   }
-  if (nick === '') return { say: ignoredInWords(ignored) };
+  if (nick === '') return { say: formatIgnored(ignored) };
   if (isThere) return { say: `${nick} is ignored already` };
   return fold(nick) === fold(own) ? { say: 'that is you' } : { ignored: [...ignored, nick] };
 }
 
-export function ignoredInWords(ignored: readonly string[]): string {
+export function formatIgnored(ignored: readonly string[]): string {
   return ignored.length === 0 ? 'nobody is ignored' : `ignored: ${ignored.join(', ')}`;
 }
 

@@ -11,7 +11,7 @@ import path from 'node:path';
 import { xdgFolder } from '../../lib/files';
 import { linkParts } from '../../lib/format';
 import { z85, z85Decoded } from '../../lib/z85';
-import { isAddress, isPageUrl, MAX_BALANCERS } from '../schema';
+import { isAddress, isWebAppUrl, MAX_BALANCERS } from '../schema';
 import { CLIENT } from './holders';
 import type { KeyFile } from './key-file';
 
@@ -30,7 +30,7 @@ export interface Invitation {
 }
 
 /** With a slash at its end: below a path, a browser would otherwise look for the page's files beside it. */
-export function pageAddress(url: string): string {
+export function webAppAddress(url: string): string {
   const address = new URL(url);
   address.pathname = address.pathname.replace(/\/?$/, '/');
   return address.href;
@@ -38,10 +38,10 @@ export function pageAddress(url: string): string {
 
 /** All of a link but what is about one person. `linkOf` in client/session/invitations.ts adds that. */
 export function wayInOf(url: string, endpoints: readonly string[], key: KeyFile | undefined): string {
-  if (!key?.balancer) return `${pageAddress(url)}#`;
+  if (!key?.balancer) return `${webAppAddress(url)}#`;
   const keys = Buffer.concat([key.balancer.publicKey, key.secretKey].map((one) => z85Decoded(one) as Uint8Array));
   const at = endpoints.map((address) => address.slice('tcp://'.length).replace('[', '%5B').replace(']', '%5D'));
-  return `${pageAddress(url)}#cluster=${key.cluster}/at=${at.join(',')}/key=${keys.toString('base64url')}`;
+  return `${webAppAddress(url)}#cluster=${key.cluster}/at=${at.join(',')}/key=${keys.toString('base64url')}`;
 }
 
 /** @returns undefined: it is no such link, or a part of it is missing */
@@ -51,7 +51,7 @@ export function parseInvitation(link: string): Invitation | undefined {
   const [code, nick, room, cluster, at, key] = ['join', 'nick', 'room', 'cluster', 'at', 'key'].map(
     (name) => parts.get(name) ?? undefined,
   );
-  if (!code || !isPageUrl(url)) return undefined;
+  if (!code || !isWebAppUrl(url)) return undefined;
   if (cluster === undefined) return { code, nick, room, key: undefined };
   const [address = '', ...others] = (at ?? '').split(',').map((one) => `tcp://${one}`);
   const keys = Buffer.from(key ?? '', 'base64url');

@@ -5,7 +5,7 @@ import { InvariantError } from '../../lib/assert';
 import { isZ85Key } from '../../lib/z85';
 import type { KeyPair, Security } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
-import { isAddress, isPageUrl, MAX_BALANCERS } from '../schema';
+import { isAddress, isWebAppUrl, MAX_BALANCERS } from '../schema';
 import { CLIENT, roleOf } from './holders';
 import { OWNER_ONLY, parsed, requireOwnerOnly, textOf, writeWhole } from './text-file';
 
@@ -20,7 +20,7 @@ const schema = z.strictObject({
   /** Only for clients: the address of the first balancer, those of the others if there are any, and their public key. */
   balancer: z.strictObject({ address: z.string(), others: others.optional(), publicKey: key }).optional(),
   /** Only for clients: where browsers reach the page. */
-  url: z.string().refine(isPageUrl).optional(),
+  url: z.string().refine(isWebAppUrl).optional(),
 });
 
 /** The content of a key file: everything that its holder needs to connect. */

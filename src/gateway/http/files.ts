@@ -76,7 +76,7 @@ class Downloads {
   private readonly unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
 
   constructor(private readonly link: ClusterLink) {
-    this.queue = new FairQueue(link.limits.questionsAtOnce);
+    this.queue = new FairQueue(link.limits.queriesAtOnce);
   }
 
   async send(request: PendingRequest, file: Wanted): Promise<Response | undefined> {

@@ -8,7 +8,7 @@ import { apiRoutes } from './api/service';
 import { type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
-import { pageFiles } from './web-files';
+import { webAppFiles } from './web-files';
 
 /** How long a shutdown waits for the servers to confirm that the sessions have ended. */
 const CLOSE_SESSIONS_MS = 1000;
@@ -28,7 +28,7 @@ export class HttpService {
     this.app = new Hono<{ Bindings: Bindings }>()
       .route('/', apiRoutes(link, this.requests, this.callers, options.url))
       .route('/', fileRoutes(link, this.requests, options))
-      .route('/', pageFiles)
+      .route('/', webAppFiles)
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {
         log.error(`a request failed: ${error.stack}`);

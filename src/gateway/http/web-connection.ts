@@ -26,7 +26,7 @@ export interface Greeting {
 }
 
 /** What the connections of all pages share. */
-export interface PageGateway extends ClusterLink {
+export interface WebGateway extends ClusterLink {
   /** A larger frame would close the link that other clients use, too. */
   readonly frameBytes: number;
   readonly throttle: LoginThrottle;
@@ -47,12 +47,12 @@ const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
 /** Pages get the same payload, one after the other. */
 const payloadText = rememberingLast(toBase64);
 
-export function pageService(link: ClusterLink, frameBytes: number): OpenHandler {
+export function webService(link: ClusterLink, frameBytes: number): OpenHandler {
   const gateway = { ...link, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };
-  return (address, output) => new PageLink(gateway, address, output);
+  return (address, output) => new WebLink(gateway, address, output);
 }
 
-export class PageLink implements Handler {
+export class WebLink implements Handler {
   isAdmitted = false;
   isGone = false;
   private readonly dealer: Dealer;
@@ -66,13 +66,13 @@ export class PageLink implements Handler {
   private held: string | undefined;
   private isLinked = false;
   /** It has said hello in this second, and has no answer yet. */
-  private hasAsked = false;
+  private hasSentHello = false;
   private silentTicks = 0;
   private heardMs: number;
   private readonly hellos: TokenBucket;
 
   constructor(
-    private readonly gateway: PageGateway,
+    private readonly gateway: WebGateway,
     private readonly address: string,
     readonly output: Output,
   ) {
@@ -81,7 +81,7 @@ export class PageLink implements Handler {
     this.hellos = new TokenBucket(HELLOS_PER_SECOND, HELLOS_AT_ONCE, this.heardMs);
     this.dealer = connectBalancers(
       gateway,
-      (frames) => this.toPage(frames),
+      (frames) => this.toWebApp(frames),
       (state) => {
         const greeting: Greeting = {
           cluster,
@@ -90,7 +90,7 @@ export class PageLink implements Handler {
           heartbeatMs: 1000 * HEARTBEAT_TICKS,
         };
         this.isLinked = state === 'up';
-        this.hasAsked = false;
+        this.hasSentHello = false;
         if (state === 'up') output.send(JSON.stringify(greeting));
         else if (endpoints.length > 1) this.onBalancerLost();
         else if (this.attachment !== undefined) this.onClose();
@@ -129,8 +129,8 @@ export class PageLink implements Handler {
       return this.onClose();
     // What has no attachment is limited for the whole link.
     if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
-    if (frame.type === 'hello' && this.hasAsked) return;
-    this.hasAsked ||= frame.type === 'hello';
+    if (frame.type === 'hello' && this.hasSentHello) return;
+    this.hasSentHello ||= frame.type === 'hello';
     if (frame.type === 'ping') return this.onPing(frame.attachment);
     const passed =
       frame.type === 'data' ? frame.attachment === (this.attachment || -1) && this.allowed(payload, line) : NOTHING;
@@ -157,11 +157,11 @@ export class PageLink implements Handler {
     return this.codec.encodeRequest({ ...request, nick: '', named: false, guest: false, visit: undefined });
   }
 
-  private toPage(frames: Frames): Promise<void> | undefined {
+  private toWebApp(frames: Frames): Promise<void> | undefined {
     const [route, payload] = frames;
     const frame = route && decodeToClient(route);
     if (!frame || !payload || (frame.type === 'data' && frame.attachment !== this.attachment)) return undefined;
-    if (frame.type !== 'data') this.hasAsked = false;
+    if (frame.type !== 'data') this.hasSentHello = false;
     if (frame.type === 'attached') {
       this.attachment = frame.attachment;
       this.codec = createClientCodec(frame.cluster);
@@ -191,7 +191,7 @@ export class PageLink implements Handler {
     this.held = undefined;
     if (held) this.take(held);
     this.silentTicks += 1;
-    this.hasAsked = false;
+    this.hasSentHello = false;
     const isSilent = this.isAdmitted && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
     if (isSilent || this.gateway.machine.clock.monotonicMs() - this.heardMs > PATIENCE_MS) this.onClose();
     else if (this.silentTicks === HEARTBEAT_TICKS) this.output.send('ping');

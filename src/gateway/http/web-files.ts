@@ -18,7 +18,7 @@ const CACHE_MS = 1000;
 
 let cache: { names: Promise<string[]>; files: Map<string, ReturnType<typeof read>> } | undefined;
 
-export const pageFiles = new Hono()
+export const webAppFiles = new Hono()
   .get('/', sendIndex)
   .get('/version', async (context) => context.text(await version()))
   .get('/:name{[\\w-]+\\.[a-z]+}', (context) => sendFile(context, context.req.param('name')));

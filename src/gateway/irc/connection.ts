@@ -89,7 +89,7 @@ export class Connection implements Handler, Recipient {
   /** The rooms that the client knows to be in, by folded name. */
   readonly rooms = new Map<string, string>();
   /** The folded names of those that it was put into, and has not asked for yet. Programs wait for an answer to their own JOIN. */
-  readonly unasked = new Set<string>();
+  readonly unrequested = new Set<string>();
   /** The nicks whose coming and going the client wants to know, by folded nick. */
   readonly monitored = new Map<string, string>();
   /** Those of them whom it knows to be here. */
@@ -525,18 +525,18 @@ export class Connection implements Handler, Recipient {
   /**
    * Tells the client that it is in a room.
    * @param time by the log's clock: bots ignore lines from before it
-   * @param isAsked whether the client has asked for it
+   * @param isRequested whether the client has asked for it
    */
-  enterRoom(room: string, time: number, isAsked: boolean): void {
+  enterRoom(room: string, time: number, isRequested: boolean): void {
     this.rooms.set(fold(room), room);
-    if (isAsked || this.isIrssi) this.unasked.delete(fold(room));
-    else this.unasked.add(fold(room));
+    if (isRequested || this.isIrssi) this.unrequested.delete(fold(room));
+    else this.unrequested.add(fold(room));
     const answer = { tags: { time: timeText(time) }, ...lineOfJoin(this.me, room, this) };
-    const asked = this.joining.get(fold(room));
-    if (asked) {
-      asked.reply.begin();
-      asked.reply.send(answer);
-      asked.onJoined();
+    const requested = this.joining.get(fold(room));
+    if (requested) {
+      requested.reply.begin();
+      requested.reply.send(answer);
+      requested.onJoined();
     } else this.write(answer);
   }
 
@@ -549,7 +549,7 @@ export class Connection implements Handler, Recipient {
 
   /** Tells the client that it has left a room. @returns false if it was not there */
   leaveRoom(room: string, why: string): boolean {
-    this.unasked.delete(fold(room));
+    this.unrequested.delete(fold(room));
     if (!this.rooms.delete(fold(room))) return false;
     this.write({ source: this.source, command: 'PART', params: [targetOf(room), why] });
     return true;
@@ -701,7 +701,7 @@ export class Connection implements Handler, Recipient {
     }
     if (what === 'room-deleted' || (isOwn && (what === 'leave' || what === 'kick'))) {
       this.rooms.delete(fold(room));
-      this.unasked.delete(fold(room));
+      this.unrequested.delete(fold(room));
     }
   }
 

@@ -31,7 +31,7 @@ export async function readLines(
   let end = before;
   for (;;) {
     const wanted = Math.min(PAGE_LINES, limit - countOf(lines));
-    const page = await session.ask({ type: 'history', room, before: end, limit: wanted });
+    const page = await session.sendQuery({ type: 'history', room, before: end, limit: wanted });
     if (page.type === 'error') return { lines, more: false };
     const fresh = page.lines.filter(({ index }) => index > after);
     lines = [...fresh, ...lines];

@@ -3,7 +3,7 @@
 import { shorten } from '../../chat/text';
 import type { MessageEvent } from '../../client/session/events';
 import { shownText } from '../../client/text/events';
-import type { DuePush, EndedCall } from '../../protocol/wire/pushes';
+import type { DuePush, EndedNotification } from '../../protocol/wire/pushes';
 import type { PushMessage } from '../push/sender';
 import { lineOf } from '../push/web-message';
 import { GatewayCache } from './cache';
@@ -19,10 +19,10 @@ export function ircMessage(push: DuePush, server: string): PushMessage {
   const { form, nick, ended } = push;
   const line = lineOf(push);
   if (line) return { payload: payloadOf(line, nick), ended: [] };
-  const isTold = ({ why }: EndedCall) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
+  const isTold = ({ why }: EndedNotification) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
   const last = ended.findLast(isTold);
   // One line tells of one deletion, or of all that was read in one room. The rest follows.
-  const isCovered = (one: EndedCall) =>
+  const isCovered = (one: EndedNotification) =>
     !isTold(one) || one === last || (one.why === 'read' && last?.why === 'read' && one.room === last.room);
   const positions = ended.filter(isCovered).map(({ position }) => position);
   if (!last) return { payload: '', ended: positions };

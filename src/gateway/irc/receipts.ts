@@ -6,11 +6,11 @@
  */
 
 /** So long after a line the client is asked. From half of this time on, the question goes with the next line. */
-const ASK_MS = 5000;
+const PING_MS = 5000;
 /** At a crowded gateway it is later: so long for each of its clients. That is 500 questions a second at most. */
-const ASK_MS_FOR_EACH = 4;
+const PING_MS_FOR_EACH = 4;
 /** The same for a client that fetches what it missed: its answer only moves the read marker. */
-const ASK_FETCHER_MS = 60_000;
+const PING_FETCHER_MS = 60_000;
 /** Delay between a PONG and writing the read marker. */
 const MARK_MS = 60_000;
 /** The same at a crowded gateway, for each of its clients. That is about 40 of them a second. */
@@ -28,7 +28,7 @@ export class Receipts {
   private sinceMs: number | undefined;
   /** The PING that waits for a line to go with, as of the last tick. */
   private due: string | undefined;
-  private asked: { readonly token: string; readonly lines: Lines } | undefined;
+  private requested: { readonly token: string; readonly lines: Lines } | undefined;
 
   /**
    * @param onGot the client has got the lines of a room up to this index
@@ -46,7 +46,7 @@ export class Receipts {
 
   /** To be called for each message that is sent. @returns the token of a PING to send behind it */
   onSent(): string | undefined {
-    return this.due && this.ask(this.due);
+    return this.due && this.requestReceipt(this.due);
   }
 
   onWritten(room: string, index: number): void {
@@ -55,7 +55,7 @@ export class Receipts {
 
   /** Another room may get this name. @param next what the room is called now; undefined: it was deleted */
   onNameFreed(room: string, next?: string): void {
-    for (const lines of [this.got, this.written, this.asked?.lines]) {
+    for (const lines of [this.got, this.written, this.requested?.lines]) {
       const index = lines?.get(room);
       lines?.delete(room);
       if (lines && next !== undefined && index !== undefined) raise(lines, next, index);
@@ -67,24 +67,24 @@ export class Receipts {
     if (this.got.size > 0) this.gotSinceMs ??= nowMs;
     if (nowMs - (this.gotSinceMs ?? nowMs) >= Math.max(MARK_MS, MARK_MS_FOR_EACH * clients) * (1 - this.lot / 2))
       this.mark();
-    if (this.asked || this.written.size === 0) return undefined;
+    if (this.requested || this.written.size === 0) return undefined;
     this.sinceMs ??= nowMs;
-    const askMs = fetchesItself ? ASK_FETCHER_MS : Math.max(ASK_MS, ASK_MS_FOR_EACH * clients);
-    const waited = (nowMs - this.sinceMs) / (askMs * (1 + this.lot / 2));
-    if (waited >= 1) return this.ask(newToken());
+    const pingMs = fetchesItself ? PING_FETCHER_MS : Math.max(PING_MS, PING_MS_FOR_EACH * clients);
+    const waited = (nowMs - this.sinceMs) / (pingMs * (1 + this.lot / 2));
+    if (waited >= 1) return this.requestReceipt(newToken());
     if (waited >= 1 / 2) this.due = newToken();
     return undefined;
   }
 
-  private ask(token: string): string {
+  private requestReceipt(token: string): string {
     this.sinceMs = undefined;
     this.due = undefined;
-    this.asked = { token, lines: new Map(this.written) };
+    this.requested = { token, lines: new Map(this.written) };
     return token;
   }
 
   onPong(tokens: readonly string[]): void {
-    if (this.asked && tokens.includes(this.asked.token)) this.confirm(this.asked.lines);
+    if (this.requested && tokens.includes(this.requested.token)) this.confirm(this.requested.lines);
   }
 
   /** The client has got all that the system has taken. */
@@ -100,7 +100,7 @@ export class Receipts {
   }
 
   private confirm(lines: Lines): void {
-    this.asked = undefined;
+    this.requested = undefined;
     for (const [room, index] of lines) {
       if (this.written.get(room) === index) this.written.delete(room);
       raise(this.got, room, index);

@@ -151,8 +151,8 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
   const byOperator = (by: string, command: string, ...params: string[]): OutgoingMessage => {
     return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
   };
-  const inWords = (words = eventText(event)): OutgoingMessage => {
-    return { tags, command: 'NOTICE', params: [isOfTwo(room) ? me.nick : target, words] };
+  const asText = (text = eventText(event)): OutgoingMessage => {
+    return { tags, command: 'NOTICE', params: [isOfTwo(room) ? me.nick : target, text] };
   };
   const own = tagsOf(event);
   if (own) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: { ...tags, ...own } }];
@@ -178,7 +178,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
     case 'rule':
     case 'no-rule': {
       const { mode, when } = MODES.find(({ rule }) => rule === event.rule) ?? {};
-      return [mode ? line('MODE', target, `${(event.event === 'rule') === when ? '+' : '-'}${mode}`) : inWords()];
+      return [mode ? line('MODE', target, `${(event.event === 'rule') === when ? '+' : '-'}${mode}`) : asText()];
     }
     case 'edit': {
       // As a notice, so that no bot takes it for a new command.
@@ -186,7 +186,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
       return [{ tags: { ...tags, ...replyTags(event) }, source, command: 'NOTICE', params }];
     }
     case 'delete':
-      if (!capabilities.has('draft/message-redaction')) return [inWords(`${nick} deleted a line`)];
+      if (!capabilities.has('draft/message-redaction')) return [asText(`${nick} deleted a line`)];
       return [line('REDACT', addresseeOf(event, recipient), idOfLine(event, event.target ?? 0))];
     case 'room-deleted':
       return [line('KICK', target, me.nick, eventText(event))];
@@ -195,7 +195,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
     case 'away':
       return [];
     default:
-      return [inWords()];
+      return [asText()];
   }
 }
 

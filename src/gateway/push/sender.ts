@@ -9,7 +9,7 @@ import type { CommandOf } from '../../chat/commands';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
-import type { Answer } from '../../client/session/queries';
+import type { QueryReply } from '../../client/session/queries';
 import type { Logger } from '../../lib/log';
 import { Alarm, type Cancel, type Machine, settledWithin } from '../../lib/machine';
 import { Throttle } from '../../lib/rate';
@@ -63,14 +63,14 @@ export class PushSender {
   private readonly underWay = new Map<number, number>();
   /** The calls of the lines up to here were added. */
   private after = 0;
-  private isAsking = false;
+  private isQuerying = false;
   /** Whether the answer may have changed since the last question. */
   private isStale = false;
   private isSending = false;
   private refusals = 0;
   private cancelRetry: Cancel = () => {};
-  private stopAsking: Cancel = () => {};
-  private askedMs = Number.NEGATIVE_INFINITY;
+  private cancelQuery: Cancel = () => {};
+  private sentMs = Number.NEGATIVE_INFINITY;
   private readonly warnings = new Throttle(WARN_MS);
 
   constructor(private readonly options: SenderOptions) {
@@ -88,13 +88,13 @@ export class PushSender {
     this.link = undefined;
     this.alarm.clear();
     this.cancelRetry();
-    this.stopAsking();
+    this.cancelQuery();
     if (link) await settledWithin(GOODBYE_MS, link.session.close(), this.options.machine);
     link?.session.drop();
   }
 
   private open(): void {
-    const onPushesDue = () => this.askSoon();
+    const onPushesDue = () => this.querySoon();
     let client!: Client;
     const connect = (hooks: SessionHooks) => {
       client = this.options.connect({ ...hooks, onPushesDue });
@@ -107,7 +107,7 @@ export class PushSender {
         if (type !== 'welcome') return;
         // It may be another log.
         this.after = 0;
-        this.askSoon();
+        this.querySoon();
       },
     });
     this.link = { session, client };
@@ -125,34 +125,34 @@ export class PushSender {
     log.warn(`sends no pushes: ${remedy}`);
   }
 
-  private askSoon(afterMs = 0): void {
+  private querySoon(afterMs = 0): void {
     this.isStale ||= afterMs === 0;
-    const pauseMs = this.askedMs + PAUSE_MS - this.options.machine.clock.monotonicMs();
-    if (this.link && !this.isAsking) this.alarm.within(Math.max(afterMs, pauseMs));
+    const pauseMs = this.sentMs + PAUSE_MS - this.options.machine.clock.monotonicMs();
+    if (this.link && !this.isQuerying) this.alarm.within(Math.max(afterMs, pauseMs));
   }
 
   private async step(): Promise<void> {
     const { link, after } = this;
     if (!link) return;
-    [this.isAsking, this.isStale] = [true, false];
-    this.askedMs = this.options.machine.clock.monotonicMs();
-    const question = { type: 'pushes', after, busy: packBusy(this.underWay) } as const;
-    const answered = new Promise<Answer | ErrorEvent | undefined>((resolve) => {
-      this.stopAsking = () => resolve(undefined);
-      link.client.askQuietly(question, resolve);
+    [this.isQuerying, this.isStale] = [true, false];
+    this.sentMs = this.options.machine.clock.monotonicMs();
+    const query = { type: 'pushes', after, busy: packBusy(this.underWay) } as const;
+    const answered = new Promise<QueryReply | ErrorEvent | undefined>((resolve) => {
+      this.cancelQuery = () => resolve(undefined);
+      link.client.queryQuietly(query, resolve);
     });
     const answer = await answered;
     let againMs: number | undefined = ERROR_MS;
     if (answer?.type === 'pushes') againMs = await this.onAnswer(link.session, answer);
-    this.isAsking = false;
+    this.isQuerying = false;
     if (answer?.type === 'error' && answer.code === 'not-allowed') this.onRefused(answer.code);
-    else if (this.isStale) this.askSoon();
-    else if (againMs !== undefined) this.askSoon(againMs);
+    else if (this.isStale) this.querySoon();
+    else if (againMs !== undefined) this.querySoon(againMs);
   }
 
   /** @returns when to ask again */
   private async onAnswer(session: ChatSession, answer: PushesAnswer): Promise<number | undefined> {
-    const { sender, calls, through, saved, pushes } = answer;
+    const { sender, notifications, through, saved, pushes } = answer;
     const { vapid, log } = this.options;
     this.refusals = 0;
     this.isInUse = answer.isInUse;
@@ -161,11 +161,11 @@ export class PushSender {
     if (sender === 'another') return undefined;
     if (sender === 'nobody') return session.post({ type: 'send-pushes', vapid, position: 0 }).then(() => 0);
     for (const push of pushes) void this.push(session, push);
-    const posts = calls.map((call) => session.post({ type: 'add-call', ...call }));
+    const posts = notifications.map((notification) => session.post({ type: 'add-call', ...notification }));
     // The position must not pass a call that was refused, as when another gateway was the sender for a moment.
     if ((await Promise.all(posts)).some(({ type }) => type !== 'ack')) return 0;
     this.after = through;
-    if (calls.length > 0 || (answer.isInUse && through - saved >= UNSAVED_EVENTS))
+    if (notifications.length > 0 || (answer.isInUse && through - saved >= UNSAVED_EVENTS))
       void session.post({ type: 'send-pushes', vapid, position: through });
     return answer.againMs;
   }
@@ -184,7 +184,7 @@ export class PushSender {
         : { result: 'done', shown: 0, ended: position > 0 ? [position] : ended };
     await session.post({ type: 'pushed', subscription, ...outcome });
     this.underWay.delete(subscription);
-    this.askSoon();
+    this.querySoon();
   }
 
   private async deliver(push: DuePush, payload: string, topic: number): Promise<Delivery> {

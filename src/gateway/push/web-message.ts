@@ -2,8 +2,8 @@
 import { eventsOf } from '../../chat/events';
 import type { MessageEvent } from '../../client/session/events';
 import { eventOf } from '../../client/session/rooms';
-import { isOfSafari, noteOf, type PagePush, tagOf } from '../../client/text/notes';
-import type { DuePush, EndedCall } from '../../protocol/wire/pushes';
+import { isOfSafari, noteOf, type WebAppPush, tagOf } from '../../client/text/notes';
+import type { DuePush, EndedNotification } from '../../protocol/wire/pushes';
 import type { PushMessage } from './sender';
 
 /** undefined: the push is about calls that are over. */
@@ -12,10 +12,10 @@ export function lineOf({ line }: DuePush): MessageEvent | undefined {
   return event?.type === 'message' ? event : undefined;
 }
 
-export function pageMessage(push: DuePush): PushMessage {
+export function webMessage(push: DuePush): PushMessage {
   const line = lineOf(push);
-  const isTold = ({ why }: EndedCall) => (isOfSafari(push.endpoint) ? why === 'deleted' : why !== 'quietly');
+  const isTold = ({ why }: EndedNotification) => (isOfSafari(push.endpoint) ? why === 'deleted' : why !== 'quietly');
   const close = push.ended.filter(isTold).map(tagOf);
-  const said: PagePush | undefined = line ? noteOf(line, push.nick) : close.length > 0 ? { close } : undefined;
+  const said: WebAppPush | undefined = line ? noteOf(line, push.nick) : close.length > 0 ? { close } : undefined;
   return { payload: said ? JSON.stringify(said) : '', ended: push.ended.map(({ position }) => position) };
 }

@@ -37,7 +37,7 @@ const EMOJI_OR_NOT = /```.*?```|`[^`\n]*`|<[^<>|\s]*[|>]|https?:\/\/[^\s>]*|((?:
 const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
 const STYLES = { code: '`', strike: '~', italic: '_', bold: '**' } as const;
 /** Where blocks of any kind have their words, in the order in which they are shown. */
-const WORDS = ['title', 'subtitle', 'caption', 'label', 'name', 'text', 'body', 'description', 'fields', 'author_name'];
+const TEXT_KEYS = ['title', 'subtitle', 'caption', 'label', 'name', 'text', 'body', 'description', 'fields', 'author_name'];
 /** Settings, and what shows only after a click. */
 const UNSEEN = /^(?:style|confirm|fallback|filter|workflow|icon|slack_icon|slack_file|\w+_(?:config|settings|ids))$/;
 
@@ -180,8 +180,8 @@ class MessageReader {
 
   /** Sections, headers, cards, buttons, charts, and kinds that do not exist yet: their words, then whatever they contain. */
   private anyBlock(block: Fields, depth: number): string {
-    const isPart = (key: string) => typeof block[key] === 'object' && !WORDS.includes(key) && !UNSEEN.test(key);
-    const parts = [...WORDS, ...Object.keys(block).filter(isPart)].map((key) => this.block(block[key], depth));
+    const isPart = (key: string) => typeof block[key] === 'object' && !TEXT_KEYS.includes(key) && !UNSEEN.test(key);
+    const parts = [...TEXT_KEYS, ...Object.keys(block).filter(isPart)].map((key) => this.block(block[key], depth));
     const words = lines(parts) || this.marked(block.alt_text);
     const address = block.url ?? block.title_url ?? block.video_url ?? block.join_url;
     const text = link(typeof block.value === 'number' ? `${words}: ${block.value}` : words, address);

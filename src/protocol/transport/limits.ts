@@ -15,7 +15,7 @@ export interface TransportLimits {
   /** The most sockets of one process. Each counts twice, because its monitor is one too. */
   readonly maxSockets: number;
   /** The most questions that wait for one peer. */
-  readonly peerQuestions: number;
+  readonly peerRequests: number;
   /**
    * The pause before connecting again. It doubles from the first to the last value. Each process adds a random time.
    * For connections to a server it doubles only once.

@@ -30,11 +30,11 @@ process.on('message', (name) => {
 });`;
 
 /** IP addresses, the preferred one first; or the system's code, which is `ENOTFOUND` if there is no such name. */
-export type Answer = { readonly addresses: readonly string[] } | { readonly error: string };
+export type LookupResult = { readonly addresses: readonly string[] } | { readonly error: string };
 
 /** Neither promise rejects. */
 export interface Lookup {
-  readonly answer: Promise<Answer>;
+  readonly answer: Promise<LookupResult>;
   /** Resolves only if the answer takes long. */
   readonly slow: Promise<void>;
 }
@@ -43,7 +43,7 @@ export type LookUp = (name: string) => Lookup;
 
 interface Pending extends Lookup {
   /** Without an answer: it is slow. */
-  readonly onNews: (answer?: Answer) => void;
+  readonly onNews: (answer?: LookupResult) => void;
 }
 
 let helper: Helper | undefined;
@@ -60,7 +60,7 @@ export const lookUp: LookUp = (name) => {
   }
 };
 
-export function answered(answer: Answer): Lookup {
+export function answered(answer: LookupResult): Lookup {
   return { answer: Promise.resolve(answer), slow: new Promise(() => {}) };
 }
 
@@ -77,7 +77,7 @@ class Helper {
       // A program that uses the library may have a debugger in NODE_OPTIONS, or be Electron.
       env: { ...process.env, NODE_OPTIONS: '', ELECTRON_RUN_AS_NODE: '1', UV_THREADPOOL_SIZE: `${THREADS}` },
     });
-    this.child.on('message', ({ name, answer }: { name: string; answer?: Answer }) => this.onNews(name, answer));
+    this.child.on('message', ({ name, answer }: { name: string; answer?: LookupResult }) => this.onNews(name, answer));
     this.child.on('error', (error) => this.end(errorCode(error)));
     this.child.on('exit', () => this.end('ECANCELED'));
     this.child.unref();
@@ -98,7 +98,7 @@ class Helper {
     return lookup;
   }
 
-  private onNews(name: string, answer: Answer | undefined): void {
+  private onNews(name: string, answer: LookupResult | undefined): void {
     const lookup = this.pending.get(name);
     if (answer) this.pending.delete(name);
     const isFound = answer && 'addresses' in answer;
@@ -114,7 +114,7 @@ class Helper {
 }
 
 function pendingLookup(): Pending {
-  let onAnswer: (answer: Answer) => void;
+  let onAnswer: (answer: LookupResult) => void;
   let onSlow: () => void;
   return {
     answer: new Promise((resolve) => {

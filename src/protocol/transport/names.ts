@@ -3,7 +3,7 @@
  * thread, and all sockets of the process would wait.
  */
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
-import type { Answer, LookUp } from './lookup';
+import type { LookupResult, LookUp } from './lookup';
 import type { NameTrouble } from './security';
 
 /** The least time from an answer to the next lookup of the same name, milliseconds. */
@@ -82,7 +82,7 @@ export class Name {
     return this.lookup ?? Promise.resolve();
   }
 
-  private onAnswer(answer: Answer, wasSlow: boolean): void {
+  private onAnswer(answer: LookupResult, wasSlow: boolean): void {
     this.lookup = undefined;
     this.answeredMs = performance.now();
     const { name, addresses } = this.state;

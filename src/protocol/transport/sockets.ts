@@ -176,7 +176,7 @@ export class ZeroMqSubscriber implements Closable {
 // ---- REQ ------------------------------------------------------------------------------------------------------------
 
 interface Waiting {
-  readonly question: Uint8Array;
+  readonly request: Uint8Array;
   /** By `performance.now`. */
   readonly deadlineMs: number;
   readonly resolve: (answer: Uint8Array | undefined) => void;
@@ -190,7 +190,7 @@ interface Waiting {
  */
 export class ZeroMqRequester implements Requester {
   private readonly waiting: Waiting[] = [];
-  private asking = false;
+  private isSending = false;
 
   constructor(
     private readonly socket: RequestSocket,
@@ -198,16 +198,16 @@ export class ZeroMqRequester implements Requester {
     private readonly most: number,
   ) {}
 
-  ask(question: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
-    if (this.socket.closed || !this.guard.maySend([question])) return Promise.resolve(undefined);
+  sendRequest(request: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
+    if (this.socket.closed || !this.guard.maySend([request])) return Promise.resolve(undefined);
     if (this.waiting.length >= this.most) {
-      this.guard.drop([question], 'sent', 'backlog');
+      this.guard.drop([request], 'sent', 'backlog');
       return Promise.resolve(undefined);
     }
     const deadlineMs = performance.now() + timeoutMs;
     return new Promise((resolve) => {
-      this.waiting.push({ question, deadlineMs, resolve });
-      if (!this.asking) void this.askAll();
+      this.waiting.push({ request, deadlineMs, resolve });
+      if (!this.isSending) void this.sendAll();
     });
   }
 
@@ -216,19 +216,19 @@ export class ZeroMqRequester implements Requester {
     for (const { resolve } of this.waiting.splice(0)) resolve(undefined);
   }
 
-  private async askAll(): Promise<void> {
-    this.asking = true;
+  private async sendAll(): Promise<void> {
+    this.isSending = true;
     for (let next = this.waiting.shift(); next; next = this.waiting.shift()) {
       next.resolve(await this.exchange(next));
     }
-    this.asking = false;
+    this.isSending = false;
   }
 
-  private async exchange({ question, deadlineMs }: Waiting): Promise<Uint8Array | undefined> {
+  private async exchange({ request, deadlineMs }: Waiting): Promise<Uint8Array | undefined> {
     if (performance.now() >= deadlineMs) return undefined;
     try {
       this.socket.sendTimeout = leftUntil(deadlineMs);
-      await this.socket.send(question as Buffer);
+      await this.socket.send(request as Buffer);
       return await this.answer(deadlineMs);
     } catch (error) {
       if (this.socket.closed || isTimeout(error)) return undefined;
@@ -265,7 +265,7 @@ function isTimeout(error: unknown): boolean {
 /** Sent instead of an answer that is too large. */
 const NO_ANSWER = new Uint8Array(0);
 
-export type OnQuestion = (question: Uint8Array, answer: (payload: Uint8Array) => void) => void;
+export type OnRequest = (request: Uint8Array, answer: (payload: Uint8Array) => void) => void;
 
 /** A REP socket. It reads one question at a time and answers it exactly once. */
 export class ZeroMqReplier implements Replier {
@@ -274,12 +274,12 @@ export class ZeroMqReplier implements Replier {
     private readonly guard: SizeGuard,
   ) {}
 
-  /** Calls `onQuestion` with each question until the socket is closed. */
-  async answerAll(onQuestion: OnQuestion): Promise<void> {
+  /** Calls `onRequest` with each question until the socket is closed. */
+  async answerAll(onRequest: OnRequest): Promise<void> {
     while (!this.socket.closed) {
       const frames = await receiveOne(this.socket);
       if (!frames) continue;
-      const answer = await this.answerTo(frames, onQuestion);
+      const answer = await this.answerTo(frames, onRequest);
       if (this.socket.closed) return;
       // Sending is finished when the call returns. If the peer is gone, the answer is dropped.
       void this.socket.send((this.guard.maySend([answer]) ? answer : NO_ANSWER) as Buffer);
@@ -290,16 +290,16 @@ export class ZeroMqReplier implements Replier {
     this.socket.close();
   }
 
-  private async answerTo(frames: readonly Uint8Array[], onQuestion: OnQuestion): Promise<Uint8Array> {
-    const [question] = frames;
-    if (!question || frames.length !== 1) {
+  private async answerTo(frames: readonly Uint8Array[], onRequest: OnRequest): Promise<Uint8Array> {
+    const [request] = frames;
+    if (!request || frames.length !== 1) {
       this.guard.drop(frames, 'received', 'malformed');
       return NO_ANSWER;
     }
     if (!this.guard.mayReceive(frames)) return NO_ANSWER;
     return new Promise((resolve) => {
       let answered = false;
-      onQuestion(question, (payload) => {
+      onRequest(request, (payload) => {
         invariant(!answered, 'a question is answered once');
         answered = true;
         resolve(payload);

@@ -36,9 +36,9 @@ export interface Publisher extends Closable {
 export interface Requester extends Closable {
   /**
    * Asks a question and waits for the answer. Questions to one peer are asked one after the other. Resolves to
-   * undefined if no answer comes within `timeoutMs`, or if `limits.peerQuestions` are waiting already.
+   * undefined if no answer comes within `timeoutMs`, or if `limits.peerRequests` are waiting already.
    */
-  ask(question: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined>;
+  sendRequest(request: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined>;
 }
 
 export interface Replier extends Closable {}
@@ -80,7 +80,7 @@ export interface Transport {
   /** `answer` must be called exactly once for each question. Only then the next question is read. */
   bindReplier(
     address: string,
-    onQuestion: (question: Uint8Array, answer: (payload: Uint8Array) => void) => void,
+    onRequest: (request: Uint8Array, answer: (payload: Uint8Array) => void) => void,
   ): Promise<Replier>;
   connectRequester(address: string): Requester;
   /** @param intake stricter limits, for a port that is open to less trusted peers */

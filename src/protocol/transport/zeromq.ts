@@ -18,7 +18,7 @@ import { INSECURE, type OnRefusal, type SocketSecurity, ZapHandler } from './sec
 import type { OnFrames } from './sockets';
 import {
   type OnDrop,
-  type OnQuestion,
+  type OnRequest,
   SizeGuard,
   ZeroMqDealer,
   ZeroMqPublisher,
@@ -131,25 +131,25 @@ class ZeroMqTransport implements Transport {
     return subscriber;
   }
 
-  async bindReplier(address: string, onQuestion: OnQuestion): Promise<ZeroMqReplier> {
+  async bindReplier(address: string, onRequest: OnRequest): Promise<ZeroMqReplier> {
     const socket = new Reply({ ...(await this.bindingAt(address)), ...this.sending, ...this.receiving });
     const replier = this.opened(address, socket, new ZeroMqReplier(socket, this.guard(address)));
     await this.bound(address, socket);
-    void replier.answerAll(onQuestion);
+    void replier.answerAll(onRequest);
     return replier;
   }
 
   connectRequester(address: string): ZeroMqRequester {
-    const { peerQuestions } = this.options.limits;
+    const { peerRequests } = this.options.limits;
     const socket = new Request({
       ...this.connectingToServer(),
       ...this.receiving,
       relaxed: true,
       correlate: true,
       immediate: true,
-      sendHighWaterMark: peerQuestions,
+      sendHighWaterMark: peerRequests,
     });
-    return this.connected(address, socket, new ZeroMqRequester(socket, this.guard(address), peerQuestions));
+    return this.connected(address, socket, new ZeroMqRequester(socket, this.guard(address), peerRequests));
   }
 
   async bindRouter(address: string, handlers: RouterHandlers, intake?: Intake): Promise<ZeroMqRouter> {

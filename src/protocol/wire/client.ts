@@ -19,7 +19,7 @@ import { FileId } from '../../chat/attachments';
 import { Visit } from '../../chat/commands';
 import { Name, SessionId } from '../../chat/ids';
 import { BirthId } from '../../chat/log-id';
-import { Answer, QueryKind } from '../../chat/queries';
+import { QueryResult, QueryKind } from '../../chat/queries';
 import { QUERY_FIELDS } from '../../chat/search-query';
 import {
   bytes,
@@ -186,14 +186,14 @@ export type Presence = Of<typeof Presence>;
 const QueryAnswer = {
   type: 'answer',
   ...converted(
-    record({ id: count, answer: Answer }),
+    record({ id: count, answer: QueryResult }),
     ({ id, answer }) => ({ type: 'answer' as const, id, ...answer }),
     (answer) => ({ id: answer.id, answer }),
   ),
 };
 
 /** An error code: the session has too many questions without an answer, so this one was ignored. Ask again later. */
-export const TOO_MANY_QUESTIONS = 'too-many-questions';
+export const TOO_MANY_QUERIES = 'too-many-questions';
 
 /** New messages are added at the end. */
 export const ServerMessage = union(

@@ -181,7 +181,7 @@ const RefuseReason = oneOf(['unknown-server', 'duplicate-server', 'other-cluster
 export type RefuseReason = Of<typeof RefuseReason>;
 
 /** What people read about a refusal: what is wrong, and what to do. */
-export const REFUSAL_WORDS: Readonly<Record<RefuseReason, string>> = {
+export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
   'unknown-server':
     'the balancer has no server of this id in its configuration; give balancer and servers the same one',
   'duplicate-server':

@@ -268,7 +268,7 @@ export const PeerEnvelope = record({
   /** The id of the sender; 0 if the sender is not a server. */
   from: ServerId,
   /** On REQ/REP: the number of the question, which its answer repeats. On PUB/SUB: the newest version that the sender speaks. */
-  question: count,
+  requestId: count,
   /** The time on the sender's clock, milliseconds since the epoch; 0 if the sender is not a server. */
   wallMs: count,
   message: PeerMessage,

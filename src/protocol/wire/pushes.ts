@@ -1,5 +1,5 @@
 /** What a server tells the gateway that sends pushes (ADR 46). */
-import { CALLED_LINE, DESTINATION, MAX_CALLS, NEW_CALL } from '../../chat/features/push';
+import { NOTIFIED_LINE, DESTINATION, MAX_NOTIFICATIONS, NEW_NOTIFICATION } from '../../chat/features/push';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 
@@ -29,13 +29,13 @@ export function unpackBusy(packed: Uint8Array): Busy {
 }
 
 /** A call that is over. `room`: as the person calls it. `quietly`: the device need not be told. */
-const EndedCall = record({
-  ...CALLED_LINE,
+const EndedNotification = record({
+  ...NOTIFIED_LINE,
   room: text,
   conversation: optional(count),
   why: oneOf(['read', 'deleted', 'other', 'quietly']),
 });
-export type EndedCall = Of<typeof EndedCall>;
+export type EndedNotification = Of<typeof EndedNotification>;
 
 /** The next push of a subscription: one line, or else calls that are over. `person`: the number of who has it. */
 const DuePush = record({
@@ -44,7 +44,7 @@ const DuePush = record({
   person: count,
   nick: text,
   line: WireRuns,
-  ended: listOf(EndedCall, MAX_CALLS),
+  ended: listOf(EndedNotification, MAX_NOTIFICATIONS),
 });
 export type DuePush = Of<typeof DuePush>;
 
@@ -55,7 +55,7 @@ export const PushesAnswer = typed('pushes', {
   /** Whether there is any subscription. */
   isInUse: flag,
   /** The calls of the lines up to `through`, which the sender has to add. The log knows that those up to `saved` were. */
-  calls: listOf(record(NEW_CALL)),
+  notifications: listOf(record(NEW_NOTIFICATION)),
   through: count,
   saved: count,
   pushes: listOf(DuePush),

@@ -3,7 +3,7 @@
  * A balancer is named by its place in the configuration's list, from 0.
  */
 import { EXIT } from '../../lib/exit';
-import { type Attachment, OLDEST_VERSION, REFUSAL_WORDS, type RefuseReason } from '../../protocol/wire/frames';
+import { type Attachment, OLDEST_VERSION, REFUSAL_TEXTS, type RefuseReason } from '../../protocol/wire/frames';
 import type { Housekeeping } from '../housekeeping';
 import type { ServerParts } from '../parts';
 import { type AttachedClient, address, balancerOf } from './assigned';
@@ -80,7 +80,7 @@ export class Balancers {
     const balancer = this.get(at);
     const isNews = !balancer.refuses;
     balancer.refuses = true;
-    const reason = `${balancer.name} refused this server: ${REFUSAL_WORDS[why]}`;
+    const reason = `${balancer.name} refused this server: ${REFUSAL_TEXTS[why]}`;
     const byAll = this.all.every(({ refuses }) => refuses);
     if (why === 'unknown-server' && byAll && !this.mayBeEarly()) {
       this.parts.send({ type: 'stop', status: EXIT.removed, reason: `${reason}, unless this server was removed` });

@@ -24,7 +24,7 @@ import {
   type ClientRequest,
   NO_TIMELINE,
   type ServerMessage,
-  TOO_MANY_QUESTIONS,
+  TOO_MANY_QUERIES,
   type WireRun,
 } from '../../protocol/wire/client';
 import type { Attachment } from '../../protocol/wire/frames';
@@ -57,7 +57,7 @@ import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'piece' | 'pushes'>;
+type Query = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'piece' | 'pushes'>;
 type Done = (bytes: number) => void;
 
 /** The most bytes that a run of events takes in a message besides its texts, … */
@@ -111,7 +111,7 @@ export class ClientRequests {
     }
     if (request.type === 'greet') this.openings.onGreet(client);
     else if (request.type === 'open') this.openings.onOpen(client, request);
-    else if (request.type === 'cluster') this.onClusterAsked(client, request);
+    else if (request.type === 'cluster') this.onClusterQuery(client, request);
     else if (request.type === 'content') this.onContent(client, request);
     else if (client.session === '' || client.opening) this.tellNotOpen(client, request);
     else this.onOpened(client, request);
@@ -144,8 +144,8 @@ export class ClientRequests {
   }
 
   /** A client may ask this without a session, because no session can be opened while there is no majority. */
-  private onClusterAsked(client: AttachedClient, request: RequestOf<'cluster'>): void {
-    const isTaken = this.parts.questions.ask(`attachment ${client.attachment}`, (done) => {
+  private onClusterQuery(client: AttachedClient, request: RequestOf<'cluster'>): void {
+    const isTaken = this.parts.queries.enqueue(`attachment ${client.attachment}`, (done) => {
       if (this.parts.clients.get(client.attachment) === client) this.onCluster(client, request);
       done(0);
     });
@@ -168,20 +168,20 @@ export class ClientRequests {
     if (request.type === 'typing') return this.typing.onClient(client, request.room, request.on);
     if (request.type === 'active') return this.pushes.onActive(client, request.on);
     const { session, person } = client;
-    const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
+    const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
     // These may wait for the log or the index, and must not hold up the session's reading.
     const line = request.type === 'piece' || request.type === 'search' ? `${request.type} ${session}` : session;
-    const isTaken = this.parts.questions.ask(line, start, payerFor(this.parts.chat, person));
+    const isTaken = this.parts.queries.enqueue(line, start, payerFor(this.parts.chat, person));
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
   }
 
   private tellTooMany(client: AttachedClient, id: number): void {
-    const message = `${this.parts.options.limits.server.questionsOfClient} questions have no answer yet`;
-    this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUESTIONS, message });
+    const message = `${this.parts.options.limits.server.queriesOfClient} questions have no answer yet`;
+    this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUERIES, message });
   }
 
   /** @param done call this exactly once, with the size of the answer in bytes, even if there is no answer */
-  private onQuestion(client: AttachedClient, request: Question, done: Done): void {
+  private startQuery(client: AttachedClient, request: Query, done: Done): void {
     switch (request.type) {
       case 'read':
         return this.onRead(client, request, done);
@@ -355,17 +355,17 @@ export class ClientRequests {
     const room = name === '' || problem ? '' : this.readable(client, id, name);
     if (room === undefined || problem) return done(0);
     const { position, roomsByKey } = this.parts.chat;
-    let askedAtMs = 0;
+    let requestedAtMs = 0;
     const task = (): Find => {
       const { chat } = this.parts;
-      askedAtMs = this.nowMs();
+      requestedAtMs = this.nowMs();
       const rooms = room === '' ? searchedRooms(chat, person, onlyJoined) : [room];
       const author = chat.people.get(chat.nicks.holderOf(query.from) ?? '')?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
       return { ...query, type: 'find', rooms, author, before: query.before || position + 1, limit };
     };
     this.indexer.find(task, (result) => {
-      const cost = SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.nowMs() - askedAtMs, MAX_PAID_MS);
+      const cost = SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.nowMs() - requestedAtMs, MAX_PAID_MS);
       if (!this.isOpen(client, session)) return done(cost);
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);
@@ -404,7 +404,7 @@ export class ClientRequests {
    */
   private onContent(client: AttachedClient, request: RequestOf<'content'>): void {
     const { id, isPreview } = request;
-    const { questions, options } = this.parts;
+    const { queries, options } = this.parts;
     const error = (code: string, message: string): ServerMessage => ({ type: 'error', id, seq: 0, code, message });
     const fileNow = () => {
       const { chat } = this.parts;
@@ -422,7 +422,7 @@ export class ClientRequests {
     };
     const start = (done: Done) => this.read(client, id, done, reading, answer);
     const payer = payerFor(this.parts.chat, client.person || 'links');
-    if (!questions.ask(`content ${client.attachment}`, start, payer)) this.tellTooMany(client, id);
+    if (!queries.enqueue(`content ${client.attachment}`, start, payer)) this.tellTooMany(client, id);
   }
 
   private onPlace(client: AttachedClient, request: RequestOf<'place'>, done: Done): void {
@@ -439,7 +439,7 @@ export class ClientRequests {
 
   private onPushes(client: AttachedClient, request: RequestOf<'pushes'>, done: Done): void {
     const { id } = request;
-    this.pushes.onAsked(client);
+    this.pushes.onQuery(client);
     const reading = () => this.pushes.read(client, request);
     this.read(client, id, done, reading, (work) => {
       const { answer, lookedAt } = this.pushes.answer(client, id, work, (runs) => this.shown(runs));
@@ -502,8 +502,8 @@ export class ClientRequests {
   private onQuery(client: AttachedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
     const { chat: state, options } = this.parts;
     const device = state.sessions.get(client.session)?.device ?? '';
-    const asking = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
-    const { answer, scanned } = answerQuery(what, asking);
+    const context = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
+    const { answer, scanned } = answerQuery(what, context);
     if (typeof answer === 'string')
       this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message: answer });
     else this.tell(client, { type: 'answer', id, ...answer });

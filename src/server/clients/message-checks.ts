@@ -5,7 +5,7 @@
  * Later groups of the session wait meanwhile, so that all stay in order.
  */
 
-import { type Group, linesAskedBy } from '../../chat/commands';
+import { type Group, linesNeededBy } from '../../chat/commands';
 import type { ChatEvent, CheckedLine } from '../../chat/events';
 import { LINE_KINDS } from '../../chat/features/messages';
 import type { PersonKey } from '../../chat/ids';
@@ -46,7 +46,7 @@ export class LineChecks {
 
   private next(client: AttachedClient, waiting: Submitted[]): void {
     for (let first = waiting[0]; first; first = waiting[0]) {
-      if (linesAskedBy(first.group).length > 0) return this.check(client, first.group, waiting);
+      if (linesNeededBy(first.group).length > 0) return this.check(client, first.group, waiting);
       waiting.shift();
       this.onChecked(client, first.group, first.bytes);
     }
@@ -55,7 +55,7 @@ export class LineChecks {
 
   /** It counts as a question, so one person's checks hold up nobody else. */
   private check(client: AttachedClient, group: Group, waiting: Submitted[]): void {
-    const { questions, files } = this.parts;
+    const { queries, files } = this.parts;
     const { session, person } = client;
     const giveUp = () => void this.waiting.delete(client);
     const start = (done: (bytes: number) => void) => {
@@ -72,13 +72,13 @@ export class LineChecks {
       giveUp();
     };
     this.waiting.set(client, waiting);
-    if (!questions.ask(`checks of ${session}`, start, payerFor(this.parts.chat, person))) giveUp();
+    if (!queries.enqueue(`checks of ${session}`, start, payerFor(this.parts.chat, person))) giveUp();
   }
 
   private *lookUp(person: PersonKey, group: Group): Work<readonly CheckedLine[]> {
     const { chat, history } = this.parts;
     const found: CheckedLine[] = [];
-    for (const { room: name, index } of linesAskedBy(group).slice(0, MAX_LOOKED_UP)) {
+    for (const { room: name, index } of linesNeededBy(group).slice(0, MAX_LOOKED_UP)) {
       const room = chat.resolveRoom(person, name);
       if (room === undefined || index === 0 || index > (chat.roomsByKey.get(room)?.lines ?? 0)) continue;
       const { owed } = history;

@@ -8,7 +8,7 @@ import type { ServerLimits } from '../limits';
 import { type Payer, TreeRate } from './tree-rate';
 
 /** What a question costs, besides the bytes of its answer. */
-const QUESTION_BYTES = 16 * 1024;
+const QUERY_BYTES = 16 * 1024;
 /** So many sessions of one person get an answer at the same time. */
 const BUSY_OF_ONE = 4;
 
@@ -20,7 +20,7 @@ interface Line {
   isBusy: boolean;
 }
 
-interface Asker {
+interface Reader {
   payer: Payer;
   /** By session. Who was answered last comes last. */
   readonly lines: Map<string, Line>;
@@ -29,15 +29,15 @@ interface Asker {
   credit: number;
 }
 
-export class QuestionQueue {
+export class QueryQueue {
   /** The people who asked recently. */
-  private readonly askers = new Map<string, Asker>();
+  private readonly readers = new Map<string, Reader>();
   private readonly trees: TreeRate;
   /** The time of the last tick; undefined before the first. */
   private nowMs: number | undefined;
 
   constructor(
-    private readonly limits: Pick<ServerLimits, 'questionsOfClient' | 'answerBytesPerSec' | 'answerBytesAtOnce'>,
+    private readonly limits: Pick<ServerLimits, 'queriesOfClient' | 'answerBytesPerSec' | 'answerBytesAtOnce'>,
   ) {
     this.trees = new TreeRate(limits.answerBytesPerSec, limits.answerBytesAtOnce);
   }
@@ -46,20 +46,20 @@ export class QuestionQueue {
    * @param session the session, or the attachment if the question needs no session
    * @returns false if too many questions wait already; then this one is ignored
    */
-  ask(session: string, start: Start, payer: Payer = { key: session }): boolean {
-    const asker = this.askers.get(payer.key) ?? {
+  enqueue(session: string, start: Start, payer: Payer = { key: session }): boolean {
+    const reader = this.readers.get(payer.key) ?? {
       payer,
       lines: new Map(),
       busy: 0,
       credit: this.limits.answerBytesAtOnce,
     };
-    asker.payer = payer;
-    const line: Line = asker.lines.get(session) ?? { waiting: [], isBusy: false };
-    if (line.waiting.length + (line.isBusy ? 1 : 0) >= this.limits.questionsOfClient) return false;
-    this.askers.set(payer.key, asker);
-    asker.lines.set(session, line);
+    reader.payer = payer;
+    const line: Line = reader.lines.get(session) ?? { waiting: [], isBusy: false };
+    if (line.waiting.length + (line.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
+    this.readers.set(payer.key, reader);
+    reader.lines.set(session, line);
     line.waiting.push(start);
-    this.next(asker, session, line);
+    this.next(reader, session, line);
     return true;
   }
 
@@ -69,30 +69,30 @@ export class QuestionQueue {
     const more = (Math.max(0, nowMs - (this.nowMs ?? nowMs)) * answerBytesPerSec) / 1000;
     this.nowMs = nowMs;
     this.trees.tidy(nowMs);
-    for (const [person, asker] of this.askers) {
-      asker.credit = Math.min(answerBytesAtOnce, asker.credit + more);
-      for (const [session, line] of [...asker.lines]) this.next(asker, session, line);
-      if (asker.credit === answerBytesAtOnce && asker.lines.size === 0) this.askers.delete(person);
+    for (const [person, reader] of this.readers) {
+      reader.credit = Math.min(answerBytesAtOnce, reader.credit + more);
+      for (const [session, line] of [...reader.lines]) this.next(reader, session, line);
+      if (reader.credit === answerBytesAtOnce && reader.lines.size === 0) this.readers.delete(person);
     }
   }
 
-  private next(asker: Asker, session: string, line: Line): void {
-    if (line.isBusy || asker.busy >= BUSY_OF_ONE || asker.credit <= 0) return;
-    if (this.trees.waitMs(asker.payer, this.nowMs ?? 0) > 0) return;
+  private next(reader: Reader, session: string, line: Line): void {
+    if (line.isBusy || reader.busy >= BUSY_OF_ONE || reader.credit <= 0) return;
+    if (this.trees.waitMs(reader.payer, this.nowMs ?? 0) > 0) return;
     const start = line.waiting.shift();
     if (!start) return;
     line.isBusy = true;
-    asker.busy += 1;
+    reader.busy += 1;
     // Charged in advance, so that the people of a tree cannot all start at once.
-    this.trees.charge(asker.payer, QUESTION_BYTES, this.nowMs ?? 0);
+    this.trees.charge(reader.payer, QUERY_BYTES, this.nowMs ?? 0);
     start((bytes) => {
-      this.trees.charge(asker.payer, bytes, this.nowMs ?? 0);
+      this.trees.charge(reader.payer, bytes, this.nowMs ?? 0);
       line.isBusy = false;
-      asker.busy -= 1;
-      asker.credit -= bytes + QUESTION_BYTES;
-      asker.lines.delete(session);
-      if (line.waiting.length > 0) asker.lines.set(session, line);
-      this.next(asker, session, line);
+      reader.busy -= 1;
+      reader.credit -= bytes + QUERY_BYTES;
+      reader.lines.delete(session);
+      if (line.waiting.length > 0) reader.lines.set(session, line);
+      this.next(reader, session, line);
     });
   }
 }

@@ -24,7 +24,7 @@ interface Transfer {
   /** When the last piece came, on the monotonic clock. */
   progressAtMs: number;
   /** When the last question was asked, on the monotonic clock; undefined: no question is open. */
-  askedAtMs: number | undefined;
+  requestedAtMs: number | undefined;
   /** Pieces that are being written. */
   writing: number;
   /** Peers that do not have the file, or have a wrong copy. */
@@ -86,8 +86,8 @@ export class Fetching {
   onPiece(from: number, { name, offset, bytes, waitMs }: FilePiece): void {
     // This may be a late answer to an earlier question.
     const transfer = this.transfers.find(({ peer, file }) => peer === from && file.name === name);
-    if (transfer?.askedAtMs === undefined || transfer.offset !== offset) return;
-    transfer.askedAtMs = undefined;
+    if (transfer?.requestedAtMs === undefined || transfer.offset !== offset) return;
+    transfer.requestedAtMs = undefined;
     transfer.silent.delete(from);
     this.sources.rest(from, this.nowMs(), waitMs);
     const isTooLong = offset + bytes.length > transfer.file.bytes;
@@ -99,7 +99,7 @@ export class Fetching {
       transfer.writing += 1;
       // Peers go on while this piece is written.
       this.start();
-      this.ask();
+      this.sendRequests();
       this.parts.files.run(
         () => call('receive', name, offset, bytes),
         () => {
@@ -108,22 +108,22 @@ export class Fetching {
         },
       );
     }
-    this.ask();
+    this.sendRequests();
   }
 
   tick(): void {
     const lateMs = this.nowMs() - this.timeouts(2);
     for (const transfer of this.transfers) {
-      const { peer, askedAtMs } = transfer;
-      if (askedAtMs === undefined || askedAtMs > lateMs) continue;
-      transfer.askedAtMs = undefined;
+      const { peer, requestedAtMs } = transfer;
+      if (requestedAtMs === undefined || requestedAtMs > lateMs) continue;
+      transfer.requestedAtMs = undefined;
       this.onNothing(transfer);
       if (transfer.peer !== 0) continue;
       this.sources.rest(peer, this.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
       transfer.silent.add(peer);
       this.endIfGone(transfer);
     }
-    this.ask();
+    this.sendRequests();
   }
 
   /** As many files are on their way at the same time as there are peers. A file may be here from before. */
@@ -136,14 +136,14 @@ export class Fetching {
         peer: 0,
         offset: 0,
         progressAtMs: 0,
-        askedAtMs: undefined,
+        requestedAtMs: undefined,
         writing: 1,
         without: new Set(),
         wrong: [],
         silent: new Set(),
       };
       this.transfers = [...this.transfers, transfer];
-      this.check(transfer, () => this.ask());
+      this.check(transfer, () => this.sendRequests());
     }
   }
 
@@ -171,7 +171,7 @@ export class Fetching {
       transfer.wrong.push(transfer.peer);
       if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MOST_WRONG_COPIES) this.restart(transfer);
       else this.leave(transfer);
-      this.ask();
+      this.sendRequests();
     });
   }
 
@@ -207,11 +207,11 @@ export class Fetching {
   }
 
   /** Asks for the next piece of each file, if its peer is free. */
-  private ask(): void {
+  private sendRequests(): void {
     const nowMs = this.nowMs();
     for (const transfer of this.transfers) {
-      const { file, offset, askedAtMs, writing, without, wrong, silent } = transfer;
-      if (askedAtMs !== undefined || !isOnItsWay(transfer)) continue;
+      const { file, offset, requestedAtMs, writing, without, wrong, silent } = transfer;
+      if (requestedAtMs !== undefined || !isOnItsWay(transfer)) continue;
       if (transfer.peer === 0) {
         // Pieces of another peer must not be written over those of the next one.
         if (writing > 0) continue;
@@ -220,9 +220,9 @@ export class Fetching {
         transfer.peer = this.sources.next(nowMs, [...without, ...others, ...(hasUntried ? wrong : [])]) ?? 0;
       }
       if (transfer.peer === 0 || !this.sources.isFree(transfer.peer, nowMs)) continue;
-      transfer.askedAtMs = nowMs;
+      transfer.requestedAtMs = nowMs;
       const message = { type: 'FetchPiece', name: file.name, offset } as const;
-      this.parts.send({ type: 'ask', to: transfer.peer, message });
+      this.parts.send({ type: 'request', to: transfer.peer, message });
     }
   }
 
@@ -232,7 +232,7 @@ export class Fetching {
 
   /** Milliseconds. */
   private timeouts(count: number): number {
-    return count * this.parts.options.limits.paxos.questionTimeoutMs;
+    return count * this.parts.options.limits.paxos.requestTimeoutMs;
   }
 }
 

@@ -4,7 +4,7 @@
  * These peers get only a share of this server's time, however much they ask for. While people post, pieces are smaller
  * and there are pauses between them.
  */
-import type { QuestionId } from '../../paxos/effects';
+import type { RequestId } from '../../paxos/effects';
 import type { FetchPiece } from '../../protocol/wire/peer';
 import { call } from '../../store/journal/work';
 import type { Checkpoints } from '../disk/checkpoints';
@@ -29,17 +29,17 @@ export class FileSender {
     private readonly restoring: Pick<Restoring, 'find' | 'mend'>,
   ) {}
 
-  onFindSnapshot(from: number, question: QuestionId): void {
+  onFindSnapshot(from: number, requestId: RequestId): void {
     const { latest } = this.checkpoints;
     const message = { round: latest?.round ?? 0, logFrom: this.parts.view().first, file: latest?.file };
-    this.parts.send({ type: 'reply', to: from, question, message: { type: 'LatestSnapshot', ...message } });
+    this.parts.send({ type: 'reply', to: from, requestId, message: { type: 'LatestSnapshot', ...message } });
   }
 
   /** Answers at once, even if only to say that it is too early. The peer's other questions wait behind this one. */
-  onFetchPiece(from: number, { name, offset }: FetchPiece, question: QuestionId): void {
+  onFetchPiece(from: number, { name, offset }: FetchPiece, requestId: RequestId): void {
     const tell = (bytes: Uint8Array, waitMs: number) => {
       const message = { type: 'FilePiece', name, offset, bytes, waitMs } as const;
-      this.parts.send({ type: 'reply', to: from, question, message });
+      this.parts.send({ type: 'reply', to: from, requestId, message });
     };
     const file = this.checkpoints.find(name) ?? this.restoring.find(name);
     if (!file) return tell(NOTHING, 0);

@@ -26,7 +26,7 @@ export class Founding {
   private readonly offers = new Map<number, { readonly disk: string; readonly atMs: number }>();
   /** The folders that could found the log, and since when they are the same. */
   private ready = { disks: '', sinceMs: 0 };
-  private readonly askedAtMs = new Map<number, number>();
+  private readonly requestedAtMs = new Map<number, number>();
   private tellDueMs = 0;
   private hasWarned = false;
 
@@ -59,7 +59,7 @@ export class Founding {
 
   tick(): void {
     if (isBorn(this.parts.chat.birth)) return;
-    if (this.isWaiting) this.askForRounds();
+    if (this.isWaiting) this.requestRounds();
     if (isBorn(this.logs.birth) || this.nowMs() < this.tellDueMs) return;
     this.tellDueMs = this.nowMs() + 2 * this.parts.options.limits.paxos.heartbeatMs;
     this.parts.send({ type: 'broadcast', message: { type: 'Unborn', disk: this.offer } });
@@ -72,28 +72,28 @@ export class Founding {
     return this.isWaiting && this.parts.view().standing === 'starting' ? (this.disk() ?? '') : '';
   }
 
-  private askForRounds(): void {
+  private requestRounds(): void {
     const { options, send, view } = this.parts;
-    const dueMs = this.nowMs() - options.limits.paxos.questionTimeoutMs;
+    const dueMs = this.nowMs() - options.limits.paxos.requestTimeoutMs;
     for (const to of this.logs.ahead) {
-      if ((this.askedAtMs.get(to) ?? dueMs) > dueMs) continue;
-      this.askedAtMs.set(to, this.nowMs());
-      send({ type: 'ask', to, message: { type: 'RequestValue', from: view().committed } });
+      if ((this.requestedAtMs.get(to) ?? dueMs) > dueMs) continue;
+      this.requestedAtMs.set(to, this.nowMs());
+      send({ type: 'request', to, message: { type: 'RequestValue', from: view().committed } });
     }
   }
 
   private maybeFound(): void {
     const { options, chat, view, send } = this.parts;
-    const { questionTimeoutMs } = options.limits.paxos;
+    const { requestTimeoutMs } = options.limits.paxos;
     const { servers } = view();
     const nowMs = this.nowMs();
     this.offers.set(options.id, { disk: this.offer, atMs: nowMs });
-    const isFresh = (id: number) => nowMs - (this.offers.get(id)?.atMs ?? -Infinity) <= questionTimeoutMs;
+    const isFresh = (id: number) => nowMs - (this.offers.get(id)?.atMs ?? -Infinity) <= requestTimeoutMs;
     const founders = servers.filter((id) => id === options.id || (isFresh(id) && this.logs.isBehind(id)));
     const disks = founders.map((id) => this.offers.get(id)?.disk as string);
     if (disks.join() !== this.ready.disks) this.ready = { disks: disks.join(), sinceMs: nowMs };
     // Servers that start together get the time to hear of each other, so that only one of them founds a log.
-    const isSettled = nowMs - this.ready.sinceMs >= 2 * questionTimeoutMs;
+    const isSettled = nowMs - this.ready.sinceMs >= 2 * requestTimeoutMs;
     if (founders[0] !== options.id || 2 * founders.length <= servers.length || !isSettled) return;
     const id = chat.birth + new Digest().row(disks).hex();
     send({

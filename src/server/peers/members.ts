@@ -18,7 +18,7 @@ export class Members {
   /** The newest version of each peer that has said something since its connection last closed. */
   private readonly spokenBy = new Map<number, number>();
   private readonly linked = new Set<number>();
-  private hasAskedForTicket = false;
+  private hasRequestedTicket = false;
   /** The version for which the data folder is known to be marked. */
   private folderVersion = OLDEST_VERSION;
   private proposeDueMs = 0;
@@ -62,8 +62,8 @@ export class Members {
       this.folderVersion = this.version;
       this.parts.send({ type: 'raiseFormat' });
     }
-    if (this.hasAskedForTicket) return;
-    this.hasAskedForTicket = true;
+    if (this.hasRequestedTicket) return;
+    this.hasRequestedTicket = true;
     this.issueTicket();
   }
 

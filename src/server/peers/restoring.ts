@@ -27,7 +27,7 @@ interface Job {
   /** Peers whose latest snapshot does not help. */
   readonly useless: Set<number>;
   /** The peer that was asked for its latest snapshot, and when; undefined: nobody. */
-  asked: { readonly peer: number; readonly atMs: number } | undefined;
+  requested: { readonly peer: number; readonly atMs: number } | undefined;
   /** The snapshot whose files are being fetched, and the peer that named it. */
   file: FileInfo | undefined;
   namedBy: number;
@@ -105,20 +105,20 @@ export class Restoring {
   tick(): void {
     const { job } = this;
     this.fetching.tick();
-    if (!this.active) this.askAgain();
+    if (!this.active) this.requestAgain();
     if (!job) return;
     // A peer still had what was missing.
     const isOver = this.active ? this.parts.view().committed > (job.committed ?? 0) : this.damaged.size === 0;
     if (isOver) return this.stop();
-    const { questionTimeoutMs } = this.parts.options.limits.paxos;
-    if (job.asked && job.asked.atMs <= this.nowMs() - 2 * questionTimeoutMs) this.setAside(job, job.asked.peer);
+    const { requestTimeoutMs } = this.parts.options.limits.paxos;
+    if (job.requested && job.requested.atMs <= this.nowMs() - 2 * requestTimeoutMs) this.setAside(job, job.requested.peer);
     if (!job.file || (job.snapshot && job.missing.size === 0)) this.findSnapshot(job);
   }
 
   onLatestSnapshot(from: number, { round, logFrom, file }: LatestSnapshot): void {
     const { job } = this;
-    if (!job || job.asked?.peer !== from) return;
-    job.asked = undefined;
+    if (!job || job.requested?.peer !== from) return;
+    job.requested = undefined;
     if (!file || !this.isNews(job, round, file)) this.onUseless(job, from);
     else if (job.snapshot && (job.file?.name === file.name || logFrom <= job.snapshot.round)) {
       this.complete(job, job.snapshot, from);
@@ -135,7 +135,7 @@ export class Restoring {
   }
 
   private begin(committed: number | undefined): Job {
-    const nothing = { asked: undefined, file: undefined, namedBy: 0, snapshot: undefined };
+    const nothing = { requested: undefined, file: undefined, namedBy: 0, snapshot: undefined };
     if (this.job) this.forgetFiles();
     this.checkpoints.keepsAll = true;
     this.job = { committed, useless: new Set(), ...nothing, missing: new Set() };
@@ -153,11 +153,11 @@ export class Restoring {
   /** Only fetches damaged files from here on. */
   private forgetFiles(): void {
     this.fetching.stop();
-    const asked = [...this.damaged.values()].filter(({ againAtMs }) => againAtMs === undefined);
-    this.fetching.add(asked.map(({ file }) => file));
+    const requested = [...this.damaged.values()].filter(({ againAtMs }) => againAtMs === undefined);
+    this.fetching.add(requested.map(({ file }) => file));
   }
 
-  private askAgain(): void {
+  private requestAgain(): void {
     for (const damage of this.damaged.values()) {
       if (damage.againAtMs === undefined || damage.againAtMs > this.nowMs()) continue;
       damage.againAtMs = undefined;
@@ -262,19 +262,19 @@ export class Restoring {
 
   private findSnapshot(job: Job, peer = this.sources.next(this.nowMs(), [])): void {
     // What is being removed might be a file that the snapshot names.
-    if (job.asked || peer === undefined || this.checkpoints.removing) return;
-    job.asked = { peer, atMs: this.nowMs() };
-    this.parts.send({ type: 'ask', to: peer, message: { type: 'FindSnapshot' } });
+    if (job.requested || peer === undefined || this.checkpoints.removing) return;
+    job.requested = { peer, atMs: this.nowMs() };
+    this.parts.send({ type: 'request', to: peer, message: { type: 'FindSnapshot' } });
   }
 
   /** Does not ask this peer for a while. */
   private setAside(job: Job, peer: number): void {
-    job.asked = undefined;
+    job.requested = undefined;
     this.sources.rest(peer, this.nowMs(), this.restMs);
   }
 
   private get restMs(): number {
-    return REST_TIMEOUTS * this.parts.options.limits.paxos.questionTimeoutMs;
+    return REST_TIMEOUTS * this.parts.options.limits.paxos.requestTimeoutMs;
   }
 
   private nowMs(): number {

@@ -1,6 +1,6 @@
 /** What a subscription has to get next. That follows from the state alone, so every server and every sender come to the same. */
 
-import { ACTIVE_MS, type Call, MOST_RETRY_MS, type Subscriber, type Subscription } from '../../chat/features/push';
+import { ACTIVE_MS, type PushNotification, MOST_RETRY_MS, type Subscriber, type Subscription } from '../../chat/features/push';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
@@ -8,15 +8,15 @@ import type { Person } from '../../chat/people';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
-import type { EndedCall } from '../../protocol/wire/pushes';
+import type { EndedNotification } from '../../protocol/wire/pushes';
 import { levelOf, mayBePushed } from './recipients';
 
 /** Whoever is still at a screen so long after a line that was not pushed knows of it. */
 const KNOWN_MS = 10 * 60_000;
 
 export type Due =
-  | { readonly type: 'line'; readonly call: Call }
-  | { readonly type: 'ended'; readonly calls: readonly EndedCall[] }
+  | { readonly type: 'line'; readonly notification: PushNotification }
+  | { readonly type: 'ended'; readonly notifications: readonly EndedNotification[] }
   | { readonly type: 'later'; readonly afterMs: number };
 
 /** @param time the log's @returns undefined: nothing, until the state changes */
@@ -26,20 +26,20 @@ export function dueOf(
   subscription: Subscription,
   time: number,
 ): Due | undefined {
-  const { calls, retryAt } = subscription;
-  const ended = calls.flatMap((call) => {
-    const why = whyOver(chat, subscriber, subscription, call);
-    return why ? endedCall(chat, subscriber, call, why) : [];
+  const { notifications, retryAt } = subscription;
+  const ended = notifications.flatMap((notification) => {
+    const why = whyOver(chat, subscriber, subscription, notification);
+    return why ? endedNotification(chat, subscriber, notification, why) : [];
   });
-  const call = calls.find(({ isShown }) => !isShown);
-  const due: Due | undefined = ended.length > 0 ? { type: 'ended', calls: ended } : call && { type: 'line', call };
+  const notification = notifications.find(({ isShown }) => !isShown);
+  const due: Due | undefined = ended.length > 0 ? { type: 'ended', notifications: ended } : notification && { type: 'line', notification };
   const heldMs = due?.type === 'line' ? activeMs(chat, subscriber, time) : 0;
   const afterMs = Math.max(heldMs, leftOf(retryAt - time, MOST_RETRY_MS));
   return due && afterMs > 0 ? { type: 'later', afterMs } : due;
 }
 
-export function endedCall(chat: ChatState, { person }: Subscriber, call: Call, why: EndedCall['why']): EndedCall {
-  const { room, index, position, time } = call;
+export function endedNotification(chat: ChatState, { person }: Subscriber, notification: PushNotification, why: EndedNotification['why']): EndedNotification {
+  const { room, index, position, time } = notification;
   const conversation = isConversation(room) ? conversationNumber(room) : undefined;
   // Somebody who can no longer read the room must not learn its new name.
   const name = chat.nameFor(person, room, mayRead(chat, person, room) ? undefined : position);
@@ -47,9 +47,9 @@ export function endedCall(chat: ChatState, { person }: Subscriber, call: Call, w
 }
 
 /** Whether the person may no longer read the line, or does not want to hear of its room. */
-export function isLost(chat: ChatState, key: PersonKey, call: Call): boolean {
+export function isLost(chat: ChatState, key: PersonKey, notification: PushNotification): boolean {
   const person = chat.people.get(key) as Person;
-  return !mayBePushed(chat, person, call) || levelOf(person, call.room) === 'muted';
+  return !mayBePushed(chat, person, notification) || levelOf(person, notification.room) === 'muted';
 }
 
 /** For how much longer the person counts as active. */
@@ -66,16 +66,16 @@ function whyOver(
   chat: ChatState,
   { person: key, active }: Subscriber,
   { form, device }: Subscription,
-  call: Call,
-): EndedCall['why'] | undefined {
-  const { room, index, time, isShown, isDeleted } = call;
-  const isGone = isLost(chat, key, call);
+  notification: PushNotification,
+): EndedNotification['why'] | undefined {
+  const { room, index, time, isShown, isDeleted } = notification;
+  const isGone = isLost(chat, key, notification);
   // An idle window and most IRC clients move the read marker by themselves.
   const markers = chat.table(ReadMarkers).of(key);
   const isRead = active.at >= time && markers.some((one) => one.room === room && one.index >= index);
   if (!isShown) return isDeleted || isGone || isRead || active.at > time + KNOWN_MS ? 'quietly' : undefined;
   if (isDeleted) return 'deleted';
   // A page closes its own notifications.
-  if (isRead) return form === 'page' && device === active.device ? 'quietly' : 'read';
+  if (isRead) return form === 'web' && device === active.device ? 'quietly' : 'read';
   return isGone ? 'other' : undefined;
 }

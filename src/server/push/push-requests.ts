@@ -5,7 +5,7 @@
 import { type Applied, type EventRun, eventsOf, runOf } from '../../chat/events';
 import {
   ACTIVE_MS,
-  type Call,
+  type PushNotification,
   MAX_SUBSCRIPTIONS_OF_ONE,
   Pushes,
   presentSender,
@@ -31,8 +31,8 @@ import { unlessDamaged, type Work } from '../../store/journal/work';
 import { type AttachedClient, address } from '../clients/assigned';
 import { presentViewOf } from '../clients/delivery';
 import type { ServerParts } from '../parts';
-import { type Due, dueOf, endedCall, isLost } from './due';
-import { calledRanges, findCalls } from './recipients';
+import { type Due, dueOf, endedNotification, isLost } from './due';
+import { notifyingRanges, findNotifications } from './recipients';
 
 /** The most pushes in one answer. */
 const MOST_PUSHES = 32;
@@ -78,8 +78,8 @@ export class PushRequests {
     if (!active || !subscriptions) return;
     const isHere = active.session === client.session && active.on;
     const isRecent = Math.abs(logClock.now.time - active.at) < ACTIVE_MS / 4;
-    const wasCalled = subscriptions.some(({ calls }) => (calls.at(-1)?.time ?? 0) > active.at);
-    if (on ? isHere && isRecent && !wasCalled : !isHere) return;
+    const wasNotified = subscriptions.some(({ notifications }) => (notifications.at(-1)?.time ?? 0) > active.at);
+    if (on ? isHere && isRecent && !wasNotified : !isHere) return;
     const nowMs = options.clock.monotonicMs();
     const bucket = this.activities.get(client) ?? new TokenBucket(ACTIVE_PER_SECOND, ACTIVE_AT_ONCE, nowMs);
     this.activities.set(client, bucket);
@@ -102,7 +102,7 @@ export class PushRequests {
     }
   }
 
-  onAsked(client: AttachedClient): void {
+  onQuery(client: AttachedClient): void {
     const { chat } = this.parts;
     const isSender = presentSender(chat) === client.session;
     const pushes = chat.table(Pushes);
@@ -115,7 +115,7 @@ export class PushRequests {
     const { people } = this.gateways.get(client) ?? {};
     const pushes = chat.table(Pushes);
     const from = Math.max(after, pushes.sender.position);
-    const ranges = people && pushes.size > 0 ? calledRanges(chat, from) : [];
+    const ranges = people && pushes.size > 0 ? notifyingRanges(chat, from) : [];
     const lookedAt = (people?.size ?? 0) + (ranges.length > 0 ? chat.roomsByKey.size : 0);
     const { chosen, againMs } = this.choose(people ?? new Set(), unpackBusy(busy));
     const { pageEvents: events, pageBytes: bytes } = options.limits.server;
@@ -123,10 +123,10 @@ export class PushRequests {
     const lines = new Map<number, EventRun | undefined>();
     const withLines: PushWork['chosen'][number][] = [];
     for (const one of chosen) {
-      const call = one.due.type === 'line' ? one.due.call : undefined;
-      if (call && !lines.has(call.position))
-        lines.set(call.position, yield* unlessDamaged(editedLine(history, call.room, call.index)));
-      withLines.push({ ...one, line: call && lines.get(call.position) });
+      const notification = one.due.type === 'line' ? one.due.notification : undefined;
+      if (notification && !lines.has(notification.position))
+        lines.set(notification.position, yield* unlessDamaged(editedLine(history, notification.room, notification.index)));
+      withLines.push({ ...one, line: notification && lines.get(notification.position) });
     }
     return { missed, chosen: withLines, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };
   }
@@ -142,7 +142,7 @@ export class PushRequests {
     const present = presentSender(chat);
     const isSender = present === client.session && this.gateways.get(client)?.people !== undefined;
     const events = isSender ? eventsOf(shown(work.missed.events.map(runOf))) : [];
-    const { calls, through, lookedAt } = findCalls(chat, { events, through: work.missed.through });
+    const { notifications, through, lookedAt } = findNotifications(chat, { events, through: work.missed.through });
     const chosen = isSender ? work.chosen.filter((one) => this.stillHolds(one)) : [];
     const againMs = through < work.missed.through ? 0 : work.againMs;
     const answer: PushesAnswer = {
@@ -150,7 +150,7 @@ export class PushRequests {
       id,
       sender: isSender ? 'you' : present === '' ? 'nobody' : 'another',
       isInUse: chat.table(Pushes).size > 0,
-      calls,
+      notifications,
       through,
       saved: chat.table(Pushes).sender.position,
       pushes: chosen.map((one) => this.pushOf(one, one.line && shown([one.line])[0])),
@@ -169,7 +169,7 @@ export class PushRequests {
     const { chat } = this.parts;
     const subscriber = chat.table(Pushes).of(person);
     const isThere = subscriber?.subscriptions.some(({ number }) => number === subscription.number);
-    return isThere === true && !(due.type === 'line' && isLost(chat, person, due.call));
+    return isThere === true && !(due.type === 'line' && isLost(chat, person, due.notification));
   }
 
   /**
@@ -212,14 +212,14 @@ export class PushRequests {
     const { person } = subscriber;
     const { number: owner, nick } = chat.people.get(person) as Person;
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };
-    if (due.type === 'ended') return { ...push, line: [], ended: due.calls };
-    if (!run || !isLineOf(due.call, run))
-      return { ...push, line: [], ended: [endedCall(chat, subscriber, due.call, 'quietly')] };
+    if (due.type === 'ended') return { ...push, line: [], ended: due.notifications };
+    if (!run || !isLineOf(due.notification, run))
+      return { ...push, line: [], ended: [endedNotification(chat, subscriber, due.notification, 'quietly')] };
     const short = { ...run, texts: Texts.of([clipped(run.texts.at(0), LINE_UNITS)]) };
     return { ...push, line: [presentViewOf(short, person, chat)], ended: [] };
   }
 }
 
-function isLineOf({ position }: Call, run: EventRun): boolean {
+function isLineOf({ position }: PushNotification, run: EventRun): boolean {
   return run.position === position && isPostedLine(run) && run.kind !== 'deleted';
 }

@@ -1,6 +1,6 @@
 /** Which new lines call for which subscriptions. It is the rule of `calls` in client/text/relevance.ts, for many people at once. */
 import type { ChatEvent } from '../../chat/events';
-import { MAX_CALLED, MAX_CALLS, Pushes, type Subscription } from '../../chat/features/push';
+import { MAX_NOTIFIED, MAX_NOTIFICATIONS, Pushes, type Subscription } from '../../chat/features/push';
 import { isPostedLine } from '../../chat/kinds';
 import { type Level, usualLevel } from '../../chat/levels';
 import { isForAllHere, wordsIn } from '../../chat/mentions';
@@ -19,7 +19,7 @@ const OLDEST_MS = 24 * 60 * 60_000;
 const MOST_LOOKED_AT = 4096;
 const MOST_UNITS = 128 * 1024;
 
-type NewCall = PushesAnswer['calls'][number];
+type NewNotification = PushesAnswer['notifications'][number];
 
 interface Listener {
   readonly person: Person;
@@ -52,7 +52,7 @@ export function mayBePushed(
 }
 
 /** What has to be read of the history: the rooms with subscribers in which something has happened after a position. */
-export function calledRanges(chat: ChatState, after: number): readonly Interval[] {
+export function notifyingRanges(chat: ChatState, after: number): readonly Interval[] {
   const ranges: Interval[] = [];
   for (const room of after < chat.position ? chat.roomsByKey.values() : []) {
     if (room.lastPosition > after && listenersOf(room).some((key) => chat.table(Pushes).of(key)))
@@ -62,9 +62,9 @@ export function calledRanges(chat: ChatState, after: number): readonly Interval[
 }
 
 /** @returns the calls up to `through`, and how many subscribers were looked at */
-export function findCalls(chat: ChatState, { events, through }: Missed) {
+export function findNotifications(chat: ChatState, { events, through }: Missed) {
   const audiences = new Map<string, Audience>();
-  const calls: NewCall[] = [];
+  const notifications: NewNotification[] = [];
   let [lookedAt, units] = [0, 0];
   for (const event of events) {
     const room = chat.roomsByKey.get(event.room);
@@ -73,13 +73,13 @@ export function findCalls(chat: ChatState, { events, through }: Missed) {
     if (!room || !(isDeletion || isNewLine)) continue;
     const audience = audiences.get(room.key) ?? audienceOf(chat, room);
     audiences.set(room.key, audience);
-    const listeners = isDeletion ? audience.everybody : calledBy(chat, event, room, audience);
-    calls.push(...(isDeletion ? endedCalls(event, listeners) : newCalls(chat, event, listeners)));
+    const listeners = isDeletion ? audience.everybody : notifiedBy(chat, event, room, audience);
+    notifications.push(...(isDeletion ? endedNotifications(event, listeners) : newNotifications(chat, event, listeners)));
     lookedAt += listeners.length;
     units += event.text.length;
-    if (lookedAt >= MOST_LOOKED_AT || units >= MOST_UNITS) return { calls, through: event.position, lookedAt };
+    if (lookedAt >= MOST_LOOKED_AT || units >= MOST_UNITS) return { notifications, through: event.position, lookedAt };
   }
-  return { calls, through, lookedAt };
+  return { notifications, through, lookedAt };
 }
 
 function audienceOf(chat: ChatState, room: Room): Audience {
@@ -93,7 +93,7 @@ function audienceOf(chat: ChatState, room: Room): Audience {
   return { everybody, ofAllLines: everybody.filter(({ level }) => level === 'all'), byWord };
 }
 
-function calledBy(chat: ChatState, line: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
+function notifiedBy(chat: ChatState, line: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
   const said = new Set(audience.byWord.size > 0 ? wordsIn(line.text) : []);
   const named = [...said]
     .flatMap((word) => [...(audience.byWord.get(word) ?? [])])
@@ -102,11 +102,11 @@ function calledBy(chat: ChatState, line: ChatEvent, room: Room, audience: Audien
     level === 'mentions' && chat.sessionsOf(person.key).some(({ online, since }) => online && since < line.position);
   const here = isForAllHere(line.text) ? audience.everybody.filter(isHere) : [];
   // In a flood, later lines would replace these calls at once.
-  const ofAll = room.lines - line.index < MAX_CALLS ? audience.ofAllLines : [];
+  const ofAll = room.lines - line.index < MAX_NOTIFICATIONS ? audience.ofAllLines : [];
   return [...new Set([...ofAll, ...named, ...here])];
 }
 
-function newCalls(chat: ChatState, line: ChatEvent, listeners: readonly Listener[]): readonly NewCall[] {
+function newNotifications(chat: ChatState, line: ChatEvent, listeners: readonly Listener[]): readonly NewNotification[] {
   const { position, author } = line;
   const nick = fold(line.nick);
   const to = listeners
@@ -116,20 +116,20 @@ function newCalls(chat: ChatState, line: ChatEvent, listeners: readonly Listener
   return inParts(line, false, to);
 }
 
-function endedCalls({ room, target }: ChatEvent, listeners: readonly Listener[]): readonly NewCall[] {
-  const callOf = ({ calls }: Subscription) => calls.find((one) => one.index === target && one.room === room);
-  const to = listeners.flatMap(({ subscriptions }) => subscriptions.filter(callOf));
-  const line = to[0] && callOf(to[0]);
+function endedNotifications({ room, target }: ChatEvent, listeners: readonly Listener[]): readonly NewNotification[] {
+  const notificationOf = ({ notifications }: Subscription) => notifications.find((one) => one.index === target && one.room === room);
+  const to = listeners.flatMap(({ subscriptions }) => subscriptions.filter(notificationOf));
+  const line = to[0] && notificationOf(to[0]);
   return line ? inParts(line, true, to) : [];
 }
 
 function inParts(
-  { room, index, position, time }: Omit<NewCall, 'isDeleted' | 'to'>,
+  { room, index, position, time }: Omit<NewNotification, 'isDeleted' | 'to'>,
   isDeleted: boolean,
   subscriptions: readonly Subscription[],
-): readonly NewCall[] {
-  return Array.from({ length: Math.ceil(subscriptions.length / MAX_CALLED) }, (_, part) => {
-    const to = subscriptions.slice(part * MAX_CALLED, (part + 1) * MAX_CALLED).map(({ number }) => number);
+): readonly NewNotification[] {
+  return Array.from({ length: Math.ceil(subscriptions.length / MAX_NOTIFIED) }, (_, part) => {
+    const to = subscriptions.slice(part * MAX_NOTIFIED, (part + 1) * MAX_NOTIFIED).map(({ number }) => number);
     return { room, index, position, time, isDeleted, to };
   });
 }

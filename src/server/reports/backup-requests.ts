@@ -1,6 +1,6 @@
 /** Answers `synod backup`. It asks what a server asks that lacks files and rounds, but has no id, and Paxos never hears of it. */
-import type { QuestionId } from '../../paxos/effects';
-import type { Answer } from '../../paxos/messages';
+import type { RequestId } from '../../paxos/effects';
+import type { PaxosReply } from '../../paxos/messages';
 import type { Replica } from '../../paxos/replica';
 import type { PeerEnvelope } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
@@ -10,9 +10,9 @@ import type { FileSender } from '../peers/file-sender';
 export const BACKUP = 0;
 const TYPES = ['FindSnapshot', 'FetchPiece', 'RequestValue', 'Forward'] as const;
 
-export type BackupQuestion = Extract<PeerEnvelope['message'], { readonly type: (typeof TYPES)[number] }>;
+export type BackupRequest = Extract<PeerEnvelope['message'], { readonly type: (typeof TYPES)[number] }>;
 
-export function isOfBackup(envelope: PeerEnvelope): envelope is PeerEnvelope & { readonly message: BackupQuestion } {
+export function isOfBackup(envelope: PeerEnvelope): envelope is PeerEnvelope & { readonly message: BackupRequest } {
   return envelope.from === BACKUP && TYPES.some((type) => type === envelope.message.type);
 }
 
@@ -20,20 +20,20 @@ export function answerBackup(
   parts: ServerParts,
   replica: Pick<Replica, 'committedValues'>,
   files: FileSender,
-  asked: BackupQuestion,
-  question: QuestionId,
+  request: BackupRequest,
+  requestId: RequestId,
 ): void {
-  const reply = (message: Answer) => parts.send({ type: 'reply', to: BACKUP, question, message });
-  switch (asked.type) {
+  const reply = (message: PaxosReply) => parts.send({ type: 'reply', to: BACKUP, requestId, message });
+  switch (request.type) {
     case 'FindSnapshot':
-      return files.onFindSnapshot(BACKUP, question);
+      return files.onFindSnapshot(BACKUP, requestId);
     case 'FetchPiece':
-      return files.onFetchPiece(BACKUP, asked, question);
+      return files.onFetchPiece(BACKUP, request, requestId);
     case 'Forward':
-      parts.propose(asked.commands);
-      return reply({ type: 'Taken', serial: asked.serial });
+      parts.propose(request.commands);
+      return reply({ type: 'Taken', serial: request.serial });
     case 'RequestValue': {
-      const { from } = asked;
+      const { from } = request;
       const { first, committed } = parts.view();
       const { pageRounds, pageBytes } = parts.options.limits.paxos;
       let bytes = 0;

@@ -22,7 +22,7 @@ export function isOfTools(message: Message): message is Extract<Message, { type:
   return (OF_TOOLS as readonly string[]).includes(message.type);
 }
 
-export class ToolQuestions {
+export class ToolRequests {
   private isChecking = false;
   private checkup: Checkup | undefined;
 
@@ -31,10 +31,10 @@ export class ToolQuestions {
 
   /** @returns undefined if this is not a question of a tool */
   answer(
-    question: Message,
+    request: Message,
     core: Pick<ServerCore, 'status' | 'counters' | 'memberReport' | 'rescueReport'>,
   ): Message | undefined {
-    switch (question.type) {
+    switch (request.type) {
       case 'StatusRequest':
         return { type: 'StatusReply', status: core.status() };
       case 'TrafficRequest': {
@@ -44,12 +44,12 @@ export class ToolQuestions {
         return { type: 'TrafficReply', traffic };
       }
       case 'CheckupRequest':
-        if (question.begin && !this.isChecking) void this.check();
+        if (request.begin && !this.isChecking) void this.check();
         return { type: 'CheckupReply', checkup: this.checkup };
       case 'MembersRequest':
         return { type: 'MembersReply', report: core.memberReport() };
       case 'RescueRequest':
-        return { type: 'RescueReply', ...core.rescueReport(question.rescue) };
+        return { type: 'RescueReply', ...core.rescueReport(request.rescue) };
       default:
         return undefined;
     }

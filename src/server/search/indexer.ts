@@ -38,7 +38,7 @@ const MAX_ERASURES = 16;
 interface Waiting {
   readonly position: number;
   readonly sinceMs: number;
-  readonly ask: () => void;
+  readonly start: () => void;
 }
 
 export class Indexer {
@@ -80,8 +80,8 @@ export class Indexer {
   /** Searches once the index has all lines so far, or has had its time for that. @param make the task, when its time has come */
   find(make: () => Find, then: (result: IndexResult) => void): void {
     const { position } = this.parts.history;
-    const ask = () => this.run(make(), then);
-    this.waiting = [...this.waiting, { position, sinceMs: this.nowMs(), ask }];
+    const start = () => this.run(make(), then);
+    this.waiting = [...this.waiting, { position, sinceMs: this.nowMs(), start }];
     this.tick();
   }
 
@@ -128,7 +128,7 @@ export class Indexer {
     const isDue = ({ position, sinceMs }: Waiting) =>
       position <= reached || nowMs >= sinceMs + (isNear(position) ? PATIENCE_MS.near : PATIENCE_MS.far);
     this.waiting = waiting.filter((one) => !isDue(one));
-    for (const { ask } of waiting.filter(isDue)) ask();
+    for (const { start } of waiting.filter(isDue)) start();
   }
 
   private next(nowMs: number): IndexTask | undefined {

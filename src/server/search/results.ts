@@ -10,7 +10,7 @@ import { mayRead } from '../../chat/visibility';
 import type { History } from '../../store/history/history';
 import { editedLine } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
-import type { Place } from '../../store/search/tasks';
+import type { SearchHit } from '../../store/search/tasks';
 
 /** The keys of the rooms and conversations that a person may read. The audit room is only searched by its name. */
 export function searchedRooms(chat: ChatState, person: PersonKey, onlyJoined: boolean): readonly string[] {
@@ -27,7 +27,7 @@ export interface Found {
 }
 
 /** The lines at these places that have the words now. Stops after about so many bytes of texts. */
-export function* readFound(history: History, places: readonly Place[], text: string, mostBytes: number): Work<Found> {
+export function* readFound(history: History, places: readonly SearchHit[], text: string, mostBytes: number): Work<Found> {
   const terms = termsOf(text);
   const runs: EventRun[] = [];
   let bytes = 0;

@@ -54,7 +54,7 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
     // A folder that is not ready is written again, with the members of now.
     const members = state === 'creating' ? identity.members : owner.members;
     if (isDeepStrictEqual({ ...owner, members }, identity)) return state;
-    throw failure('foreign', place, `holds the data of ${inWords(owner)}, not of ${inWords(identity)}`);
+    throw failure('foreign', place, `holds the data of ${formatIdentity(owner)}, not of ${formatIdentity(identity)}`);
   }
   const stranger = entries.find(isOfServer);
   if (stranger !== undefined) {
@@ -152,6 +152,6 @@ function otherFormat(place: string, format: number): StorageError {
   return new StorageError('foreign', `${place}: holds data of format ${format}, ${what}`);
 }
 
-function inWords({ cluster, server, members }: StorageIdentity): string {
+function formatIdentity({ cluster, server, members }: StorageIdentity): string {
   return `server ${server} of cluster ${cluster} with the servers ${members.join(', ')}`;
 }

@@ -18,7 +18,7 @@ import { fold } from '../../chat/names';
 import { withoutErased } from '../../chat/scrub';
 import { searchedText, termsOf, wordsOf } from '../../chat/search-words';
 import { blocksIn, runsOf } from '../history/block';
-import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Place, type Progress } from './tasks';
+import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type SearchHit, type Progress } from './tasks';
 
 /** An index of another version is built again. */
 const VERSION = 1;
@@ -272,11 +272,11 @@ class Opened {
     const keys = new Map(task.rooms.flatMap((key) => (this.rooms.has(key) ? [[this.idOf(key), key] as const] : [])));
     const [rooms, match] = [JSON.stringify([...keys.keys()]), matchOf(task, [...keys.keys()])];
     const endMs = this.options.nowMs() + TURN_MS;
-    const places: Place[] = [];
+    const places: SearchHit[] = [];
     for (const part of keys.size === 0 ? [] : this.parts.toReversed()) {
       if (part.first >= before || part.latest < since || part.earliest >= until) continue;
       const table = tableOf(part);
-      const rows = this.rows<Place & { id: number }>(
+      const rows = this.rows<SearchHit & { id: number }>(
         `SELECT position, room AS id, line FROM ${table} CROSS JOIN lines ON position = ${table}.rowid
          WHERE ${table} MATCH ? AND ${table}.rowid < CAST(? AS INTEGER) AND time >= ? AND time < ?
            AND +room IN (SELECT value FROM json_each(?))

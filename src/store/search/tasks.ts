@@ -1,6 +1,6 @@
 /** What a server asks of its index, and what it gets back (ADR 40). All of it can be sent to another thread. */
 import type { StoredErasure } from '../../chat/erasure';
-import type { Query } from '../../chat/search-query';
+import type { ParsedQuery } from '../../chat/search-query';
 
 /** How far an index is. */
 export interface Progress {
@@ -16,7 +16,7 @@ export interface Progress {
 export const NO_PROGRESS: Progress = { birth: '', position: 0, epoch: '', erased: 0 };
 
 /** The last lines below a position. */
-export interface Find extends Omit<Query, 'room' | 'onlyJoined'> {
+export interface Find extends Omit<ParsedQuery, 'room' | 'onlyJoined'> {
   readonly type: 'find';
   /** Their keys. */
   readonly rooms: readonly string[];
@@ -44,7 +44,7 @@ export type IndexTask =
   | { readonly type: 'erase'; readonly erasure: StoredErasure; readonly round: number }
   | Find;
 
-export interface Place {
+export interface SearchHit {
   readonly position: number;
   /** Its key. */
   readonly room: string;
@@ -56,7 +56,7 @@ export interface IndexResult {
   /** Whether all of the file was checked since it was opened. */
   readonly isChecked: boolean;
   /** For `find`: the places, newest first. Those below `before` were not searched; 0: all were. */
-  readonly found?: { readonly places: readonly Place[]; readonly before: number };
+  readonly found?: { readonly places: readonly SearchHit[]; readonly before: number };
   /** Why the task failed. The index is empty then. */
   readonly failure?: string;
 }

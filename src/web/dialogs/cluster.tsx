@@ -6,7 +6,7 @@ import { clusterHealth, votes } from '../../client/text/cluster';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';
-import { facts, refusalWords } from './format';
+import { facts, formatRefusalMessage } from './format';
 import { Entry, Group, Missing, Portrait, Tile } from './layout';
 import { useAnswer, useScene } from './queries';
 
@@ -17,7 +17,7 @@ export function Servers() {
   const cluster = useAnswer(scene, { type: 'cluster' }, true);
   // Without a server, the last answer says nothing about now.
   if (cluster?.type !== 'cluster' || scene.chat.model.link.server === 0)
-    return <Missing refusal={cluster?.type === 'error' ? refusalWords(cluster.message) : undefined} />;
+    return <Missing refusal={cluster?.type === 'error' ? formatRefusalMessage(cluster.message) : undefined} />;
   const { servers, server: own, leader } = cluster;
   const up = servers.filter(votes).length;
   const health = up <= servers.length / 2 ? 'ill' : up < servers.length || leader === 0 ? 'weak' : 'well';
@@ -62,7 +62,7 @@ export function Audit() {
     before: pages.at(-1) ?? 0,
     limit: AUDIT_LINES,
   });
-  if (page?.type !== 'history') return <Missing refusal={page && refusalWords(page.message)} />;
+  if (page?.type !== 'history') return <Missing refusal={page && formatRefusalMessage(page.message)} />;
   const [first] = page.lines;
   return (
     <>

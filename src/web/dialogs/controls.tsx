@@ -2,9 +2,9 @@
 
 import type { ComponentChildren, ComponentProps } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { asksForConfirmation } from '../../chat/commands';
+import { needsConfirmation } from '../../chat/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
-import { refusalWords } from './format';
+import { formatRefusalMessage } from './format';
 import { useFirstFocus, What } from './layout';
 import { useScene } from './queries';
 
@@ -24,13 +24,13 @@ function useDeed(verb: string, details?: ComponentChildren) {
   const { chat, onDeed } = useScene();
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState('');
-  const [asked, setAsked] = useState<Doubt & { onAnswer(why: string | undefined): void }>();
+  const [confirmation, setConfirmation] = useState<Doubt & { onAnswer(why: string | undefined): void }>();
 
   /** @returns the reason; undefined: the person is not sure */
   async function confirm(doubt: Doubt): Promise<string | undefined> {
     const opener = document.activeElement as HTMLElement | null;
-    const why = await new Promise<string | undefined>((onAnswer) => setAsked({ ...doubt, onAnswer }));
-    setAsked(undefined);
+    const why = await new Promise<string | undefined>((onAnswer) => setConfirmation({ ...doubt, onAnswer }));
+    setConfirmation(undefined);
     opener?.focus();
     return why;
   }
@@ -38,8 +38,8 @@ function useDeed(verb: string, details?: ComponentChildren) {
   /** While it asks, a second use of the control means no. @returns whether it was done */
   async function run(deed: Deed, doubt?: Doubt): Promise<boolean> {
     setRefusal('');
-    if (asked) {
-      asked.onAnswer(undefined);
+    if (confirmation) {
+      confirmation.onAnswer(undefined);
       return false;
     }
     const why = doubt ? await confirm(doubt) : '';
@@ -48,14 +48,14 @@ function useDeed(verb: string, details?: ComponentChildren) {
     const outcome = await deed({ confirmed: doubt !== undefined, why });
     setBusy(false);
     if (outcome?.type !== 'error') onDeed(outcome?.type === 'invited' ? outcome : undefined);
-    else if (asksForConfirmation(outcome.code)) return run(deed, { text: refusalWords(outcome.message) });
-    else setRefusal(refusalWords(outcome.message));
+    else if (needsConfirmation(outcome.code)) return run(deed, { text: formatRefusalMessage(outcome.message) });
+    else setRefusal(formatRefusalMessage(outcome.message));
     return outcome?.type !== 'error';
   }
 
   const note = (
     <>
-      {asked && <Confirmation {...{ verb, details }} {...asked} />}
+      {confirmation && <Confirmation {...{ verb, details }} {...confirmation} />}
       {refusal && (
         <p class="refusal" role="alert">
           {refusal}
@@ -114,14 +114,14 @@ interface ButtonProps {
   readonly of?: string;
   readonly deed: Deed;
   /** For what cannot be undone: what would happen. */
-  readonly ask?: string | undefined;
+  readonly confirmText?: string | undefined;
   readonly hasWhy?: boolean;
   /** What the person should look at before they confirm. */
   readonly details?: ComponentChildren;
   readonly look?: 'primary' | 'danger' | 'plain' | undefined;
 }
 
-export function Button({ label, of, deed, ask, hasWhy, details, look }: ButtonProps) {
+export function Button({ label, of, deed, confirmText, hasWhy, details, look }: ButtonProps) {
   const { run, isBusy, note } = useDeed(label, details);
   return (
     <>
@@ -130,7 +130,7 @@ export function Button({ label, of, deed, ask, hasWhy, details, look }: ButtonPr
         class={look}
         aria-label={of && `${label}: ${of}`}
         aria-disabled={isBusy}
-        onClick={() => isBusy || run(deed, ask ? { text: ask, hasWhy } : undefined)}
+        onClick={() => isBusy || run(deed, confirmText ? { text: confirmText, hasWhy } : undefined)}
       >
         {label}
       </button>
@@ -200,15 +200,15 @@ function useSetting<Value>({ value, set }: SettingProps<Value>, verb = '') {
   const { run, note } = useDeed(verb);
   const [wanted, setWanted] = useState<Value>();
   useEffect(() => setWanted(undefined), [value]);
-  const choose = async (chosen: Value, ask?: string) => {
+  const choose = async (chosen: Value, confirmText?: string) => {
     setWanted(chosen);
-    if (!(await run(() => set(chosen), ask ? { text: ask } : undefined))) setWanted(undefined);
+    if (!(await run(() => set(chosen), confirmText ? { text: confirmText } : undefined))) setWanted(undefined);
   };
   return { shown: wanted ?? value, choose, note };
 }
 
-/** `askOn`, `askOff`: what would happen if it is turned on, or off. */
-export function Switch(props: SettingProps<boolean> & { askOn?: string; askOff?: string | undefined }) {
+/** `confirmOn`, `confirmOff`: what would happen if it is turned on, or off. */
+export function Switch(props: SettingProps<boolean> & { confirmOn?: string; confirmOff?: string | undefined }) {
   const { shown, choose, note } = useSetting(props, props.value ? 'Turn off' : 'Turn on');
   return (
     <div class="entry">
@@ -219,7 +219,7 @@ export function Switch(props: SettingProps<boolean> & { askOn?: string; askOff?:
           role="switch"
           checked={shown}
           aria-checked={shown}
-          onChange={() => choose(!shown, shown ? props.askOff : props.askOn)}
+          onChange={() => choose(!shown, shown ? props.confirmOff : props.confirmOn)}
         />
       </label>
       {note}

@@ -1,7 +1,7 @@
 /** All that lets somebody in as this person: browsers, terminals, passwords and tokens. */
 
 import { Button, Field, Form } from './controls';
-import { facts, lastUseWords, relative } from './format';
+import { facts, formatLastUse, relative } from './format';
 import { Entry, Group, List, Tile } from './layout';
 import { useRows, useScene } from './queries';
 
@@ -24,14 +24,14 @@ export function Devices() {
             picture={<Tile icon="device" />}
             title={device.name}
             tags={[device.current && 'this one']}
-            detail={facts(lastUseWords(device, model.time), `added ${relative(device.since, model.time)}`)}
+            detail={facts(formatLastUse(device, model.time), `added ${relative(device.since, model.time)}`)}
           >
             {!isOnly && (
               <Button
                 label={device.current ? 'Sign out' : 'Remove'}
                 of={device.name}
                 look="danger"
-                ask={`${device.current ? 'This browser' : 'It'} is disconnected at once, and needs a new link to come back. Links that you have made stop working.`}
+                confirmText={`${device.current ? 'This browser' : 'It'} is disconnected at once, and needs a new link to come back. Links that you have made stop working.`}
                 deed={() => requests.post({ type: 'remove', device: device.name })}
               />
             )}

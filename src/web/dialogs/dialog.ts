@@ -18,8 +18,8 @@ const TITLES = {
 };
 
 /** `room`, `members`, `add-people`, `programs` and `locks` are about the room that is shown. */
-export type Sheet = { readonly type: keyof typeof TITLES } | { readonly type: 'person'; readonly nick: string };
+export type Dialog = { readonly type: keyof typeof TITLES } | { readonly type: 'person'; readonly nick: string };
 
-export function titleOf(sheet: Sheet): string {
-  return sheet.type === 'person' ? 'Person' : TITLES[sheet.type];
+export function titleOf(dialog: Dialog): string {
+  return dialog.type === 'person' ? 'Person' : TITLES[dialog.type];
 }

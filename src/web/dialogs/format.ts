@@ -4,7 +4,7 @@ import { inertLine } from '../../client/text/sanitize';
 import { sentence } from '../sentence';
 
 /** A refusal of the servers, for a sheet. */
-export function refusalWords(message: string): string {
+export function formatRefusalMessage(message: string): string {
   return inertLine(sentence(message));
 }
 
@@ -24,7 +24,7 @@ export function relative(time: number, now: number): string {
 }
 
 /** When a device or a token was last used. */
-export function lastUseWords({ online, lastUse }: { online: boolean; lastUse: number }, now: number): string {
+export function formatLastUse({ online, lastUse }: { online: boolean; lastUse: number }, now: number): string {
   return online ? 'In use now' : lastUse === 0 ? 'Never used' : `Last used ${relative(lastUse, now)}`;
 }
 
@@ -33,7 +33,7 @@ export function facts(...all: readonly (string | false | undefined)[]): string {
   return inertLine(all.filter(Boolean).join(' · '));
 }
 
-export function presenceWords({ online, away, bot }: { online: boolean; away: string; bot: boolean }): string {
+export function formatPresence({ online, away, bot }: { online: boolean; away: string; bot: boolean }): string {
   if (!online) return bot ? '' : 'Offline';
   return away === '' ? 'Online' : away === 'away' ? 'Away' : `Away: ${away}`;
 }

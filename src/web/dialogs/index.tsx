@@ -6,7 +6,7 @@ import type { InvitedEvent } from '../../client/session/events';
 import type { Chat } from '../chat';
 import { Audit, Servers } from './cluster';
 import { Devices } from './devices';
-import type { Sheet } from './dialog';
+import type { Dialog } from './dialog';
 import { Invite } from './invite';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
@@ -36,7 +36,7 @@ const VIEWS = {
   audit: Audit,
 };
 
-export function SheetView({ chat, sheet }: { chat: Chat; sheet: Sheet }) {
+export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
   const [deeds, setDeeds] = useState(0);
   const [secret, setSecret] = useState<InvitedEvent>();
   const [root, me] = [useRef<HTMLDivElement>(null), useRef<RowOf<'whois'>>(undefined)];
@@ -55,15 +55,15 @@ export function SheetView({ chat, sheet }: { chat: Chat; sheet: Sheet }) {
     setDeeds((count) => count + 1);
     setSecret(made);
   };
-  const View = sheet.type !== 'person' && VIEWS[sheet.type];
+  const View = dialog.type !== 'person' && VIEWS[dialog.type];
   // The room may be deleted, or left on another device. What was typed or asked about it must not count for the next one.
-  const key = sheet.type === 'rooms' || sheet.type === 'new-room' ? 0 : chat.model.current.draftId;
+  const key = dialog.type === 'rooms' || dialog.type === 'new-room' ? 0 : chat.model.current.draftId;
   return (
     <Scene.Provider value={{ chat, me: me.current, deeds, onDeed }}>
       <div class="manage" tabIndex={-1} ref={root}>
         {secret && <Secret secret={secret} onDone={() => setSecret(undefined)} />}
         {!secret && View && <View key={key} />}
-        {!secret && sheet.type === 'person' && <Person key={key} nick={sheet.nick} />}
+        {!secret && dialog.type === 'person' && <Person key={key} nick={dialog.nick} />}
       </div>
     </Scene.Provider>
   );

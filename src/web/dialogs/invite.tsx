@@ -5,7 +5,7 @@ import { findRoom, NO_ROOM, roomsOf } from '../../client/model/rooms';
 import { inertLine } from '../../client/text/sanitize';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
-import { facts, refusalWords, relative } from './format';
+import { facts, formatRefusalMessage, relative } from './format';
 import { bare, Entry, Group, List, Missing } from './layout';
 import { useRows, useScene } from './queries';
 
@@ -23,7 +23,7 @@ export function Invite() {
     if (invited.type === 'error' || !findRoom(model, room)?.isPrivate) return invited;
     // The link works by now, so it is shown in any case.
     const letIn = await requests.post({ type: 'ask-in', room, nick });
-    if (letIn.type === 'error') chat.toast(`${nick} cannot join #${room} yet. ${refusalWords(letIn.message)}`, 'error');
+    if (letIn.type === 'error') chat.toast(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, 'error');
     return invited;
   };
   return (
@@ -65,7 +65,7 @@ export function Invite() {
               label="Take back"
               of={nick}
               look="danger"
-              ask={`The link for ${nick} stops working.`}
+              confirmText={`The link for ${nick} stops working.`}
               deed={() => requests.post({ type: 'uninvite', nick })}
             />
           </Entry>

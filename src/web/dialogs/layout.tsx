@@ -6,7 +6,7 @@ import { fold } from '../../chat/names';
 import { inertLine } from '../../client/text/sanitize';
 import { isTouch } from '../screen';
 import { Icon, type IconName } from '../view/icon';
-import type { Sheet } from './dialog';
+import type { Dialog } from './dialog';
 import { type Rows, useScene } from './queries';
 
 /** How many rows of a list are drawn at first, and with each click on its button. */
@@ -84,7 +84,7 @@ export function Entry({ children, ...what }: WhatProps & { children?: ComponentC
 }
 
 /** An entry that leads to another sheet. */
-export function Way({ to, ...what }: WhatProps & { to: Sheet }) {
+export function Way({ to, ...what }: WhatProps & { to: Dialog }) {
   const { chat } = useScene();
   return (
     <button type="button" class="entry way" onClick={() => chat.show(to)}>

@@ -109,7 +109,7 @@ function Line({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Clai
                     label="End"
                     of={`${nick}, ${name}`}
                     look="danger"
-                    ask={`${nick} ${loss}.`}
+                    confirmText={`${nick} ${loss}.`}
                     deed={() => requests.post({ type: 'unlock', name, claim, nick })}
                   />
                 )}

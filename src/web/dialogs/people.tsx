@@ -6,7 +6,7 @@ import type { RowOf } from '../../chat/queries';
 import type { Chat } from '../chat';
 import { Avatar } from '../view/avatar';
 import { goTo as showRoom } from '../view/sidebar';
-import { presenceWords, roleOf } from './format';
+import { formatPresence, roleOf } from './format';
 import { bare, Filter, List, Way } from './layout';
 import { useRows, useScene } from './queries';
 
@@ -18,7 +18,7 @@ const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'R
 export function about(row: RowOf<'names'> & Partial<Listed>) {
   const { name, online, away, state = 'active' } = row;
   const picture = <Avatar nick={name} bot={row.bot} presence={online ? (away ? 'away' : 'here') : undefined} />;
-  return { picture, title: name, tags: [roleOf(row)], detail: STATES[state] || presenceWords(row) };
+  return { picture, title: name, tags: [roleOf(row)], detail: STATES[state] || formatPresence(row) };
 }
 
 /** Closes the sheet, and shows a room or a conversation. */

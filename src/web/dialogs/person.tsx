@@ -5,7 +5,7 @@ import type { RowOf } from '../../chat/queries';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { Button, Switch } from './controls';
-import { facts, lastUseWords, relative } from './format';
+import { facts, formatLastUse, relative } from './format';
 import { Entry, Group, Missing, Portrait, Tile } from './layout';
 import { AskIn } from './members';
 import { about, goTo } from './people';
@@ -14,10 +14,10 @@ import { AffectedPrograms } from './programs';
 import { useRows, useScene } from './queries';
 import { mayLetIn, useSettings } from './room';
 
-export function Person({ nick: asked }: { nick: string }) {
+export function Person({ nick: requested }: { nick: string }) {
   const { chat, me } = useScene();
-  const { rows: [person] = [], refusal } = useRows('whois', asked);
-  const [account] = useRows('account', me?.operator ? asked : undefined).rows ?? [];
+  const { rows: [person] = [], refusal } = useRows('whois', requested);
+  const [account] = useRows('account', me?.operator ? requested : undefined).rows ?? [];
   const nick = person?.name ?? account?.name;
   if (nick === undefined) return <Missing refusal={refusal} />;
   const isSelf = nick === chat.model.nick;
@@ -85,7 +85,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
           title="Operator of the room"
           detail="Can change its settings, and remove people"
           value={person.operatorOf.includes(room)}
-          askOff={isSelf ? 'Only another operator can make you one again.' : undefined}
+          confirmOff={isSelf ? 'Only another operator can make you one again.' : undefined}
           set={(on) => requests.post({ type: 'appoint', room, who, on })}
         />
       )}
@@ -109,7 +109,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
             <Button
               label="Kick"
               look="danger"
-              ask={`${who} leaves #${room}, with their bots and hooks. ${comesBack}`}
+              confirmText={`${who} leaves #${room}, with their bots and hooks. ${comesBack}`}
               hasWhy
               deed={({ why }) => requests.post({ type: 'kick', room, who, text: why })}
             />
@@ -141,7 +141,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             key={device.key}
             picture={<Tile icon="device" />}
             title={device.name}
-            detail={facts(lastUseWords(device, model.time), `added ${relative(device.since, model.time)}`)}
+            detail={facts(formatLastUse(device, model.time), `added ${relative(device.since, model.time)}`)}
           />
         ))}
         {devices.length === 0 && <Entry title="No devices" />}
@@ -150,7 +150,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Take back"
               look="danger"
-              ask={`The link for ${who} stops working.`}
+              confirmText={`The link for ${who} stops working.`}
               deed={() => requests.post({ type: 'uninvite', nick: who })}
             />
           </Entry>
@@ -162,8 +162,8 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             title="Operator of the cluster"
             detail="Can manage all people and rooms"
             value={role === 'operator'}
-            askOn={`${who} can then enter every room, and remove or become anybody, also you.`}
-            askOff={isSelf ? 'Only another operator can make you one again.' : undefined}
+            confirmOn={`${who} can then enter every room, and remove or become anybody, also you.`}
+            confirmOff={isSelf ? 'Only another operator can make you one again.' : undefined}
             set={(on) => requests.post({ type: 'role', who, role: on ? 'operator' : 'member' })}
           />
         )}
@@ -179,7 +179,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           <Entry title={muted ? 'Muted everywhere' : 'Mute everywhere'} detail="Can read, but not post in any room">
             <Button
               label={muted ? 'Unmute' : 'Mute'}
-              ask={muted ? undefined : `All rooms of ${who} are told.`}
+              confirmText={muted ? undefined : `All rooms of ${who} are told.`}
               hasWhy
               deed={({ why }) => requests.post({ type: 'mute', who, on: !muted, text: why })}
             />
@@ -189,7 +189,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           <Entry title="Release their locks" detail="Also those of their bots">
             <Button
               label="Release"
-              ask={`${who} loses all locks and places in line, and may still be working.`}
+              confirmText={`${who} loses all locks and places in line, and may still be working.`}
               deed={() => requests.post({ type: 'unlock', name: '*', claim: '', nick: who })}
             />
           </Entry>
@@ -203,7 +203,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           >
             <Button
               label="Recover"
-              ask={devices.length > 0 ? `All devices, passwords and tokens of ${who} stop working at once.` : undefined}
+              confirmText={devices.length > 0 ? `All devices, passwords and tokens of ${who} stop working at once.` : undefined}
               details={affected}
               deed={() => requests.invite({ type: 'recover', nick: who })}
             />
@@ -214,7 +214,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Remove"
               look="danger"
-              ask={`${who} is disconnected at once, and leaves all rooms.`}
+              confirmText={`${who} is disconnected at once, and leaves all rooms.`}
               hasWhy
               details={affected}
               deed={({ why }) => requests.post({ type: 'remove-person', who, text: why })}

@@ -7,7 +7,7 @@ import type { Chat } from '../chat';
 import { type PushState, pushState } from '../push';
 import { Avatar } from '../view/avatar';
 import { Button, Choice, Field, Form, type Outcome, Switch } from './controls';
-import { presenceWords, roleOf } from './format';
+import { formatPresence, roleOf } from './format';
 import { bare, Entry, Group, List, Portrait, Tile, Way } from './layout';
 import { useScene } from './queries';
 
@@ -21,7 +21,7 @@ export function Profile() {
         picture={<Avatar nick={nick} />}
         title={nick}
         tags={[me && roleOf(me)]}
-        detail={me && presenceWords(me)}
+        detail={me && formatPresence(me)}
       />
       <Group>
         <Form

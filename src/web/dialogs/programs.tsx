@@ -3,7 +3,7 @@
 import { formatRooms } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { Button, Field, Form } from './controls';
-import { facts, lastUseWords } from './format';
+import { facts, formatLastUse } from './format';
 import { bare, Entry, List, Missing, Tile } from './layout';
 import { useRows, useScene } from './queries';
 import { mayLetIn, useSettings } from './room';
@@ -96,7 +96,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
       picture={<Tile icon={kind === 'bot' ? 'bot' : 'link'} />}
       title={nick}
       detail={facts(
-        hasToken ? lastUseWords(row, model.time) : `Needs a new ${secret}`,
+        hasToken ? formatLastUse(row, model.time) : `Needs a new ${secret}`,
         `in ${formatRooms(row)}`,
         owner !== model.nick && `owned by ${owner || 'nobody'}`,
       )}
@@ -105,7 +105,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         <Button
           label="Take over"
           of={nick}
-          ask={`You become the owner of ${nick}, and its ${secret} ${hasToken ? 'stays the same' : 'works again'}. Whoever knows it can still use it.`}
+          confirmText={`You become the owner of ${nick}, and its ${secret} ${hasToken ? 'stays the same' : 'works again'}. Whoever knows it can still use it.`}
           deed={() => requests.post({ type: 'take-over-bot', nick })}
         />
       )}
@@ -115,7 +115,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
       <Button
         label="Renew"
         of={nick}
-        ask={
+        confirmText={
           hasToken
             ? `The ${secret} of ${nick} stops working, and you get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
             : undefined
@@ -126,7 +126,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         label="Remove"
         of={nick}
         look="danger"
-        ask={`The ${secret} of ${nick} stops working, and it leaves its rooms. Its lines stay.`}
+        confirmText={`The ${secret} of ${nick} stops working, and it leaves its rooms. Its lines stay.`}
         deed={() => requests.post({ type: 'remove-bot', nick })}
       />
     </Entry>

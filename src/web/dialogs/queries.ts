@@ -4,10 +4,10 @@ import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import type { AnswerEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
-import type { Question } from '../../client/session/queries';
+import type { Query } from '../../client/session/queries';
 import type { AnswerTo } from '../../client/session/requests';
 import type { Chat } from '../chat';
-import { refusalWords } from './format';
+import { formatRefusalMessage } from './format';
 
 /** How often something is asked again that changes by itself. */
 const AGAIN_MS = 3000;
@@ -32,31 +32,31 @@ export const useScene = () => useContext(Scene);
  * @param question undefined: nothing is asked
  * @param isLive whether to ask again and again
  */
-export function useAnswer<Asked extends Question>(
+export function useAnswer<Sent extends Query>(
   { chat, deeds }: Pick<Scene, 'chat' | 'deeds'>,
-  question: Asked | undefined,
+  query: Sent | undefined,
   isLive = false,
-): AnswerTo<Asked> | ErrorEvent | undefined {
-  const [answer, setAnswer] = useState<AnswerTo<Asked> | ErrorEvent>();
-  const text = JSON.stringify(question);
-  const asked = useRef(text);
+): AnswerTo<Sent> | ErrorEvent | undefined {
+  const [answer, setAnswer] = useState<AnswerTo<Sent> | ErrorEvent>();
+  const text = JSON.stringify(query);
+  const requested = useRef(text);
   useEffect(() => {
-    if (!question) return;
+    if (!query) return;
     let isWanted = true;
-    const ask = async () => {
-      const next = document.hidden && answer ? undefined : await chat.requests.ask(question);
+    const sendQuery = async () => {
+      const next = document.hidden && answer ? undefined : await chat.requests.sendQuery(query);
       if (!isWanted) return;
       if (next) setAnswer(next);
-      if (isLive || !next) timer = setTimeout(ask, AGAIN_MS);
+      if (isLive || !next) timer = setTimeout(sendQuery, AGAIN_MS);
     };
-    let timer = setTimeout(ask, asked.current && asked.current !== text ? TYPING_MS : 0);
-    asked.current = text;
+    let timer = setTimeout(sendQuery, requested.current && requested.current !== text ? TYPING_MS : 0);
+    requested.current = text;
     return () => {
       isWanted = false;
       clearTimeout(timer);
     };
   }, [text, deeds]);
-  return question && answer;
+  return query && answer;
 }
 
 /** Neither of the two: there is no answer yet. */
@@ -75,6 +75,6 @@ export function useRows<What extends QueryKind>(
 }
 
 export function rowsOf<What extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<What>> {
-  if (answer?.type === 'error') return { refusal: refusalWords(answer.message) };
+  if (answer?.type === 'error') return { refusal: formatRefusalMessage(answer.message) };
   return { rows: answer?.rows as readonly RowOf<What>[] | undefined };
 }

@@ -91,7 +91,7 @@ export function Room() {
         settings.mayOperate ? (
           <Rules {...settings} />
         ) : (
-          <RulesInWords {...settings} />
+          <RulesSummary {...settings} />
         )
       ) : (
         <Missing refusal={refusal} />
@@ -104,7 +104,7 @@ export function Room() {
 const inUnits = (amount: number, size: number) => Number((amount / size).toPrecision(12));
 
 /** For those who cannot change them. */
-function RulesInWords({ rules, retention }: Settings) {
+function RulesSummary({ rules, retention }: Settings) {
   const limits = KEPT.map(
     ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
   );
@@ -143,7 +143,7 @@ function Rules({ name: room, rules, retention }: Settings) {
         <Switch
           title="Private"
           detail="Only people who are invited can see it and join"
-          askOff={`Everybody in the chat can then read all that was ever said in #${room}.`}
+          confirmOff={`Everybody in the chat can then read all that was ever said in #${room}.`}
           {...rule('invite-only')}
         />
         <Switch title="Moderated" detail="Only operators, and people with voice, can post" {...rule('moderated')} />
@@ -203,7 +203,7 @@ function Life({ room, settings }: { room: string; settings: Settings | undefined
         <Button
           label="Leave"
           look="danger"
-          ask={model.current.isPrivate ? `#${room} is private. You may need a new invitation to come back.` : undefined}
+          confirmText={model.current.isPrivate ? `#${room} is private. You may need a new invitation to come back.` : undefined}
           deed={() => requests.post({ type: 'leave', room, text: '' }).then(closing)}
         />
       </Entry>
@@ -212,7 +212,7 @@ function Life({ room, settings }: { room: string; settings: Settings | undefined
           <Button
             label="Delete"
             look="danger"
-            ask={`This deletes #${room} with ${counted(settings.lines, 'line')} and its files, for everybody.`}
+            confirmText={`This deletes #${room} with ${counted(settings.lines, 'line')} and its files, for everybody.`}
             deed={({ confirmed }) => requests.post({ type: 'delete-room', room, confirmed }).then(closing)}
           />
         </Entry>

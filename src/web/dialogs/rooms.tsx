@@ -70,7 +70,7 @@ export function NewRoom() {
   const { chat } = useScene();
   const { requests } = chat;
   const create = async (room: string, text: string, isPrivate: boolean) => {
-    const { rows } = rowsOf<'rooms'>(await requests.ask({ type: 'query', what: 'rooms', name: room }));
+    const { rows } = rowsOf<'rooms'>(await requests.sendQuery({ type: 'query', what: 'rooms', name: room }));
     const made = join(chat, { type: 'join', room, create: true });
     // Sent together, the commands leave nobody the time to get in. But they must not change a room that has the name already.
     if (rows?.length !== 0 && (await made)?.type === 'error') return made;

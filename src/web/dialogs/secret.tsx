@@ -11,7 +11,7 @@ import { useRows, useScene } from './queries';
 const ONLY_NOW = 'Copy it now: it is not shown again.';
 
 /** @returns the heading, what the secret is called, and what to know about it */
-function wordsFor({ what, nick }: InvitedEvent): readonly [string, string, string] {
+function textsFor({ what, nick }: InvitedEvent): readonly [string, string, string] {
   const week = `Whoever opens it first is ${nick}, so send it only to them. It works once, within a week.`;
   switch (what) {
     case 'invite':
@@ -50,7 +50,7 @@ function useArrival({ what, nick }: InvitedEvent): string {
 export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): void }) {
   const { requests } = useScene().chat;
   const { what, nick, code, link, token } = secret;
-  const [heading, name, advice] = wordsFor(secret);
+  const [heading, name, advice] = textsFor(secret);
   const example = exampleFor(secret);
   const url = name === 'Link' ? link : undefined;
   const arrival = useArrival(secret);

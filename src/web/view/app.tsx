@@ -2,7 +2,7 @@
 
 import { Component, createRef } from 'preact';
 import { roomLabel } from '../../chat/names';
-import { countsOf, typingWords } from '../../client/model/attention';
+import { countsOf, formatTyping } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
 import { nicksOf } from '../../client/model/room';
@@ -97,7 +97,7 @@ export class App extends Component<{ chat: Chat }> {
               <Header chat={chat} />
               <Conversation key={name} chat={chat} />
               <p class="typing" aria-hidden="true">
-                {inert(typingWords(model))}
+                {inert(formatTyping(model))}
               </p>
               <MissingRoom chat={chat} />
               <Kicked chat={chat} />

@@ -2,14 +2,14 @@ import { isConversation, nicksIn } from '../../chat/names';
 import { NO_ROOM } from '../../client/model/rooms';
 import { inert } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
-import type { Sheet } from '../dialogs/dialog';
+import type { Dialog } from '../dialogs/dialog';
 import { Icon, type IconName } from './icon';
 
 /** What stands before the first line of a room, and in the place of a room for somebody who is in none. */
 export function Beginning({ chat }: { chat: Chat }) {
   const { name, isPrivate } = chat.model.current;
-  const button = (icon: IconName, label: string, sheet: Sheet) => (
-    <button type="button" onClick={() => chat.show(sheet)}>
+  const button = (icon: IconName, label: string, dialog: Dialog) => (
+    <button type="button" onClick={() => chat.show(dialog)}>
       <Icon name={icon} /> {label}
     </button>
   );

@@ -10,7 +10,7 @@ import { inertLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
 import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
 import { isTouch } from '../screen';
-import { type Draft, type Place, withDraft } from '../writing';
+import { type Draft, type ComposerKind, withDraft } from '../writing';
 import { Avatar } from './avatar';
 import { focusInput } from './focus';
 import { Icon, IconButton } from './icon';
@@ -26,10 +26,10 @@ const INVITING = /^\/\w*$|(?:^|\s)(?:[@#]\S*|:[a-z+-][\w+-]+)$/;
 const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
 const EMOJI_NAMED = /:[\w+-]+:/;
 
-export class Composer extends Component<{ chat: Chat; place: Place }> {
+export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
   private readonly ref = createRef<HTMLTextAreaElement>();
   /** The completions: `asked` for by Tab, `closed` by Esc, or shown for some words. And the one that is chosen. */
-  private list: { readonly how?: 'asked' | 'closed'; readonly at: number } = { at: 0 };
+  private list: { readonly how?: 'requested' | 'closed'; readonly at: number } = { at: 0 };
 
   private get input(): HTMLTextAreaElement {
     return this.ref.current as HTMLTextAreaElement;
@@ -42,7 +42,7 @@ export class Composer extends Component<{ chat: Chat; place: Place }> {
   private get menu(): Menu | undefined {
     const { draft, list } = this;
     const isWanted = list.how
-      ? list.how === 'asked'
+      ? list.how === 'requested'
       : INVITING.test(draft.text.slice(0, draft.cursor).slice(-MAX_WORD_UNITS));
     const menu = isWanted ? menuFor(withDraft(this.props.chat.model, draft)) : undefined;
     return menu && { ...menu, at: list.at % menu.candidates.length };
@@ -122,10 +122,10 @@ export class Composer extends Component<{ chat: Chat; place: Place }> {
     const { menu, list, draft } = this;
     if (shiftKey) return false;
     if (!menu) {
-      const asked = key === 'Tab' && menuFor(withDraft(this.props.chat.model, draft));
-      if (asked && asked.candidates.length === 1) this.complete(asked);
-      else if (asked) this.showList({ how: 'asked', at: 0 });
-      return Boolean(asked);
+      const requested = key === 'Tab' && menuFor(withDraft(this.props.chat.model, draft));
+      if (requested && requested.candidates.length === 1) this.complete(requested);
+      else if (requested) this.showList({ how: 'requested', at: 0 });
+      return Boolean(requested);
     }
     const by = { ArrowUp: menu.candidates.length - 1, ArrowDown: 1 }[key];
     const isWhole = menu.at === 0 && menu.candidates.some(({ text }) => menu.before.endsWith(text));
@@ -245,7 +245,7 @@ function keepFocus(event: Event): void {
   event.preventDefault();
 }
 
-function turnPage(place: Place, by: number): void {
+function turnPage(place: ComposerKind, by: number): void {
   const lines = document.querySelector(`.${place} .lines`) as HTMLElement;
   // At the top there is nothing to scroll, but there may be earlier lines.
   if (by < 0 && lines.scrollTop === 0) lines.querySelector<HTMLElement>('.earlier')?.click();

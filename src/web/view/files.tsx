@@ -1,6 +1,6 @@
 /** The file of a line, and the files that are being sent. */
 import type { Attachment } from '../../chat/attachments';
-import { uploadWords } from '../../client/model/uploads';
+import { formatUpload } from '../../client/model/uploads';
 import type { MessageEvent } from '../../client/session/events';
 import { formatBytes } from '../../lib/format';
 import type { Chat } from '../chat';
@@ -57,7 +57,7 @@ export function Uploads({ chat }: { chat: Chat }) {
       {chat.model.uploads.map((upload) => (
         <div key={upload.id} class="upload">
           <progress aria-label={`Sending ${upload.name}`} value={upload.sent} max={upload.bytes} />
-          <small>{uploadWords(upload)}</small>
+          <small>{formatUpload(upload)}</small>
           <IconButton icon="close" label="Cancel" onClick={() => cancel(upload.id)} />
         </div>
       ))}

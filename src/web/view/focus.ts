@@ -1,7 +1,7 @@
 /** Moves the focus to what the next draw will show, or free from under a dialog. */
 
 import { isTouch } from '../screen';
-import type { Place } from '../writing';
+import type { ComposerKind } from '../writing';
 
 let wanted = '';
 
@@ -11,7 +11,7 @@ export function focusSoon(selector: string): void {
   document.querySelector<HTMLElement>(selector)?.focus();
 }
 
-export function focusInput(place: Place): void {
+export function focusInput(place: ComposerKind): void {
   focusSoon(`.${place} textarea`);
 }
 

@@ -1,7 +1,7 @@
 /** Unread conversations, and the lines that mention the person. */
 
 import { Component } from 'preact';
-import { ask } from '../../client/commands/actions';
+import { sendQuery } from '../../client/commands/actions';
 import { countsOf, inboxItems } from '../../client/model/attention';
 import { findRoom, roomsOf } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
@@ -21,16 +21,16 @@ export function showInbox(chat: Chat): void {
 }
 
 export class Inbox extends Component<{ chat: Chat }> {
-  private asked = { mentions: -1, time: 0 };
+  private requested = { mentions: -1, time: 0 };
 
   /** Asks again when a mention has come, or was read. */
   override componentDidMount(): void {
     const { chat } = this.props;
     const { time } = chat.model;
     const mentions = roomsOf(chat.model).reduce((sum, room) => sum + countsOf(room).mentions, 0);
-    if (mentions === this.asked.mentions || Math.abs(time - this.asked.time) < AGAIN_MS) return;
-    this.asked = { mentions, time };
-    chat.act((model) => run(model, ask({ type: 'inbox' })));
+    if (mentions === this.requested.mentions || Math.abs(time - this.requested.time) < AGAIN_MS) return;
+    this.requested = { mentions, time };
+    chat.act((model) => run(model, sendQuery({ type: 'inbox' })));
   }
 
   override componentDidUpdate(): void {

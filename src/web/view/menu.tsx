@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 import type { Chat } from '../chat';
 import { onArrows } from './focus';
 import { Icon, type IconName } from './icon';
-import { Dialog } from './modal';
+import { Modal } from './modal';
 
 export interface Choice {
   readonly icon: IconName;
@@ -29,7 +29,7 @@ export function Menu({ chat, title, near, choices, children }: Props) {
     act();
   };
   return (
-    <Dialog chat={chat} class="menu" title={title} near={near} isBare>
+    <Modal chat={chat} class="menu" title={title} near={near} isBare>
       {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
       <div onKeyDown={(event) => onArrows(event, 'button')}>
         {children}
@@ -47,7 +47,7 @@ export function Menu({ chat, title, near, choices, children }: Props) {
           </button>
         ))}
       </div>
-    </Dialog>
+    </Modal>
   );
 }
 

@@ -15,7 +15,7 @@ import { isTouch } from '../screen';
 import { focusInput, focusSoon } from './focus';
 import { IconButton } from './icon';
 import { type Choice, Menu, placeOf } from './menu';
-import { Dialog } from './modal';
+import { Modal } from './modal';
 
 const QUICK = ['👍', '❤️', '🎉', '😄', '👀'];
 const IN_TOOLBAR = 3;
@@ -145,7 +145,7 @@ export function DeleteLine({ chat, line }: Props) {
     chat.act((model) => run(model, post({ type: 'delete', room: model.current.name, index: line.index })));
   };
   return (
-    <Dialog chat={chat} class="question" title="Delete this message?">
+    <Modal chat={chat} class="question" title="Delete this message?">
       <blockquote>
         <bdi>{inertLine(quotation(line.index, line))}</bdi>
       </blockquote>
@@ -158,6 +158,6 @@ export function DeleteLine({ chat, line }: Props) {
           Delete
         </button>
       </div>
-    </Dialog>
+    </Modal>
   );
 }

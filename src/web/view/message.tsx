@@ -7,7 +7,7 @@ import { type FailedLine, type Line, type PastLine, type Said, shownNick } from 
 import { changeCurrent } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
-import { clockOf, dayInWords, isSameDay } from '../../client/text/dates';
+import { clockOf, formatDay, isSameDay } from '../../client/text/dates';
 import { eventText, outageText, quotation } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { blocksOf, plainOf } from '../../client/text/markdown';
@@ -53,7 +53,7 @@ export class LineView extends Pure<Props, { isPointedAt: boolean }> {
     const when = `${thread && !isContinued ? `${dayOf(line.time, chat.model.time, 'short')}, ` : ''}${clockOf(line.time)}`;
     const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
     const time = link ? (
-      <a class="time" tabIndex={-1} title={dayInWords(line.time)} href={link}>
+      <a class="time" tabIndex={-1} title={formatDay(line.time)} href={link}>
         {when}
       </a>
     ) : (
@@ -107,8 +107,8 @@ export function dayOf(time: number, now: number, length?: 'short'): string {
   const date = toDate(now);
   if (isSameDay(time, now)) return 'Today';
   if (isSameDay(time, date.setDate(date.getDate() - 1))) return 'Yesterday';
-  const words = dayInWords(time).replace(` ${toDate(now).getFullYear()}`, '');
-  return length ? words.replace(/^\w+, (\d+ \w{3})[a-z]*/, '$1') : words;
+  const text = formatDay(time).replace(` ${toDate(now).getFullYear()}`, '');
+  return length ? text.replace(/^\w+, (\d+ \w{3})[a-z]*/, '$1') : text;
 }
 
 /** An own line that is not agreed on yet. Only such a line has a mark. */
@@ -157,7 +157,7 @@ function Failed({ chat, line }: { chat: Chat; line: FailedLine }) {
       </div>
       <Text said={line} />
       <p class="reason">
-        <Icon name="alert" label="failed" /> {inert(chat.inWords(line.reason))}{' '}
+        <Icon name="alert" label="failed" /> {inert(chat.formatNotice(line.reason))}{' '}
         <button type="button" class="link" onClick={retry}>
           Try again
         </button>{' '}

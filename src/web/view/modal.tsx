@@ -19,7 +19,7 @@ interface Props {
   readonly children: ComponentChildren;
 }
 
-export class Dialog extends Component<Props> {
+export class Modal extends Component<Props> {
   private readonly ref = createRef<HTMLDialogElement>();
   private readonly resizing = new ResizeObserver(() => this.place());
   /** The end of a long press, or of a selection, is no click beside the dialog. */
@@ -81,7 +81,7 @@ export class Dialog extends Component<Props> {
       >
         {!isBare && (
           <div class="bar">
-            {chat.navigation.isSheetOnSheet && (
+            {chat.navigation.isDialogOnDialog && (
               <IconButton icon="back" label="Back" onClick={() => chat.navigation.close()} />
             )}
             <h2>{title}</h2>

@@ -6,7 +6,7 @@ import { fold } from '../../chat/names';
 import type { Chat } from '../chat';
 import { isTouch } from '../screen';
 import { PersonRow } from './members';
-import { Dialog } from './modal';
+import { Modal } from './modal';
 import { knownPeople } from './people';
 import { goTo } from './sidebar';
 
@@ -27,7 +27,7 @@ export class NewConversation extends Component<{ chat: Chat }, { typed: string; 
       goTo(chat, `@${nicks.join()}`);
     };
     return (
-      <Dialog chat={chat} class="new-conversation" title="New conversation">
+      <Modal chat={chat} class="new-conversation" title="New conversation">
         <form onSubmit={onSubmit}>
           <input
             aria-label="Find a person"
@@ -58,7 +58,7 @@ export class NewConversation extends Component<{ chat: Chat }, { typed: string; 
             {nicks.length === 0 ? 'Choose one or more' : `Write to ${nicks.join(', ')}`}
           </button>
         </form>
-      </Dialog>
+      </Modal>
     );
   }
 }

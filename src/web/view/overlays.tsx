@@ -8,14 +8,14 @@ import { Keys } from './keys';
 import { lazy } from './lazy';
 import { withLinks } from './markdown';
 import { DeleteLine, LineMenu } from './message-menu';
-import { Dialog } from './modal';
+import { Modal } from './modal';
 import { NewConversation } from './new-conversation';
 import { SettingsMenu, Sidebar } from './sidebar';
 import { Switcher } from './switcher';
 import { ToastList } from './toasts';
 import { Viewer } from './viewer';
 
-const SheetView = lazy(async () => (await import('../dialogs/index')).SheetView);
+const DialogView = lazy(async () => (await import('../dialogs/index')).DialogView);
 const EmojiPicker = lazy(async () => (await Promise.all([import('./emoji-picker'), loadEmojiNames()]))[0].EmojiPicker);
 
 export function Overlays({ chat }: { chat: Chat }) {
@@ -23,17 +23,17 @@ export function Overlays({ chat }: { chat: Chat }) {
   switch (overlay?.type) {
     case undefined:
       return <ToastList chat={chat} />;
-    case 'sheet':
+    case 'dialog':
       return (
-        <Dialog key={JSON.stringify(overlay.sheet)} chat={chat} class="sheet" title={titleOf(overlay.sheet)}>
-          <SheetView chat={chat} sheet={overlay.sheet} />
-        </Dialog>
+        <Modal key={JSON.stringify(overlay.dialog)} chat={chat} class="dialog" title={titleOf(overlay.dialog)}>
+          <DialogView chat={chat} dialog={overlay.dialog} />
+        </Modal>
       );
     case 'sidebar':
       return (
-        <Dialog key="sidebar" chat={chat} class="drawer" title="Rooms and conversations" isBare>
+        <Modal key="sidebar" chat={chat} class="drawer" title="Rooms and conversations" isBare>
           <Sidebar chat={chat} />
-        </Dialog>
+        </Modal>
       );
     case 'switcher':
       return <Switcher chat={chat} />;
@@ -55,23 +55,23 @@ export function Overlays({ chat }: { chat: Chat }) {
         overlay.choose(emoji);
       };
       return (
-        <Dialog key="emoji" chat={chat} class="picker" title="Emoji" near={overlay.near} isBare>
+        <Modal key="emoji" chat={chat} class="picker" title="Emoji" near={overlay.near} isBare>
           <EmojiPicker onChoose={onChoose} />
-        </Dialog>
+        </Modal>
       );
     }
     case 'keys':
       return (
-        <Dialog key="keys" chat={chat} class="keys" title="Keyboard and formatting">
+        <Modal key="keys" chat={chat} class="keys" title="Keyboard and formatting">
           <Keys />
-        </Dialog>
+        </Modal>
       );
     case 'text':
       return (
-        <Dialog key={overlay.text} chat={chat} class="answer" title="Answer">
+        <Modal key={overlay.text} chat={chat} class="answer" title="Answer">
           {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus */}
           <pre tabIndex={0}>{withLinks(overlay.text)}</pre>
-        </Dialog>
+        </Modal>
       );
   }
 }

@@ -3,7 +3,7 @@
 import { Component, createRef } from 'preact';
 import { NO_ROOM } from '../../client/model/rooms';
 import { foundItems, hasMore, openFound, searchOn, startSearch } from '../../client/model/search';
-import { foundWords } from '../../client/text/events';
+import { formatFound } from '../../client/text/events';
 import type { Chat } from '../chat';
 import { isTouch } from '../screen';
 import { focusSoon } from './focus';
@@ -89,10 +89,10 @@ export class Search extends Component<{ chat: Chat }> {
               </button>
             ))}
           </div>
-          <small role="status">{search && (search.isAsked ? 'Searching…' : foundWords(search, lines.length))}</small>
+          <small role="status">{search && (search.isRequested ? 'Searching…' : formatFound(search, lines.length))}</small>
         </form>
         <div class="cards found">
-          {lines.length === 0 && !search?.isAsked && (
+          {lines.length === 0 && !search?.isRequested && (
             <Empty icon="search" title={search ? 'Nothing was found' : 'Find what was said'}>
               Try words, a "phrase", <code>from:nick</code>, <code>in:room</code>, <code>before:2026-11</code> or{' '}
               <code>after:2026-11-24</code>.

@@ -6,7 +6,7 @@ import type { ChatModel } from '../../client/model/model';
 import type { RoomModel } from '../../client/model/room';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import type { Chat } from '../chat';
-import type { Sheet } from '../dialogs/dialog';
+import type { Dialog } from '../dialogs/dialog';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
@@ -17,7 +17,7 @@ import { findPerson, presenceOf } from './people';
 import { Pure } from './pure';
 import { RoomName } from './room-name';
 
-const SETTINGS: readonly (readonly [IconName, string, Sheet])[] = [
+const SETTINGS: readonly (readonly [IconName, string, Dialog])[] = [
   ['person', 'Profile', { type: 'profile' }],
   ['bell', 'Notifications', { type: 'notifications' }],
   ['device', 'Devices', { type: 'devices' }],
@@ -29,7 +29,7 @@ const SETTINGS: readonly (readonly [IconName, string, Sheet])[] = [
 
 export function settingsOf(chat: Chat) {
   return [
-    ...SETTINGS.map(([icon, label, sheet]) => ({ icon, label, act: () => chat.show(sheet) })),
+    ...SETTINGS.map(([icon, label, dialog]) => ({ icon, label, act: () => chat.show(dialog) })),
     { icon: 'key', label: 'Keyboard and formatting', act: () => chat.navigation.open({ type: 'keys' }) } as const,
   ];
 }

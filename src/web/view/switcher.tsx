@@ -3,7 +3,7 @@
 import { Component, type ComponentChildren } from 'preact';
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
-import { ASK_ALL_ROOMS } from '../../client/model/completion';
+import { QUERY_ALL_ROOMS } from '../../client/model/completion';
 import { findRoom, NO_ROOM } from '../../client/model/rooms';
 import { startSearch } from '../../client/model/search';
 import type { Chat } from '../chat';
@@ -11,7 +11,7 @@ import { focusSoon } from './focus';
 import { Icon } from './icon';
 import { showInbox } from './inbox';
 import type { Choice } from './menu';
-import { Dialog } from './modal';
+import { Modal } from './modal';
 import { knownPeople, presenceOf } from './people';
 import { RoomName } from './room-name';
 import { Count, goTo, listedRooms, settingsOf } from './sidebar';
@@ -30,7 +30,7 @@ export class Switcher extends Component<{ chat: Chat }> {
   private at = 0;
 
   override componentDidMount(): void {
-    this.props.chat.act((model) => ({ model, effects: [ASK_ALL_ROOMS] }));
+    this.props.chat.act((model) => ({ model, effects: [QUERY_ALL_ROOMS] }));
   }
 
   /** Names that begin with the letters come first. */
@@ -75,7 +75,7 @@ export class Switcher extends Component<{ chat: Chat }> {
 
   render({ chat }: this['props']) {
     return (
-      <Dialog chat={chat} class="switcher" title="Go to" isBare>
+      <Modal chat={chat} class="switcher" title="Go to" isBare>
         <input
           role="combobox"
           aria-label="Go to"
@@ -104,7 +104,7 @@ export class Switcher extends Component<{ chat: Chat }> {
             </button>
           ))}
         </div>
-      </Dialog>
+      </Modal>
     );
   }
 }

@@ -11,7 +11,7 @@ import { Avatar, Nick } from './avatar';
 import { isPicture } from './files';
 import { Icon, IconButton } from './icon';
 import { dayOf } from './message';
-import { Dialog } from './modal';
+import { Modal } from './modal';
 
 const SWIPE_PX = 60;
 
@@ -47,7 +47,7 @@ export class Viewer extends Component<{ chat: Chat; line: MessageEvent }, { zoom
     const isZoomed = zoomed === line.index;
     const nick = shownNick(line);
     return (
-      <Dialog chat={chat} class="viewer" title={name} isBare>
+      <Modal chat={chat} class="viewer" title={name} isBare>
         {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
         <div onKeyDown={({ key }) => isZoomed || this.go({ ArrowLeft: -1, ArrowRight: 1 }[key])}>
           <div class="bar">
@@ -77,7 +77,7 @@ export class Viewer extends Component<{ chat: Chat; line: MessageEvent }, { zoom
             </button>
           </div>
         </div>
-      </Dialog>
+      </Modal>
     );
   }
 }

@@ -1,7 +1,7 @@
 /** Keeps the files of the page, one whole version at a time. What people have sent is not kept: it may be deleted. */
 
 /** Set by the build. `version` follows from the contents of the files. */
-declare const PAGE: { readonly version: string; readonly files: readonly string[] };
+declare const WEB_APP: { readonly version: string; readonly files: readonly string[] };
 
 /** A network that takes longer counts as none, milliseconds. */
 const PATIENCE_MS = 3000;
@@ -11,12 +11,12 @@ const FOLDER = new URL('.', location.href).pathname;
 const fromCache = new Set<string>();
 
 export async function keepVersion(): Promise<void> {
-  await (await caches.open(PAGE.version)).addAll(PAGE.files.map((name) => name || '.'));
+  await (await caches.open(WEB_APP.version)).addAll(WEB_APP.files.map((name) => name || '.'));
 }
 
 /** The version before stays, as a page that is still open may load a part of it. */
 export async function dropOldVersions(): Promise<void> {
-  const others = (await caches.keys()).filter((version) => version !== PAGE.version);
+  const others = (await caches.keys()).filter((version) => version !== WEB_APP.version);
   await Promise.all(others.slice(0, -1).map((version) => caches.delete(version)));
 }
 
@@ -25,7 +25,7 @@ export function answer({ request, clientId, resultingClientId }: FetchEvent): Pr
   const name = new URL(request.url).pathname.slice(FOLDER.length);
   // The name of a part follows from its contents.
   if (name.startsWith('part-')) return caches.match(name, { ignoreVary: true }).then((kept) => kept ?? fetch(request));
-  if (request.method !== 'GET' || !PAGE.files.includes(name)) return undefined;
+  if (request.method !== 'GET' || !WEB_APP.files.includes(name)) return undefined;
   return newest(request, name, clientId).then(({ response, isKept }) => {
     if (isKept && request.mode === 'navigate') fromCache.add(resultingClientId);
     return response;
@@ -38,7 +38,7 @@ async function newest(
   clientId: string,
 ): Promise<{ response: Response; isKept: boolean }> {
   const isOpening = request.mode === 'navigate';
-  const kept = await caches.match(name || '.', { cacheName: PAGE.version, ignoreVary: true });
+  const kept = await caches.match(name || '.', { cacheName: WEB_APP.version, ignoreVary: true });
   if (kept && !isOpening && fromCache.has(clientId)) return { response: kept, isKept: true };
   const fetched = fetch(request).catch(() => Response.error());
   const late = new Promise<Response>(

@@ -3,7 +3,7 @@
  * subscription of a site whose pushes show nothing, so one with nothing new silently shows a line again that is on the screen, or else a
  * note for a moment.
  */
-import type { Note, PagePush } from '../../client/text/notes';
+import type { Note, WebAppPush } from '../../client/text/notes';
 
 declare const self: ServiceWorkerGlobalScope;
 
@@ -24,7 +24,7 @@ function inTurn(work: () => Promise<void>): Promise<void> {
   return done;
 }
 
-export function onPush(push: PagePush): Promise<void> {
+export function onPush(push: WebAppPush): Promise<void> {
   return inTurn(async () => {
     const tags = 'close' in push ? push.close : [push.tag];
     const isNew = await remember(tags);
@@ -41,7 +41,7 @@ export function onPush(push: PagePush): Promise<void> {
   });
 }
 
-export function onLineOfPage(note: Note): Promise<void> {
+export function onLineOfWebApp(note: Note): Promise<void> {
   return inTurn(async () => ((await remember([note.tag])) ? show(note) : undefined));
 }
 
@@ -65,15 +65,15 @@ export async function onClick(notification: Notification): Promise<void> {
   notification.close();
   const link = (notification.data as Note | null)?.link;
   const address = link ? `./#${link}` : './';
-  const [page] = await self.clients.matchAll({ type: 'window' });
-  if (page) await Promise.allSettled([page.focus(), link && page.navigate(address)]);
+  const [tab] = await self.clients.matchAll({ type: 'window' });
+  if (tab) await Promise.allSettled([tab.focus(), link && tab.navigate(address)]);
   else await self.clients.openWindow(address);
 }
 
 /** Only a page can tell the chat of a new subscription. */
 export async function onSubscriptionChange(): Promise<void> {
-  const [page] = await self.clients.matchAll({ type: 'window' });
-  if (page) return page.postMessage('renew');
+  const [tab] = await self.clients.matchAll({ type: 'window' });
+  if (tab) return tab.postMessage('renew');
   const body = 'Open the chat once, and they go on.';
   await self.registration.showNotification('Notifications have stopped', { body, tag: 'renew', icon });
 }

@@ -23,7 +23,7 @@ function answering(info: BalancerInfo): Transport {
     send: () => onFrames([encodeToClient({ type: 'info', info }), new Uint8Array(0)]),
     close: () => {},
   });
-  const connectRequester = (): Requester => ({ ask: async () => undefined, close: () => {} });
+  const connectRequester = (): Requester => ({ sendRequest: async () => undefined, close: () => {} });
   return { connectDealer, connectRequester } as unknown as Transport;
 }
 

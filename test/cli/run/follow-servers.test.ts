@@ -61,11 +61,11 @@ test.each([
   ['from before the last change', [1, 2, 3], { generation: 0 }],
   ['of another cluster', [1, 2, 3], { cluster: 'other' }],
   ['changed without synod members', [1, 2, 4], { founders: undefined }],
-])('a file is not used: %s', async (words, ids, more) => {
+])('a file is not used: %s', async (expected, ids, more) => {
   const { write, check, seen, warnings } = await following();
   write(ids, more);
   await check();
-  expect([seen, warnings()]).toEqual([[], [expect.stringContaining(words)]]);
+  expect([seen, warnings()]).toEqual([[], [expect.stringContaining(expected)]]);
 });
 
 test('a newcomer whose address was corrected between two looks at the file is connected anew', async () => {

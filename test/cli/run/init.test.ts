@@ -69,9 +69,9 @@ test('the cluster gets the requested name and storage', async () => {
 test.each([
   [{}, 'closed', 'Only people who are invited get in'],
   [{ open: true }, 'open', 'Everybody with keys/client.key gets in'],
-])('with %j a cluster is %s, and says so', async (flags, mode, words) => {
+])('with %j a cluster is %s, and says so', async (flags, mode, expected) => {
   const [out, firstOperator] = [next(), 'A'.repeat(43)];
-  expect(await init({ servers: 1, basePort: 40_000, out, operator: firstOperator, ...flags })).toContain(words);
+  expect(await init({ servers: 1, basePort: 40_000, out, operator: firstOperator, ...flags })).toContain(expected);
   expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({ mode, firstOperator, guests: false });
 });
 
@@ -232,10 +232,10 @@ describe('on several hosts', () => {
     ['a,b,0.0.0.0', /^--hosts 0\.0\.0\.0: not a name/],
     ['localhost,b,c', /^--hosts localhost: the other hosts cannot reach it by that name; use the name/],
     ['a,127.0.0.1,c', /^--hosts 127\.0\.0\.1: the other hosts cannot reach it/],
-  ])('--hosts %s is refused', async (hosts, words) => {
+  ])('--hosts %s is refused', async (hosts, expected) => {
     const out = next();
     const { status, message } = await failure(init({ hosts, basePort: 7400, out }));
-    expect([status, message]).toEqual([2, expect.stringMatching(words)]);
+    expect([status, message]).toEqual([2, expect.stringMatching(expected)]);
     expect(() => statSync(out)).toThrow('ENOENT');
   });
 

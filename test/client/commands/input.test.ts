@@ -28,7 +28,7 @@ function problem(message: string) {
   return { type: 'problem', message };
 }
 
-const query = (what: string, name: string) => ({ type: 'ask', question: { type: 'query', what, name } });
+const query = (what: string, name: string) => ({ type: 'query', query: { type: 'query', what, name } });
 
 describe('a line typed in #lobby', () => {
   test.each([
@@ -50,14 +50,14 @@ describe('a line typed in #lobby', () => {
     ['/topic a new one', command({ type: 'topic', room: 'lobby', text: 'a new one' })],
     ['/away lunch', command({ type: 'away', text: 'lunch' })],
     ['/away', command({ type: 'away', text: '' })],
-    ['/names', { type: 'ask', question: { type: 'query', what: 'names', name: 'lobby' } }],
-    ['/names #dev', { type: 'ask', question: { type: 'query', what: 'names', name: 'dev' } }],
-    ['/rooms', { type: 'ask', question: { type: 'query', what: 'rooms', name: '' } }],
-    ['/whois bob', { type: 'ask', question: { type: 'query', what: 'whois', name: 'bob' } }],
+    ['/names', { type: 'query', query: { type: 'query', what: 'names', name: 'lobby' } }],
+    ['/names #dev', { type: 'query', query: { type: 'query', what: 'names', name: 'dev' } }],
+    ['/rooms', { type: 'query', query: { type: 'query', what: 'rooms', name: '' } }],
+    ['/whois bob', { type: 'query', query: { type: 'query', what: 'whois', name: 'bob' } }],
     ['/whois', problem('/whois needs NICK')],
     [
       '/search two words',
-      { type: 'ask', question: { type: 'search', room: '', text: 'two words', before: 0, limit: 20 } },
+      { type: 'query', query: { type: 'search', room: '', text: 'two words', before: 0, limit: 20 } },
     ],
     ['/search', { type: 'window', command: { type: 'found' } }],
     ['/why twelve', problem('/why takes a position, as 1042, or the index of a line, as #12')],
@@ -108,13 +108,13 @@ describe('a line typed in #lobby', () => {
     ['/delete-room', command({ type: 'delete-room', room: 'lobby', confirmed: true })],
     ['/delete-room dev', problem('/delete-room takes nothing')],
     ['/kick @bob', command({ type: 'kick', room: 'lobby', who: 'bob', text: '' })],
-    ['/whois @bob', { type: 'ask', question: { type: 'query', what: 'whois', name: 'bob' } }],
-    ['/audit', { type: 'ask', question: { type: 'history', room: '!audit', before: 0, limit: 50 } }],
+    ['/whois @bob', { type: 'query', query: { type: 'query', what: 'whois', name: 'bob' } }],
+    ['/audit', { type: 'query', query: { type: 'history', room: '!audit', before: 0, limit: 50 } }],
     ['/audit 501', problem('/audit takes 1 to 500')],
     ['/frobnicate', problem('there is no command /frobnicate; /help lists all, and a second / in front posts it')],
     ['/', problem('there is no command /; /help lists all, and a second / in front posts it')],
     ['/ join dev', command({ type: 'join', room: 'dev' })],
-    ['/topic', { type: 'ask', question: { type: 'query', what: 'rooms', name: 'lobby' } }],
+    ['/topic', { type: 'query', query: { type: 'query', what: 'rooms', name: 'lobby' } }],
     ['/op bob x', problem('/op takes a NICK, and off to take it back')],
     ['/deop', problem('/deop needs NICK')],
     ['/rooms x', problem('/rooms takes archived, or nothing')],
@@ -283,28 +283,28 @@ describe('a JSON line', () => {
       { type: 'retain', room: 'dev', keep: '2 lines' },
       { action: command({ type: 'retain', room: 'dev', ageMs: 0, count: 2, bytes: 0, confirmed: true }), id: '' },
     ],
-    [{ type: 'names' }, { action: { type: 'ask', question: { type: 'query', what: 'names', name: 'lobby' } }, id: '' }],
+    [{ type: 'names' }, { action: { type: 'query', query: { type: 'query', what: 'names', name: 'lobby' } }, id: '' }],
     [
       { type: 'names', room: 'dev', id: 'n' },
-      { action: { type: 'ask', question: { type: 'query', what: 'names', name: 'dev' } }, id: 'n' },
+      { action: { type: 'query', query: { type: 'query', what: 'names', name: 'dev' } }, id: 'n' },
     ],
-    [{ type: 'rooms' }, { action: { type: 'ask', question: { type: 'query', what: 'rooms', name: '' } }, id: '' }],
+    [{ type: 'rooms' }, { action: { type: 'query', query: { type: 'query', what: 'rooms', name: '' } }, id: '' }],
     [
       { type: 'whois', nick: 'bob' },
-      { action: { type: 'ask', question: { type: 'query', what: 'whois', name: 'bob' } }, id: '' },
+      { action: { type: 'query', query: { type: 'query', what: 'whois', name: 'bob' } }, id: '' },
     ],
     [
       { type: 'history' },
-      { action: { type: 'ask', question: { type: 'history', room: 'lobby', before: 0, limit: 500 } }, id: '' },
+      { action: { type: 'query', query: { type: 'history', room: 'lobby', before: 0, limit: 500 } }, id: '' },
     ],
     [
       { type: 'history', room: 'dev', before: 7, limit: 2 },
-      { action: { type: 'ask', question: { type: 'history', room: 'dev', before: 7, limit: 2 } }, id: '' },
+      { action: { type: 'query', query: { type: 'history', room: 'dev', before: 7, limit: 2 } }, id: '' },
     ],
     [
       { type: 'search', text: 'tea', limit: 9999 },
       {
-        action: { type: 'ask', question: { type: 'search', room: '', text: 'tea', before: 0, limit: 500 } },
+        action: { type: 'query', query: { type: 'search', room: '', text: 'tea', before: 0, limit: 500 } },
         id: '',
       },
     ],

@@ -184,8 +184,8 @@ test('a typed /retain deletes lines only when it is entered again', async () => 
   }
   input.end();
   expect((await ended).status).toBe(0);
-  const asked = /^this would delete \d+ of the 30\d lines .*Nothing was changed: enter it again to confirm$/;
-  expect(told).toEqual([expect.stringMatching(asked), expect.stringMatching(asked)]);
+  const requested = /^this would delete \d+ of the 30\d lines .*Nothing was changed: enter it again to confirm$/;
+  expect(told).toEqual([expect.stringMatching(requested), expect.stringMatching(requested)]);
 });
 
 test('lines follow their room to its new name, also if another room takes the old one', async () => {
@@ -242,11 +242,11 @@ describe('a person', () => {
   test('is notified once for many lines, and never of ignored people', async () => {
     const model = new ModelTransport(3);
     const input = new PassThrough();
-    let calls = 0;
-    const call = () => {
-      calls += 1;
+    let notifications = 0;
+    const notify = () => {
+      notifications += 1;
     };
-    const running = run(input, { call }, model);
+    const running = run(input, { notify }, model);
     input.write('/ignore bob\nalice says alice\n');
     while (said(model).length === 0) await new Promise(setImmediate);
     for (const [at, nick] of ['bob', 'zoe'].entries())
@@ -257,7 +257,7 @@ describe('a person', () => {
     expect(out).toContain('-- ignored: bob\n');
     expect(out).not.toMatch(/<bob>|bob has/);
     expect(out).toContain('<zoe> Alice, ho\n');
-    expect(calls).toBe(1);
+    expect(notifications).toBe(1);
   });
 });
 

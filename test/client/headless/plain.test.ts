@@ -208,17 +208,17 @@ describe('an ignored person', () => {
 
   test('is added by /ignore and removed by /unignore', () => {
     const format = plainFormat(TIME, NOBODY);
-    const ask = (line: string) => {
+    const sendQuery = (line: string) => {
       const { action } = format.parse(line, 'lobby');
       return action.type === 'window' ? format.windowCommand?.(action.command, 'alice') : undefined;
     };
-    expect(ask('/ignore')).toBe('-- nobody is ignored\n');
-    expect(ask('/ignore bob')).toBe('-- ignored: bob\n');
+    expect(sendQuery('/ignore')).toBe('-- nobody is ignored\n');
+    expect(sendQuery('/ignore bob')).toBe('-- ignored: bob\n');
     expect(format.show(message({}), 'alice')).toBe('');
-    expect(ask('/ignore @BOB')).toBe('-- BOB is ignored already\n');
-    expect(ask('/ignore Alice')).toBe('-- that is you\n');
-    expect(ask('/unignore zoe')).toBe('-- zoe is not ignored\n');
-    expect(ask('/unignore Bob')).toBe('-- nobody is ignored\n');
+    expect(sendQuery('/ignore @BOB')).toBe('-- BOB is ignored already\n');
+    expect(sendQuery('/ignore Alice')).toBe('-- that is you\n');
+    expect(sendQuery('/unignore zoe')).toBe('-- zoe is not ignored\n');
+    expect(sendQuery('/unignore Bob')).toBe('-- nobody is ignored\n');
     expect(format.show(message({}), 'alice')).not.toBe('');
   });
 

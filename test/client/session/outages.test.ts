@@ -1,6 +1,6 @@
 /** What a session says of itself when it goes on after a loss: computed from what really came and was sent. */
 import { runOf } from '../../../src/chat/events';
-import { MAX_PAGE_LINES, MAX_QUESTIONS } from '../../../src/client/session/limits';
+import { MAX_PAGE_LINES, MAX_QUERIES } from '../../../src/client/session/limits';
 import { missingText, outageText } from '../../../src/client/text/events';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import type { AttachReason } from '../../../src/protocol/wire/frames';
@@ -61,8 +61,8 @@ describe('only a server that failed is called lost', () => {
     ['lagged', 0, 1, 'this client read too slowly, back on server 1 after 0.10 s'],
     ['moved', 0, 2, 'moved away from server 1, now on server 2 after 0.00 s'],
     ['balancer-restarted', 0, 1, 'the connection to the balancer broke, back on server 1 after 0.00 s'],
-  ] as const)('%s', (why, unservedMs, to, words) => {
-    expect(seamAfter(why, unservedMs, to)).toBe(`${words}; ${NOTHING}`);
+  ] as const)('%s', (why, unservedMs, to, expected) => {
+    expect(seamAfter(why, unservedMs, to)).toBe(`${expected}; ${NOTHING}`);
   });
 });
 
@@ -194,8 +194,8 @@ describe('lines are missing in a page', () => {
   function gaps(): { readonly script: Script; readonly answer: (at: number, events: readonly WireEvent[]) => void } {
     const script = chatting().attached(2, 'moved').welcome({ server: 2 });
     script.page({ after: 4, through: 9, live: true, events: [line(8, 5), line(9, 8)] });
-    const asked = requestsIn(script.look(), 'history');
-    expect(asked).toMatchObject([
+    const requested = requestsIn(script.look(), 'history');
+    expect(requested).toMatchObject([
       { room: 'lobby', before: 5, limit: 1 },
       { room: 'lobby', before: 8, limit: 2 },
     ]);
@@ -203,7 +203,7 @@ describe('lines are missing in a page', () => {
       script.says({
         type: 'history',
         later: [],
-        id: asked[at]?.id ?? 0,
+        id: requested[at]?.id ?? 0,
         room: 'lobby',
         runs: events.map(runOf),
         more: false,
@@ -257,17 +257,17 @@ describe('lines are missing in a page', () => {
 test('if more lines are missing than fit a page, those before it count as well', () => {
   const lines = MAX_PAGE_LINES + 50;
   const script = chatting().deliver(line(2000, 4 + lines));
-  const [asked] = requestsIn(script.look(), 'history');
-  expect(asked).toMatchObject({ before: 4 + lines, limit: MAX_PAGE_LINES });
+  const [requested] = requestsIn(script.look(), 'history');
+  expect(requested).toMatchObject({ before: 4 + lines, limit: MAX_PAGE_LINES });
   const page = Array.from({ length: MAX_PAGE_LINES }, (_, at) => runOf(line(54 + at, 54 + at)));
-  script.says({ type: 'history', id: asked?.id ?? 0, room: 'lobby', runs: page, more: true, later: [] });
+  script.says({ type: 'history', id: requested?.id ?? 0, room: 'lobby', runs: page, more: true, later: [] });
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ after: 3, missing: lines }]);
 });
 
 test('if the history cannot be asked, missing lines count as lost', () => {
   const script = chatting();
-  for (let asked = 0; asked < MAX_QUESTIONS; asked += 1) {
-    script.session.ask({ type: 'query', what: 'rooms', name: '' }, 0);
+  for (let requested = 0; requested < MAX_QUERIES; requested += 1) {
+    script.session.sendQuery({ type: 'query', what: 'rooms', name: '' }, 0);
   }
   const effects = script.deliver(line(9, 6)).look();
   expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 3, before: 6, missing: 2 }]);
@@ -275,11 +275,11 @@ test('if the history cannot be asked, missing lines count as lost', () => {
 
 test('a line that is missing while online is reported at once', () => {
   const script = chatting().deliver(line(9, 5));
-  const [asked] = requestsIn(script.look(), 'history');
+  const [requested] = requestsIn(script.look(), 'history');
   script.says({
     type: 'history',
     later: [],
-    id: asked?.id ?? 0,
+    id: requested?.id ?? 0,
     room: 'lobby',
     runs: [runOf(line(8, 4))],
     more: false,

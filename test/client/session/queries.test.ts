@@ -2,7 +2,7 @@ import { eventsIn, requestsIn, Script } from './script';
 
 describe('questions', () => {
   const names = (script: Script) =>
-    script.did(script.session.ask({ type: 'query', what: 'names', name: 'garden' }, script.nowMs));
+    script.did(script.session.sendQuery({ type: 'query', what: 'names', name: 'garden' }, script.nowMs));
 
   test('a question waits for the outcome of the changes before it', () => {
     const script = new Script().online();
@@ -49,10 +49,10 @@ describe('questions', () => {
     const script = new Script().attached(1);
     script.look();
     for (const what of ['rooms', 'devices', 'accounts', 'markers'] as const)
-      script.ask({ type: 'query', what, name: '' });
-    script.ask({ type: 'cluster' });
-    const asked = script.look();
-    expect([requestsIn(asked, 'query'), requestsIn(asked, 'cluster')]).toMatchObject([[], [{ id: 5 }]]);
+      script.sendQuery({ type: 'query', what, name: '' });
+    script.sendQuery({ type: 'cluster' });
+    const requested = script.look();
+    expect([requestsIn(requested, 'query'), requestsIn(requested, 'cluster')]).toMatchObject([[], [{ id: 5 }]]);
     expect(requestsIn(script.pass(4000).look(), 'cluster')).toHaveLength(1);
     expect(requestsIn(script.attached(2, 'lost').look(), 'cluster')).toHaveLength(1);
     const ballot = { counter: 0, server: 0 };
@@ -65,10 +65,10 @@ describe('questions', () => {
     const script = new Script().online();
     const origin = { id: 'q', line: 7 };
     for (const room of ['one', 'two'])
-      script.did(script.session.ask({ type: 'history', room: room, before: 0, limit: 5 }, script.nowMs, origin));
-    script.did(script.session.ask({ type: 'query', what: 'rooms', name: '' }, script.nowMs, origin));
+      script.did(script.session.sendQuery({ type: 'history', room: room, before: 0, limit: 5 }, script.nowMs, origin));
+    script.did(script.session.sendQuery({ type: 'query', what: 'rooms', name: '' }, script.nowMs, origin));
     script.did(
-      script.session.ask({ type: 'search', room: 'one', text: 'tea', before: 0, limit: 3 }, script.nowMs, origin),
+      script.session.sendQuery({ type: 'search', room: 'one', text: 'tea', before: 0, limit: 3 }, script.nowMs, origin),
     );
     script.look();
     const told = script

@@ -65,7 +65,7 @@ test('a marker emits nothing, is no post, and no question waits for it', () => {
   script.pass(100);
   script.look();
   expect([script.session.unconfirmedLines, script.session.unconfirmed]).toEqual([0, 1]);
-  expect(requestsIn(script.ask({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
+  expect(requestsIn(script.sendQuery({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
   script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no', round: 1 });
   expect(script.look().filter(({ type }) => type === 'event')).toEqual([]);
   expect(script.session.unconfirmed).toBe(0);
@@ -127,9 +127,9 @@ test('markers of an earlier process are sent, and emit nothing', () => {
   script.salts = 1;
   const sent = script.attached(1).welcome().page({ after: 0, through: 0, live: true }).look();
   expect(readIn(sent)).toEqual(['lobby 3']);
-  expect(requestsIn(script.ask({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
+  expect(requestsIn(script.sendQuery({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
   // Only the question for them waits.
-  expect(requestsIn(script.ask({ type: 'query', what: 'markers', name: '' }).look(), 'query')).toEqual([]);
+  expect(requestsIn(script.sendQuery({ type: 'query', what: 'markers', name: '' }).look(), 'query')).toEqual([]);
   const acked = script.acks(1, 1, 0).look();
   expect(eventsIn(acked, 'ack')).toEqual([]);
   expect(requestsIn(acked, 'query')).toMatchObject([{ what: 'markers' }]);
@@ -149,13 +149,13 @@ test('the number of markers is limited, and so are those sent at one time', () =
 
 test('the markers that the servers know come as an event', () => {
   const script = online();
-  const [asked] = requestsIn(script.ask({ type: 'query', what: 'markers', name: '' }).look(), 'query');
+  const [requested] = requestsIn(script.sendQuery({ type: 'query', what: 'markers', name: '' }).look(), 'query');
   script.deliver(line(1, 1)).look();
   const rows = [
     { room: 'lobby', index: 4 },
     { room: '@bob', index: 1 },
   ];
-  const told = script.says({ type: 'answer', id: asked?.id ?? 0, what: 'markers', rows }).look();
+  const told = script.says({ type: 'answer', id: requested?.id ?? 0, what: 'markers', rows }).look();
   expect(told.filter(({ type }) => type === 'event')).toEqual([
     {
       type: 'event',

@@ -128,9 +128,9 @@ describe('the past', () => {
   test('history comes as an event, and another server is asked after a move', () => {
     const script = new Script().online();
     script.look();
-    const ask = () =>
-      script.did(script.session.ask({ type: 'history', room: 'lobby', before: 5, limit: 10 }, script.nowMs)).look();
-    expect(requestsIn(ask(), 'history')).toEqual([{ type: 'history', id: 1, room: 'lobby', before: 5, limit: 10 }]);
+    const sendQuery = () =>
+      script.did(script.session.sendQuery({ type: 'history', room: 'lobby', before: 5, limit: 10 }, script.nowMs)).look();
+    expect(requestsIn(sendQuery(), 'history')).toEqual([{ type: 'history', id: 1, room: 'lobby', before: 5, limit: 10 }]);
     script.attached(2, 'moved');
     expect(requestsIn(script.welcome().look(), 'history')).toMatchObject([{ id: 1 }]);
     const answer = {
@@ -158,7 +158,7 @@ describe('the past', () => {
 
   test('a question that fails gives an error', () => {
     const script = new Script().online();
-    script.did(script.session.ask({ type: 'query', what: 'whois', name: 'nobody' }, 0));
+    script.did(script.session.sendQuery({ type: 'query', what: 'whois', name: 'nobody' }, 0));
     script.look();
     const failed = script.says({ type: 'error', id: 1, seq: 0, code: 'not-found', message: 'there is no nobody' });
     expect(eventsIn(failed.look(), 'error')).toEqual([
@@ -170,9 +170,9 @@ describe('the past', () => {
   test('a question about an invalid name is not sent', () => {
     const script = new Script().online();
     script.look();
-    const asked = script.did(script.session.ask({ type: 'query', what: 'names', name: 'n'.repeat(300) }, 0)).look();
-    expect(eventsIn(asked, 'error')).toMatchObject([{ code: 'not-found' }]);
-    expect(requestsIn(asked, 'query')).toEqual([]);
+    const requested = script.did(script.session.sendQuery({ type: 'query', what: 'names', name: 'n'.repeat(300) }, 0)).look();
+    expect(eventsIn(requested, 'error')).toMatchObject([{ code: 'not-found' }]);
+    expect(requestsIn(requested, 'query')).toEqual([]);
   });
 });
 

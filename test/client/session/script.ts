@@ -6,7 +6,7 @@ import type { IgnoreList } from '../../../src/client/headless/formats';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { ClientEvent } from '../../../src/client/session/events';
 import type { ClientLimits } from '../../../src/client/session/limits';
-import type { Question } from '../../../src/client/session/queries';
+import type { Query } from '../../../src/client/session/queries';
 import type { SavedSession } from '../../../src/client/session/saved-session';
 import { ClientSession } from '../../../src/client/session/session';
 import { seededRandom } from '../../../src/lib/prng';
@@ -25,7 +25,7 @@ export const LIMITS: ClientLimits = {
   windowBytes: 100_000,
   frameBytes: 4096,
   textBytes: 500,
-  questionsAtOnce: 4,
+  queriesAtOnce: 4,
   pingMs: 1000,
   silenceMs: 4000,
   resendMs: 3000,
@@ -193,8 +193,8 @@ export class Script {
     return this.did(this.session.post(command, id, this.nowMs));
   }
 
-  ask(question: Question): this {
-    return this.did(this.session.ask(question, this.nowMs));
+  sendQuery(query: Query): this {
+    return this.did(this.session.sendQuery(query, this.nowMs));
   }
 
   cancel(id: string): this {

@@ -2,24 +2,24 @@ import { runOf } from '../../../src/chat/events';
 import { ANYTHING } from '../../../src/chat/search-query';
 import { eventsIn, line, requestsIn, Script } from './script';
 
-const ASKED = { type: 'search', ...ANYTHING, room: 'lobby', text: 'tea', limit: 3 } as const;
+const PIPELINED = { type: 'search', ...ANYTHING, room: 'lobby', text: 'tea', limit: 3 } as const;
 
 function searching(): Script {
   const script = new Script().online();
   script.look();
   return script.did(
-    script.session.ask({ type: 'search', room: 'lobby', text: 'tea', before: 0, limit: 3 }, script.nowMs),
+    script.session.sendQuery({ type: 'search', room: 'lobby', text: 'tea', before: 0, limit: 3 }, script.nowMs),
   );
 }
 
 test('a search continues until it has enough lines, or the whole room is searched', () => {
   const script = searching();
-  expect(requestsIn(script.look(), 'search')).toEqual([{ ...ASKED, id: 1, before: 0 }]);
+  expect(requestsIn(script.look(), 'search')).toEqual([{ ...PIPELINED, id: 1, before: 0 }]);
   const second = script.says({ type: 'found', id: 1, runs: [runOf(line(90, 80))], before: 70, indexed: 100 }).look();
   expect(eventsIn(second, 'found')).toEqual([]);
-  expect(requestsIn(second, 'search')).toEqual([{ ...ASKED, id: 2, before: 70, limit: 2 }]);
+  expect(requestsIn(second, 'search')).toEqual([{ ...PIPELINED, id: 2, before: 70, limit: 2 }]);
   const third = script.says({ type: 'found', id: 2, runs: [], before: 20, indexed: 100 }).look();
-  expect(requestsIn(third, 'search')).toEqual([{ ...ASKED, id: 3, before: 20, limit: 2 }]);
+  expect(requestsIn(third, 'search')).toEqual([{ ...PIPELINED, id: 3, before: 20, limit: 2 }]);
   const ended = script
     .says({ type: 'found', id: 3, runs: [runOf(line(19, 8)), runOf(line(8, 7))], before: 7, indexed: 100 })
     .look();
@@ -34,7 +34,7 @@ test('filters are taken out of the text, matches are marked, and an index that i
   const script = new Script().online();
   script.look();
   const text = 'from:@Bob in:#dev has:link after:2026-11 before:2027 "in:x" TEA';
-  script.did(script.session.ask({ type: 'search', room: '', text, before: 0, limit: 3 }, script.nowMs));
+  script.did(script.session.sendQuery({ type: 'search', room: '', text, before: 0, limit: 3 }, script.nowMs));
   const [since, until] = [new Date(2026, 10, 1).getTime(), new Date(2027, 0, 1).getTime()];
   expect(requestsIn(script.look(), 'search')).toMatchObject([
     { text: '     "in:x" TEA', from: 'Bob', room: 'dev', hasLink: true, hasFile: false, since, until },
@@ -84,7 +84,7 @@ test('a text that cannot be sent is refused at once', () => {
     'before:2026-02-30',
     'from:',
   ]) {
-    const effects = script.session.ask(
+    const effects = script.session.sendQuery(
       { type: 'search', room: 'lobby', text: text, before: 0, limit: 3 },
       script.nowMs,
     );

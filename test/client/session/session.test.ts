@@ -238,10 +238,10 @@ test('the time of the next attempt is known for the balancer, the session and po
   expect(next(script)).toBeGreaterThan(1000);
   expect(next(script.attached(1))).toBeGreaterThan(1000);
   expect(next(script.welcome().page({ after: 0, through: 0, live: true }))).toBeUndefined();
-  const asked = next(script.post('a')) ?? 0;
-  expect(asked).toBeGreaterThan(1000);
+  const requested = next(script.post('a')) ?? 0;
+  expect(requested).toBeGreaterThan(1000);
   script.nowMs += 500;
-  expect(next(script)).toBe(asked - 500);
+  expect(next(script)).toBe(requested - 500);
   expect(next(script.acks(1, 1, 1))).toBeUndefined();
   expect(next(script.post('b').frame({ type: 'wait', reason: 'no-server', connected: 1, needed: 2 }))).toBeUndefined();
 });
@@ -306,7 +306,7 @@ describe('resuming', () => {
 
   test('a question waits for the commands before it, also if some of them turn out to be in the log', () => {
     const script = new Script().online().post('a').command({ type: 'join', room: 'attic' }).flush();
-    script.ask({ type: 'query', what: 'names', name: 'attic' });
+    script.sendQuery({ type: 'query', what: 'names', name: 'attic' });
     script.refused('session-gone').welcome().look();
     const found = line(5, 1, { session: SESSION, seq: 1 });
     const read = script.page({ after: 0, through: 5, live: true, events: [found] }).look();

@@ -7,8 +7,8 @@ async function outcomeOf(onPiece: (index: number) => number): Promise<ClientEven
   return new Promise((resolve) => {
     const transfers: Transfers = new Transfers({
       post: (_, id) => transfers.take({ type: 'ack', id } as ClientEvent),
-      ask: (question, then) => {
-        const pieces = question.type === 'piece' ? onPiece(question.index) : 0;
+      sendQuery: (query, then) => {
+        const pieces = query.type === 'piece' ? onPiece(query.index) : 0;
         then({ type: 'stored', id: 1, pieces, pieceBytes: 1, previewBytes: 0 });
       },
       emit: (event) => event.type !== 'upload' && resolve(event),
@@ -19,11 +19,11 @@ async function outcomeOf(onPiece: (index: number) => number): Promise<ClientEven
 }
 
 test('answers to pieces that overtook an earlier one do not end the upload', async () => {
-  let [pieces, asked] = [0, 0];
+  let [pieces, requested] = [0, 0];
   const outcome = await outcomeOf((index) => {
-    asked += 1;
+    requested += 1;
     // The first piece is not taken at first, so the next ones are not taken.
-    if (index === pieces + 1 && asked !== 2) pieces += 1;
+    if (index === pieces + 1 && requested !== 2) pieces += 1;
     return pieces;
   });
   expect([outcome.type, pieces]).toEqual(['ack', 6]);

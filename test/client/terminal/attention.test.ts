@@ -1,5 +1,5 @@
 /** Markdown, levels, the inbox, typing, conversations of several, and what is refused. */
-import { typingWords } from '../../../src/client/model/attention';
+import { formatTyping } from '../../../src/client/model/attention';
 import { SGR, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { colourNumber } from '../../../src/client/text/events';
@@ -122,7 +122,7 @@ describe('attention', () => {
       'secret',
     );
     story.effects();
-    expect(story.press('down', 'return').effects()).toMatchObject([{ question: { type: 'place', position: 2 } }]);
+    expect(story.press('down', 'return').effects()).toMatchObject([{ query: { type: 'place', position: 2 } }]);
   });
 
   test('others hear now and then that one is typing, but not of commands', () => {
@@ -134,8 +134,8 @@ describe('attention', () => {
     const typing = { type: 'typing', room: 'lobby', nick: 'bob', author: 2, on: true } as const;
     const story = Story.online().hear(typing);
     expect(bare(shown(story).status)).toMatch(/ bob is typing$/);
-    expect(typingWords(story.hear(said('hi')).chat)).toBe('');
-    expect(typingWords(story.hear(typing).happen({ type: 'tick', time: TIME + 6000, nextTryMs: undefined }).chat)).toBe(
+    expect(formatTyping(story.hear(said('hi')).chat)).toBe('');
+    expect(formatTyping(story.hear(typing).happen({ type: 'tick', time: TIME + 6000, nextTryMs: undefined }).chat)).toBe(
       '',
     );
   });

@@ -29,12 +29,12 @@ test('a reply shows what it answers, and the answered line says so', () => {
 
 test('a line that is answered and not loaded is fetched once, and follows later changes', () => {
   const story = Story.online().hear(message({ index: 2000, text: 'an answer', target: 7 }), message({ index: 2001 }));
-  const asked = story.effects().flatMap((one) => (one.type === 'ask' && one.id.startsWith('quote') ? [one] : []));
-  expect(asked).toMatchObject([{ question: { type: 'history', before: 8, limit: 1 } }]);
+  const requested = story.effects().flatMap((one) => (one.type === 'query' && one.id.startsWith('quote') ? [one] : []));
+  expect(requested).toMatchObject([{ query: { type: 'history', before: 8, limit: 1 } }]);
   story.hear({
     type: 'history',
     room: 'lobby',
-    id: asked[0]?.id ?? '',
+    id: requested[0]?.id ?? '',
     more: true,
     lines: [message({ index: 7, text: 'long ago' })],
   });

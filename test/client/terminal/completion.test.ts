@@ -112,7 +112,7 @@ describe('rooms that are not open', () => {
 
   test('are fetched, and offered together with the open ones', () => {
     const story = among().effects() && among().type('/join o').press('tab');
-    expect(story.effects().at(-1)).toEqual({ type: 'ask', question: ROOMS, id: 'rooms to complete' });
+    expect(story.effects().at(-1)).toEqual({ type: 'query', query: ROOMS, id: 'rooms to complete' });
     story.hear({ type: 'answer', what: 'rooms', name: '', rows, id: 'rooms to complete' });
     expect(candidates(story)).toEqual(['ops', 'ops-2']);
     expect(typed(story.press('tab'))).toBe('/join ops-2 |');

@@ -195,10 +195,10 @@ describe('a conversation', () => {
 });
 
 test('/devices lists devices, adds and removes them', () => {
-  const asked = (typed: string) => Story.online().enter(typed).effects();
-  expect(asked('/devices')).toMatchObject([{ question: { type: 'query', what: 'devices' } }]);
-  expect(asked('/devices add')).toEqual([{ type: 'invite', invitation: { type: 'invite' } }]);
-  expect(asked('/devices remove old laptop')).toMatchObject([{ command: { type: 'remove', device: 'old laptop' } }]);
+  const requested = (typed: string) => Story.online().enter(typed).effects();
+  expect(requested('/devices')).toMatchObject([{ query: { type: 'query', what: 'devices' } }]);
+  expect(requested('/devices add')).toEqual([{ type: 'invite', invitation: { type: 'invite' } }]);
+  expect(requested('/devices remove old laptop')).toMatchObject([{ command: { type: 'remove', device: 'old laptop' } }]);
   for (const typed of ['/devices remove', '/devices add laptop', '/devices laptop']) {
     expect(rows(Story.online().enter(typed)).at(-1)).toBe(
       '09:10 !! /devices takes add, password, token, or remove NAME',

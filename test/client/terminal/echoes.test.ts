@@ -116,7 +116,7 @@ describe('a window that continues an earlier one', () => {
     story.hear(message({ room: 'Lobby', index: 7 }));
     expect(story.effects()).toEqual([]);
     const online = { type: 'status', state: 'online', server: 1, reason: '' } as const;
-    const asked = () => story.effects().map((effect) => effect.type === 'ask' && effect.question);
+    const requested = () => story.effects().map((effect) => effect.type === 'query' && effect.query);
     const people = [
       { what: 'names', name: 'Lobby' },
       { what: 'rooms', name: 'Lobby' },
@@ -124,7 +124,7 @@ describe('a window that continues an earlier one', () => {
       { what: 'rooms', name: 'dev' },
     ];
     story.hear(online);
-    expect(asked()).toMatchObject([
+    expect(requested()).toMatchObject([
       { what: 'markers' },
       { what: 'levels' },
       ...people,
@@ -133,10 +133,10 @@ describe('a window that continues an earlier one', () => {
       { type: 'history', room: '@bob', before: 0 },
     ]);
     story.hear(online).press('M-2', 'M-1');
-    expect(asked()).toEqual([]);
+    expect(requested()).toEqual([]);
     // Nobody says who came and went meanwhile.
     story.hear({ type: 'markers', markers: [{ room: 'Lobby', index: 7 }] }, { ...online, state: 'waiting' }, online);
-    expect(asked()).toMatchObject([{ what: 'markers' }, { what: 'levels' }, ...people]);
+    expect(requested()).toMatchObject([{ what: 'markers' }, { what: 'levels' }, ...people]);
   });
 
   test('shows a post once when its line comes before the session is known', () => {

@@ -108,7 +108,7 @@ describe('a gap', () => {
   test('is fetched as soon as it appears, and filled in place', () => {
     const story = Story.online().hear(...lines(2, 4), message({ index: 10, text: 'line 10' }));
     expect(story.effects()).toEqual([
-      { type: 'ask', question: { type: 'history', room: 'lobby', before: 10, limit: 5 }, id: 'gap lobby' },
+      { type: 'query', query: { type: 'history', room: 'lobby', before: 10, limit: 5 }, id: 'gap lobby' },
     ]);
     expect(rows(story).slice(-2)).toEqual([' -- loading 5 lines', '09:10 ✓ bob: line 10']);
     story.hear({ type: 'history', room: 'lobby', lines: lines(5, 9), more: true, id: 'gap lobby' });
@@ -121,9 +121,9 @@ describe('a gap', () => {
     story.hear({ type: 'error', code: 'x', message: 'not now', id: 'gap lobby' });
     story.effects();
     expect(rows(story)).toContain(' -- 5 lines not loaded: Enter loads them');
-    expect(story.press('return').effects()).toMatchObject([{ question: { before: 10, limit: 5 } }]);
+    expect(story.press('return').effects()).toMatchObject([{ query: { before: 10, limit: 5 } }]);
     story.hear({ type: 'history', room: 'lobby', lines: lines(8, 9), more: true, id: 'gap lobby' });
-    expect(story.effects()).toMatchObject([{ question: { before: 8, limit: 3 } }]);
+    expect(story.effects()).toMatchObject([{ query: { before: 8, limit: 3 } }]);
   });
 
   test('of one line is described in the singular', () => {
@@ -137,7 +137,7 @@ describe('a gap', () => {
     const story = Story.online().hear(...lines(2, 4), message({ index: 5000 }));
     expect(story.effects()).toEqual([]);
     expect(rows(story)).toContain(' -- 4995 lines not loaded: Enter loads them');
-    expect(story.press('return').effects()).toMatchObject([{ question: { before: 5000, limit: 500 } }]);
+    expect(story.press('return').effects()).toMatchObject([{ query: { before: 5000, limit: 500 } }]);
   });
 
   test('whose lines were deleted says so, and is not fetched again', () => {
@@ -197,7 +197,7 @@ test('a window that is opened with a link goes to its place', () => {
   const how = { nick: 'alice', room: 'lobby', link: 'synod://lobby/1042', greeting: [] };
   expect(openWindow(how, { columns: 80, rows: 24 }, TIME).effects).toMatchObject([
     { type: 'post', command: { type: 'join', room: 'lobby' } },
-    { type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
+    { type: 'query', query: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
   ]);
 });
 
@@ -249,7 +249,7 @@ describe('/goto', () => {
       .hear(...lines(9000, 9060))
       .enter('/goto #300');
     expect(story.effects()).toEqual([
-      { type: 'ask', question: { type: 'history', room: 'lobby', before: 360, limit: 100 }, id: 'goto #300 lobby' },
+      { type: 'query', query: { type: 'history', room: 'lobby', before: 360, limit: 100 }, id: 'goto #300 lobby' },
     ]);
     story.hear({ type: 'history', room: 'lobby', lines: lines(260, 359), more: true, id: 'goto #300 lobby' });
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 300');
@@ -257,7 +257,7 @@ describe('/goto', () => {
     expect(rows(story)).toContain(' -- 8640 lines not loaded: Enter loads them');
     story.effects();
     expect(story.press('return').effects()).toMatchObject([
-      { question: { before: 9000, limit: 500 }, id: 'gap lobby' },
+      { query: { before: 9000, limit: 500 }, id: 'gap lobby' },
     ]);
   });
 
@@ -266,13 +266,13 @@ describe('/goto', () => {
       .hear(...lines(2, 90))
       .enter('/goto 1042');
     expect(story.effects()).toEqual([
-      { type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
+      { type: 'query', query: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
     ]);
     story.hear({ type: 'place', room: 'lobby', time: 0, index: 40, position: 1040, id: 'goto 1042 lobby' });
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 40');
     story.enter('/goto 09:00');
     expect(story.effects()).toMatchObject([
-      { question: { type: 'place', room: 'lobby' }, id: expect.stringMatching(/^goto @\d+ lobby$/) },
+      { query: { type: 'place', room: 'lobby' }, id: expect.stringMatching(/^goto @\d+ lobby$/) },
     ]);
     expect(rows(place(story, 20))[0]).toBe('09:10 ▸ bob: line 20');
   });
@@ -305,8 +305,8 @@ describe('/goto', () => {
     expect(story.effects()).toEqual([]);
   });
 
-  const found = (asked: number, index: number, position = index) =>
-    ({ type: 'place', room: 'lobby', time: 0, index, position, id: `goto ${asked} lobby` }) as const;
+  const found = (requested: number, index: number, position = index) =>
+    ({ type: 'place', room: 'lobby', time: 0, index, position, id: `goto ${requested} lobby` }) as const;
   const told = (story: Story) => {
     const last = story.chat.current.lines.at(-1);
     return last?.type === 'notice' ? last.text : '';
@@ -381,7 +381,7 @@ describe('/goto', () => {
       .enter('/goto #5');
     story.effects();
     story.hear({ type: 'history', room: 'lobby', lines: lines(40, 64), more: true, id: 'goto #5 lobby' });
-    expect(story.effects()).toMatchObject([{ question: { type: 'history', before: 6 }, id: 'goto #5 lobby' }]);
+    expect(story.effects()).toMatchObject([{ query: { type: 'history', before: 6 }, id: 'goto #5 lobby' }]);
   });
 
   test('asks the server for the oldest line that is left', () => {
@@ -391,7 +391,7 @@ describe('/goto', () => {
     story.effects();
     story.hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'goto #5 lobby' });
     expect(story.effects()).toEqual([
-      { type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 0 }, id: 'goto first lobby' },
+      { type: 'query', query: { type: 'place', room: 'lobby', time: 0, position: 0 }, id: 'goto first lobby' },
     ]);
     story.hear({ type: 'place', room: 'lobby', time: 0, index: 1793, id: 'goto first lobby' });
     story.hear({ type: 'history', room: 'lobby', lines: lines(1793, 1850), more: false, id: 'goto #1793 lobby' });
@@ -404,7 +404,7 @@ describe('/goto', () => {
     story.effects();
     expect(story.enter('/goto synod://dev/7').effects()).toMatchObject([
       { type: 'post', command: { type: 'join', room: 'dev' } },
-      { type: 'ask', question: { type: 'place', room: 'dev', time: 0, position: 7 }, id: 'goto 7 dev' },
+      { type: 'query', query: { type: 'place', room: 'dev', time: 0, position: 7 }, id: 'goto 7 dev' },
     ]);
     story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...lines(4, 60, { room: 'dev' }));
     story.press('M-1').hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
@@ -500,10 +500,10 @@ describe('conversations', () => {
   });
 
   test('show what was said in them, once one looks at them: asked for once, and when it can be', () => {
-    const question = { type: 'history', room: '@bob', before: 0, limit: 100 } as const;
-    const asked = { type: 'ask', question, id: 'earlier @bob' };
+    const query = { type: 'history', room: '@bob', before: 0, limit: 100 } as const;
+    const requested = { type: 'query', query, id: 'earlier @bob' };
     const story = Story.online().enter('/query bob');
-    expect(story.effects()).toContainEqual(asked);
+    expect(story.effects()).toContainEqual(requested);
     story.hear({
       type: 'history',
       room: '@bob',
@@ -511,17 +511,17 @@ describe('conversations', () => {
       more: false,
       id: 'earlier @bob',
     });
-    expect(story.press('M-1', 'M-2').effects()).not.toContainEqual(asked);
+    expect(story.press('M-1', 'M-2').effects()).not.toContainEqual(requested);
     expect(rows(story).at(-1)).toBe('09:10 ✓ bob: line 3');
     const away = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' }).enter('/query bob');
-    expect(away.effects()).not.toContainEqual(asked);
-    expect(away.hear({ type: 'status', state: 'online', server: 1, reason: '' }).effects()).toContainEqual(asked);
+    expect(away.effects()).not.toContainEqual(requested);
+    expect(away.hear({ type: 'status', state: 'online', server: 1, reason: '' }).effects()).toContainEqual(requested);
   });
 
   test('have missing lines fetched, as rooms have', () => {
     const story = Story.online().hear(message({ room: '@bob', index: 1 }), message({ room: '@bob', index: 9 }));
-    const question = { type: 'history', room: '@bob', before: 9, limit: 7 };
-    expect(story.effects().slice(1)).toEqual([{ type: 'ask', question, id: 'gap @bob' }]);
+    const query = { type: 'history', room: '@bob', before: 9, limit: 7 };
+    expect(story.effects().slice(1)).toEqual([{ type: 'query', query, id: 'gap @bob' }]);
   });
 });
 
@@ -531,14 +531,14 @@ test('/why without a place is about the line that somebody went to, as long as i
     story
       .enter('/why')
       .effects()
-      .filter(({ type }) => type === 'ask');
-  const asked = (index: number) => [
-    { type: 'ask', id: '', question: { type: 'why', room: 'lobby', index, position: 0 } },
+      .filter(({ type }) => type === 'query');
+  const requested = (index: number) => [
+    { type: 'query', id: '', query: { type: 'why', room: 'lobby', index, position: 0 } },
   ];
-  expect(why()).toEqual(asked(0));
+  expect(why()).toEqual(requested(0));
   story.enter('/goto #50').effects();
-  expect(why()).toEqual(asked(50));
-  expect(story.enter('/why #7').effects()).toEqual(asked(7));
+  expect(why()).toEqual(requested(50));
+  expect(story.enter('/why #7').effects()).toEqual(requested(7));
   while (story.rooms[0]?.scrolled) story.press('pagedown');
-  expect(why().slice(-1)).toEqual(asked(0));
+  expect(why().slice(-1)).toEqual(requested(0));
 });

@@ -16,7 +16,7 @@ const BEFORE = 'said before';
 /** Of a word that has a row for itself in both windows. */
 const WORD = 26;
 
-interface Place {
+interface TextSite {
   readonly tell: (story: Story, text: string) => void;
   /** Whether it is a part of the conversation, of as many rows as it needs. */
   readonly isSaid?: true;
@@ -29,7 +29,7 @@ interface Place {
 const inTitle = (row: number) => row === 0;
 const amongPeople = (row: number, column: number) => row > 0 && row < 22 && column > CONVERSATION.to;
 
-const PLACES: Readonly<Record<string, Place>> = {
+const PLACES: Readonly<Record<string, TextSite>> = {
   'a message': { isSaid: true, tell: (story, text) => story.hear(message({ text, index: 3 })) },
   'an action': { isSaid: true, tell: (story, text) => story.hear(message({ text, action: true, index: 3 })) },
   'a nick': { isSaid: true, tell: (story, nick) => story.hear(message({ nick, index: 3 })) },
@@ -85,7 +85,7 @@ const PLACES: Readonly<Record<string, Place>> = {
 };
 
 /** A room in which it is said, or told, between other lines. */
-function around(place: Place, text: string, size: Size): Story {
+function around(place: TextSite, text: string, size: Size): Story {
   const story = Story.online(size).hear(message({ nick: 'carol', text: BEFORE, index: 2 }));
   place.tell(story, text);
   const { current } = story;
@@ -103,7 +103,7 @@ interface Watched {
   readonly cursor: string;
 }
 
-function watched(shown: Shown, told: string[], place: Place): Watched {
+function watched(shown: Shown, told: string[], place: TextSite): Watched {
   const { terminal } = shown.screen;
   const { cursorX, cursorY, type } = terminal.buffer.active;
   const cursor = place.isTyped ? 'anywhere' : `${cursorX}, ${cursorY}`;
@@ -133,7 +133,7 @@ interface Calm {
 }
 
 /** One for each number of rows that these may have. */
-async function calmScreens(place: Place, size: Size): Promise<readonly Calm[]> {
+async function calmScreens(place: TextSite, size: Size): Promise<readonly Calm[]> {
   const shown = new Shown(around(place, 'calm', size));
   const words = Array.from({ length: place.isSaid || place.isTyped ? size.rows : 0 }, () => 'w'.repeat(WORD));
   const screens: Calm[] = [];
@@ -161,7 +161,7 @@ function textOf(cells: readonly string[]): string {
 }
 
 /** Cells that are not as they were, but for the text's own. */
-function changedCells(place: Place, size: Size, calm: Calm, found: readonly (readonly string[])[]): readonly string[] {
+function changedCells(place: TextSite, size: Size, calm: Calm, found: readonly (readonly string[])[]): readonly string[] {
   const isWide = size.columns === WIDE.columns;
   const from = calm.rows.findIndex((cells) => textOf(cells).includes(BEFORE)) + 1;
   const isOwn = (row: number, column: number) => {
@@ -180,7 +180,7 @@ function changedCells(place: Place, size: Size, calm: Calm, found: readonly (rea
 }
 
 /** One screen for all texts, one after the other: what one leaves behind, the next one shows. */
-async function checkAll(place: Place, size: Size, texts: readonly string[]): Promise<void> {
+async function checkAll(place: TextSite, size: Size, texts: readonly string[]): Promise<void> {
   const calm = await calmScreens(place, size);
   const shown = new Shown(around(place, 'calm', size));
   shown.paint();
@@ -204,12 +204,12 @@ test('there are at least 200 hostile texts', () => {
   expect(new Set(HOSTILE).size).toBeGreaterThanOrEqual(200);
 });
 
-test.each(Object.keys(PLACES))('as %s', (name) => checkAll(PLACES[name] as Place, WIDE, HOSTILE));
+test.each(Object.keys(PLACES))('as %s', (name) => checkAll(PLACES[name] as TextSite, WIDE, HOSTILE));
 
-test('as a message in a narrow window', () => checkAll(PLACES['a message'] as Place, NARROW, HOSTILE));
+test('as a message in a narrow window', () => checkAll(PLACES['a message'] as TextSite, NARROW, HOSTILE));
 
 test('as a line that is shown alone', async () => {
-  const place = PLACES['a message'] as Place;
+  const place = PLACES['a message'] as TextSite;
   const shown = new Shown(around(place, 'calm', WIDE).press('f3'));
   shown.paint();
   await shown.screen.settled();
@@ -228,5 +228,5 @@ test('as a line that is shown alone', async () => {
 });
 
 test.each(['a message', 'a topic', 'a reason'])('as %s, as long as a post may be', (name) =>
-  checkAll(PLACES[name] as Place, WIDE, LONG),
+  checkAll(PLACES[name] as TextSite, WIDE, LONG),
 );

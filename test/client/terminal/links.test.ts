@@ -54,7 +54,7 @@ describe('/open', () => {
     const done = story().hear(message({ index: 4, position: 5, text: 'synod://lobby/2' }));
     done.effects();
     expect(done.enter('/open').effects()).toContainEqual(
-      expect.objectContaining({ type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 2 } }),
+      expect.objectContaining({ type: 'query', query: { type: 'place', room: 'lobby', time: 0, position: 2 } }),
     );
   });
 });

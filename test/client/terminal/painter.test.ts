@@ -359,7 +359,7 @@ test('the terminal is given back as it was', async () => {
 });
 
 describe('a call', () => {
-  const call = { type: 'notify', title: 'synod #a;b', text: 'bob: hi;' } as const;
+  const notification = { type: 'notify', title: 'synod #a;b', text: 'bob: hi;' } as const;
 
   test.each([
     ['off', {}, ''],
@@ -369,6 +369,6 @@ describe('a call', () => {
     ['desktop', { VTE_VERSION: '7600' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007'],
     ['desktop', { TMUX: '/tmp/x' }, '\u001bPtmux;\u001b\u001b]9;synod #a;b: bob: hi;\u0007\u001b\\'],
   ] as const)('%s on %j', (how, environment, expected) => {
-    expect(notificationSequence({ ...call, how }, environment)).toBe(expected);
+    expect(notificationSequence({ ...notification, how }, environment)).toBe(expected);
   });
 });

@@ -7,7 +7,7 @@ import { message, OWN, presence, Story, TIME } from './window-model';
 const SGR = /\u001b\[[\d;]*m/g;
 const rows = (story: Story) =>
   view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
-const QUESTION = { type: 'ask', question: { type: 'query', what: 'markers', name: '' }, id: 'markers' };
+const QUERY = { type: 'query', query: { type: 'query', what: 'markers', name: '' }, id: 'markers' };
 const earlier = (...indexes: readonly number[]) =>
   indexes.map((index) => message({ index, text: `line ${index}`, earlier: true }));
 const join = presence({ nick: 'alice', session: OWN, index: 9 });
@@ -32,19 +32,19 @@ function markers(story: Story, index: number, room = 'lobby'): Story {
 
 test('read markers are fetched when the window comes online, and when it gets the focus', () => {
   const story = coming();
-  expect(story.effects()).toContainEqual(QUESTION);
+  expect(story.effects()).toContainEqual(QUERY);
   markers(story, 1);
   story.hear({ type: 'status', state: 'waiting', server: 0, reason: '' });
   story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
-  expect(story.effects().filter(({ type }) => type === 'ask')).toEqual([]);
+  expect(story.effects().filter(({ type }) => type === 'query')).toEqual([]);
   story.hear({ type: 'status', state: 'online', server: 2, reason: '' });
-  expect(story.effects().filter((effect) => effect.type === 'ask' && effect.id === QUESTION.id)).toEqual([QUESTION]);
+  expect(story.effects().filter((effect) => effect.type === 'query' && effect.id === QUERY.id)).toEqual([QUERY]);
   // That has no answer yet.
   story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
-  expect(story.effects().filter(({ type }) => type === 'ask')).toEqual([]);
+  expect(story.effects().filter(({ type }) => type === 'query')).toEqual([]);
   story.hear({ type: 'error', code: 'x', message: 'not now', id: 'markers' });
   story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
-  expect(story.effects()).toEqual([QUESTION]);
+  expect(story.effects()).toEqual([QUERY]);
 });
 
 test.each(['before', 'behind'])(
@@ -111,22 +111,22 @@ test('while something is unread, markers are fetched once a minute', () => {
   story.effects();
   expect(tick(120_000)).toEqual([]);
   story.hear(message({ index: 10 }));
-  expect(tick(120_001)).toContainEqual(QUESTION);
-  expect(tick(300_000)).not.toContainEqual(QUESTION);
+  expect(tick(120_001)).toContainEqual(QUERY);
+  expect(tick(300_000)).not.toContainEqual(QUERY);
   markers(story, 1);
-  expect(tick(300_001)).toContainEqual(QUESTION);
+  expect(tick(300_001)).toContainEqual(QUERY);
   markers(story, 1);
-  expect(tick(300_002)).not.toContainEqual(QUESTION);
+  expect(tick(300_002)).not.toContainEqual(QUERY);
   markers(story, 10);
-  expect(tick(900_000)).not.toContainEqual(QUESTION);
+  expect(tick(900_000)).not.toContainEqual(QUERY);
 });
 
 describe('going from one window to another', () => {
   const answer = (story: Story) => story.hear({ type: 'markers', markers: [] });
-  const asksAt = (story: Story, seconds: number) => {
+  const queriesAt = (story: Story, seconds: number) => {
     story.effects();
     story.happen({ type: 'tick', time: TIME + 1000 * seconds, nextTryMs: undefined });
-    return story.effects().some(({ type }) => type === 'ask');
+    return story.effects().some(({ type }) => type === 'query');
   };
 
   test('the one that is left says at once how far the person has read, once', () => {
@@ -141,7 +141,7 @@ describe('going from one window to another', () => {
     const story = answer(Story.online())
       .happen({ type: 'focus', focused: false })
       .happen({ type: 'focus', focused: true });
-    expect([1, 2, 3, 4].map((second) => asksAt(answer(story), second))).toEqual([false, false, true, false]);
+    expect([1, 2, 3, 4].map((second) => queriesAt(answer(story), second))).toEqual([false, false, true, false]);
   });
 });
 

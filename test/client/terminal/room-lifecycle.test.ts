@@ -13,7 +13,7 @@ test('/join of a room that does not exist makes none, and says what may be meant
   const story = wide().enter('/join carol');
   expect(story.effects()).toEqual([{ type: 'post', id: '1', command: { type: 'join', room: 'carol', create: false } }]);
   story.hear({ type: 'error', code: 'no-such-room', message: '', id: '1' });
-  expect(story.effects()).toMatchObject([{ question: { what: 'similar', name: 'carol' } }]);
+  expect(story.effects()).toMatchObject([{ query: { what: 'similar', name: 'carol' } }]);
   story.hear({ type: 'answer', what: 'similar', name: 'carol', rows: [{ name: '@carol' }, { name: 'carols' }] });
   expect(shown(story)).toMatch(/there is no #carol; did you mean \/msg carol or \/join carols\?\n.*\/create carol /);
   expect(story.rooms).toHaveLength(1);
@@ -37,7 +37,7 @@ test.each([
   ['/people recover bob', { invitation: { type: 'recover' } }],
 ])('%s first lists the webhooks and bots that would stop, and runs when it is entered again', (typed, effect) => {
   const story = wide();
-  expect(story.enter(typed).effects()).toMatchObject([{ question: { what: 'owned-bots', name: 'bob' } }]);
+  expect(story.enter(typed).effects()).toMatchObject([{ query: { what: 'owned-bots', name: 'bob' } }]);
   expect(shown(story)).toContain('enter it again to confirm');
   expect(story.enter(typed).effects()).toMatchObject([effect]);
 });

@@ -128,7 +128,7 @@ describe('a notice while the pane is scrolled up', () => {
   test.each([
     ['an own post that was refused', 'hello: not posted: too long'],
     ['a server that was lost', 'server 1 failed, now on server 3'],
-  ])('shows %s, too', (what, words) => {
+  ])('shows %s, too', (what, expected) => {
     const story = scrolledUp().enter('hello').press('pageup');
     const before = rows(story);
     const seam = {
@@ -144,7 +144,7 @@ describe('a notice while the pane is scrolled up', () => {
     if (what.startsWith('an own')) story.hear({ type: 'error', code: 'x', message: 'too long', id: '1' });
     else story.hear(seam);
     const told = rows(story);
-    expect(told.join('\n')).toContain(words);
+    expect(told.join('\n')).toContain(expected);
     expect(told.slice(0, 10)).toEqual(before.slice(0, 10));
   });
 

@@ -8,8 +8,8 @@ import { message, Story, TIME } from './window-model';
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\/g, '').trimEnd();
 const styled = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation;
 const rows = (story: Story) => styled(story).map(bare).filter(Boolean);
-const questions = (story: Story) =>
-  story.effects().flatMap((effect) => (effect.type === 'ask' ? [effect.question] : []));
+const queries = (story: Story) =>
+  story.effects().flatMap((effect) => (effect.type === 'query' ? [effect.query] : []));
 
 function found(positions: readonly number[], more: Partial<FoundEvent> = {}): FoundEvent {
   const text = `${'far before '.repeat(20)}green tea`;
@@ -28,7 +28,7 @@ function searching(): Story {
 
 test('results have room, date and the match marked; Enter goes there, and /search comes back', () => {
   const story = searching();
-  expect(questions(story)).toEqual([{ type: 'search', room: '', text: 'tea', before: 0, limit: 20 }]);
+  expect(queries(story)).toEqual([{ type: 'search', room: '', text: 'tea', before: 0, limit: 20 }]);
   story.hear(found([50, 30])).press('down');
   expect(rows(story).slice(1)).toEqual([
     '  2026-11-22 #dev bob: …far before green tea',
@@ -36,16 +36,16 @@ test('results have room, date and the match marked; Enter goes there, and /searc
     '  2 lines for tea',
   ]);
   expect(styled(story)[1]).toContain(`${SGR.reverse}tea`);
-  expect(questions(story.press('return'))).toMatchObject([{ type: 'place', room: 'dev', position: 30 }]);
+  expect(queries(story.press('return'))).toMatchObject([{ type: 'place', room: 'dev', position: 30 }]);
   expect(rows(story.enter('/search'))[2]).toMatch(/^>/);
   story.happen({ type: 'mouse', mouse: { type: 'click', row: 2, column: 30 }, time: TIME });
-  expect(questions(story)).toMatchObject([{ type: 'place', position: 50 }]);
+  expect(queries(story)).toMatchObject([{ type: 'place', position: 50 }]);
 });
 
 test('at the last result older ones are fetched, and answers to an earlier search count for nothing', () => {
   const story = searching().hear(found([50, 30], { before: 30 }));
   story.effects();
-  expect(questions(story.press('down', 'down'))).toMatchObject([{ before: 30 }]);
+  expect(queries(story.press('down', 'down'))).toMatchObject([{ before: 30 }]);
   story.hear(found([20], { id: 'search 30 tea' }));
   expect(story.chat.search?.lines).toHaveLength(3);
   expect(rows(story.enter('/search milk').hear(found([1]))).slice(1)).toEqual(['  searching']);

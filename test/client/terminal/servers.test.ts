@@ -8,7 +8,7 @@ import { message, Story, TIME } from './window-model';
 const SGR = /\u001b\[[\d;]*m/g;
 const bare = (rows: readonly string[]) => rows.map((row) => row.replace(SGR, '').trimEnd());
 const shown = (story: Story) => view(story.state, UNICODE_GLYPHS);
-const QUESTION = { type: 'ask', question: { type: 'cluster' }, id: 'cluster pane' };
+const QUERY = { type: 'query', query: { type: 'cluster' }, id: 'cluster pane' };
 
 const CLUSTER: ClusterEvent = {
   type: 'cluster',
@@ -31,7 +31,7 @@ function open(): Story {
 
 test('F2 shows the servers and how many may fail, and keeps asking while it is open', () => {
   const story = open();
-  expect(story.effects()).toEqual([QUESTION]);
+  expect(story.effects()).toEqual([QUERY]);
   expect(bare(shown(story).conversation)).toContain('asking the servers');
   story.happen({ type: 'tick', time: TIME, nextTryMs: undefined });
   expect(story.effects()).toEqual([]);
@@ -39,7 +39,7 @@ test('F2 shows the servers and how many may fail, and keeps asking while it is o
   expect(rows[0]).toBe(' Cluster: Esc or F2 closes');
   expect(rows[1]).toBe('2 of 3 servers are up; one more failure stops posting');
   expect(rows.join('\n')).toMatch(/3 +silent +20 +20 +0 +9 s/);
-  expect(story.happen({ type: 'tick', time: TIME + 1000, nextTryMs: undefined }).effects()).toEqual([QUESTION]);
+  expect(story.happen({ type: 'tick', time: TIME + 1000, nextTryMs: undefined }).effects()).toEqual([QUERY]);
 });
 
 test('F2 says how old its report is when no server answers', () => {
@@ -52,7 +52,7 @@ test('after an error F2 asks again', () => {
   const story = open();
   story.effects();
   story.hear({ type: 'error', code: 'x', message: 'not now', id: 'cluster pane' });
-  expect(story.happen({ type: 'tick', time: TIME, nextTryMs: undefined }).effects()).toEqual([QUESTION]);
+  expect(story.happen({ type: 'tick', time: TIME, nextTryMs: undefined }).effects()).toEqual([QUERY]);
 });
 
 test.each(['f2', 'escape'])('%s closes it, and nobody is asked any more', (key) => {
@@ -81,7 +81,7 @@ describe('when posting has stopped', () => {
     const text = paneOf(story).join(' ').replace(/ +/g, ' ');
     expect(text).toContain(`no server serves you for 12 s: ${reason}`);
     expect(text).toMatch(/the latest report: .*2 of 3 servers are up/);
-    expect(shown(open().hear({ ...LOST, server: 0, reason })).conversation.join(' ')).not.toContain('asking');
+    expect(shown(open().hear({ ...LOST, server: 0, reason })).conversation.join(' ')).not.toContain('requesting');
     // Also when the pane was closed meanwhile.
     expect(paneOf(story.press('escape', 'f2')).join(' ')).toMatch(/the latest report: .*2 of 3 servers are up/);
   });

@@ -3,7 +3,7 @@
 import { foundItems } from '../../../src/client/model/search';
 import { colourOf, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { CALL_PAUSE_MS } from '../../../src/client/text/relevance';
+import { NOTIFY_PAUSE_MS } from '../../../src/client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../../src/config/preferences';
 import { message, OWN, presence, Story, TIME } from './window-model';
 
@@ -27,7 +27,7 @@ function lastNotice(story: Story): string | undefined {
 }
 
 /** The calls among what it wanted done. */
-function calls(story: Story): readonly string[] {
+function notifications(story: Story): readonly string[] {
   return story
     .effects()
     .flatMap((effect) => (effect.type === 'notify' ? [`${effect.how} ${effect.title}: ${effect.text}`] : []));
@@ -85,7 +85,7 @@ test('without joins, nobody sees who comes and goes', () => {
 test('a highlight calls and counts as the nick does', () => {
   const story = preferring({ highlights: ['deploy'] }).happen({ type: 'focus', focused: false });
   story.hear(message({ index: 2, text: 'the deploy failed' }));
-  expect(calls(story)).toEqual(['bell synod #lobby: bob: the deploy failed']);
+  expect(notifications(story)).toEqual(['bell synod #lobby: bob: the deploy failed']);
   expect(story.rooms[0]).toMatchObject({ unread: 1, mentions: 1 });
   story.happen({ type: 'preference-set', key: 'highlights', result: DEFAULT_PREFERENCES, time: TIME });
   expect(story.rooms[0]).toMatchObject({ unread: 1, mentions: 0 });
@@ -179,7 +179,7 @@ describe('/ignore', () => {
     );
     expect(conversation(story).slice(1)).toEqual(['09:10 -- alice has joined', '09:10 ✓ carla: hello']);
     expect(story.rooms.map(({ name, unread, mentions }) => [name, unread, mentions])).toEqual([['lobby', 0, 0]]);
-    expect(calls(story)).toEqual([]);
+    expect(notifications(story)).toEqual([]);
     story.happen({ type: 'preference-set', key: 'ignored', result: DEFAULT_PREFERENCES, time: TIME });
     expect(conversation(story).join('\n')).toMatch(/bob: alice: spam/);
   });
@@ -225,7 +225,7 @@ test('/clear keeps failed posts only, and PgUp loads the other lines again', () 
   expect(conversation(story).join('\n')).toMatch(/alice: mine\n.*not posted: no/);
   story.effects();
   story.press('pageup');
-  expect(story.effects()).toMatchObject([{ type: 'ask', question: { type: 'history', room: 'lobby', before: 0 } }]);
+  expect(story.effects()).toMatchObject([{ type: 'query', query: { type: 'history', room: 'lobby', before: 0 } }]);
   story.hear({ type: 'history', room: 'lobby', lines: [message({ text: 'old', index: 2 })], more: false });
   expect(conversation(story).join('\n')).toMatch(/bob: old/);
 });
@@ -233,9 +233,9 @@ test('/clear keeps failed posts only, and PgUp loads the other lines again', () 
 describe('a notification', () => {
   test('comes for a mention that the person does not see', () => {
     const story = Story.online().hear(message({ text: 'alice: here', index: 2 }));
-    expect(calls(story)).toEqual([]);
+    expect(notifications(story)).toEqual([]);
     story.happen({ type: 'focus', focused: false }).hear(message({ text: 'alice: there', index: 3 }));
-    expect(calls(story)).toEqual(['bell synod #lobby: bob: alice: there']);
+    expect(notifications(story)).toEqual(['bell synod #lobby: bob: alice: there']);
   });
 
   test('comes for mentions in other rooms and for private messages, not for other, own or old messages', () => {
@@ -243,13 +243,13 @@ describe('a notification', () => {
     story.effects();
     const hear = (fields: Parameters<typeof message>[0], time: number) =>
       story.happen({ type: 'client', event: message(fields), time });
-    hear({ room: 'dev', text: 'nobody', index: 1 }, TIME + CALL_PAUSE_MS);
-    hear({ room: 'dev', text: 'alice', session: OWN, index: 2 }, TIME + 2 * CALL_PAUSE_MS);
-    hear({ room: 'dev', text: 'alice', earlier: true, index: 3 }, TIME + 3 * CALL_PAUSE_MS);
-    expect(calls(story)).toEqual([]);
-    hear({ room: 'dev', text: 'Alice?', index: 4 }, TIME + 4 * CALL_PAUSE_MS);
-    hear({ room: '@bob', text: 'psst\u001b]0;x\u0007\n!', index: 1 }, TIME + 5 * CALL_PAUSE_MS);
-    expect(calls(story)).toEqual(['desktop synod #dev: bob: Alice?', 'desktop synod: bob: psst ⏎ !']);
+    hear({ room: 'dev', text: 'nobody', index: 1 }, TIME + NOTIFY_PAUSE_MS);
+    hear({ room: 'dev', text: 'alice', session: OWN, index: 2 }, TIME + 2 * NOTIFY_PAUSE_MS);
+    hear({ room: 'dev', text: 'alice', earlier: true, index: 3 }, TIME + 3 * NOTIFY_PAUSE_MS);
+    expect(notifications(story)).toEqual([]);
+    hear({ room: 'dev', text: 'Alice?', index: 4 }, TIME + 4 * NOTIFY_PAUSE_MS);
+    hear({ room: '@bob', text: 'psst\u001b]0;x\u0007\n!', index: 1 }, TIME + 5 * NOTIFY_PAUSE_MS);
+    expect(notifications(story)).toEqual(['desktop synod #dev: bob: Alice?', 'desktop synod: bob: psst ⏎ !']);
   });
 
   test("still comes after the machine's clock was set back", () => {
@@ -257,17 +257,17 @@ describe('a notification', () => {
     const hear = (index: number, time: number) =>
       story.happen({ type: 'client', event: message({ text: 'alice?', index }), time });
     hear(2, TIME + 24 * 3600 * 1000);
-    expect(calls(story)).toHaveLength(1);
+    expect(notifications(story)).toHaveLength(1);
     hear(3, TIME);
-    expect(calls(story)).toHaveLength(1);
+    expect(notifications(story)).toHaveLength(1);
   });
 
   test('comes once for a flood of messages, is short, and can be switched off', () => {
     const flood = Array.from({ length: 50 }, (_, at) => message({ room: '@bob', text: 'x'.repeat(5000), index: at }));
-    const [call, ...more] = calls(Story.online().hear(...flood));
+    const [notification, ...more] = notifications(Story.online().hear(...flood));
     expect(more).toEqual([]);
-    expect(call).toBe(`bell synod: bob: ${'x'.repeat(115)}`);
-    expect(calls(preferring({ notify: 'off' }).hear(...flood))).toEqual([]);
+    expect(notification).toBe(`bell synod: bob: ${'x'.repeat(115)}`);
+    expect(notifications(preferring({ notify: 'off' }).hear(...flood))).toEqual([]);
   });
 });
 

@@ -100,14 +100,14 @@ describe('a paste', () => {
 
   test('waits for an answer, whatever else happens in the window', () => {
     const story = paste(two().type('draft'), SIX);
-    const asked = input(story);
+    const requested = input(story);
     story.type('xyzs').press('tab', 'C-d', 'backspace', 'C-u', 'C-y', 'up', 'C-r', 'pageup', 'pagedown', 'C-c', 'C-l');
     story.hear(message({ text: 'meanwhile', index: 2 }));
-    expect(input(story)).toEqual(asked);
+    expect(input(story)).toEqual(requested);
     expect(view(story.state, UNICODE_GLYPHS).conversation.at(-1)).toContain('meanwhile');
-    expect(story.effects()).toEqual([expect.objectContaining({ type: 'ask' }), { type: 'repaint' }]);
+    expect(story.effects()).toEqual([expect.objectContaining({ type: 'query' }), { type: 'repaint' }]);
     expect(input(story.press('M-2').type('here'))).toEqual(['> here']);
-    expect(input(story.press('M-1'))).toEqual(asked);
+    expect(input(story.press('M-1'))).toEqual(requested);
     expect(rooms(story.press('M-2'))[0]).toBe('1 #lobby       ✎');
   });
 
@@ -148,7 +148,7 @@ describe('a paste', () => {
 });
 
 describe('searching the history', () => {
-  function asking(): Story {
+  function requesting(): Story {
     return Story.online()
       .enter('make tea')
       .enter('Tea is ready')
@@ -159,7 +159,7 @@ describe('searching the history', () => {
   }
 
   test('shows the newest match, then older ones, then newer ones', () => {
-    const story = asking();
+    const story = requesting();
     expect(input(story)).toEqual([' search:  | Ctrl-R older, Ctrl-S newer, Enter accepts, Esc cancels', '> draft']);
     expect(input(story.type('tea'))[1]).toBe('> Tea is ready');
     expect(input(story.press('C-r'))[1]).toBe('> make tea');
@@ -170,27 +170,27 @@ describe('searching the history', () => {
   });
 
   test('Enter accepts the match, and undo restores the draft', () => {
-    const story = asking().type('mak').press('return');
+    const story = requesting().type('mak').press('return');
     expect(story.effects().filter(({ type }) => type === 'post')).toHaveLength(4);
     expect(input(story)).toEqual(['> make tea']);
     expect(input(story.press('C-_'))).toEqual(['> draft']);
-    expect(input(asking().type('mak').press('return', 'down', 'down', 'down'))).toEqual(['> draft']);
+    expect(input(requesting().type('mak').press('return', 'down', 'down', 'down'))).toEqual(['> draft']);
   });
 
   test.each(['escape', 'C-g'])('%s goes back', (key) => {
-    expect(input(asking().type('tea').press('C-r', key))).toEqual(['> draft']);
+    expect(input(requesting().type('tea').press('C-r', key))).toEqual(['> draft']);
   });
 
   test('any other key accepts the match and then does what it always does', () => {
-    expect(input(asking().type('mak').press('C-k'))).toEqual(['> ']);
-    expect(input(asking().type('tea').press('C-r').press('C-e').type('!'))).toEqual(['> make tea!']);
-    const story = asking().type('tea').press('C-l');
+    expect(input(requesting().type('mak').press('C-k'))).toEqual(['> ']);
+    expect(input(requesting().type('tea').press('C-r').press('C-e').type('!'))).toEqual(['> make tea!']);
+    const story = requesting().type('tea').press('C-l');
     expect(input(story)).toEqual(['> Tea is ready']);
-    expect(input(paste(asking().type('mak'), 'x'))).toEqual(['> xmake tea']);
+    expect(input(paste(requesting().type('mak'), 'x'))).toEqual(['> xmake tea']);
   });
 
   test('a shorter query starts again from the newest line', () => {
-    const story = asking().type('tea').press('C-r', 'backspace', 'backspace', 'backspace', 'backspace');
+    const story = requesting().type('tea').press('C-r', 'backspace', 'backspace', 'backspace', 'backspace');
     expect(input(story)[1]).toBe('> draft');
     expect(input(story.type('zzz'))[0]).toMatch(/^ no more matches: zzz/);
     expect(input(story.press('backspace', 'backspace', 'backspace').press('return'))).toEqual(['> draft']);

@@ -40,7 +40,7 @@ class Reader {
   /** Of each room, where the mark is to be; undefined: nowhere. */
   readonly mark: Record<RoomName, number | undefined> = { lobby: undefined, dev: undefined };
   private readonly delivered: Record<RoomName, number> = { lobby: BEFORE, dev: BEFORE };
-  private readonly asked: { room: string; before: number; limit: number; id: string }[] = [];
+  private readonly requested: { room: string; before: number; limit: number; id: string }[] = [];
   private positions = 1;
   /** The answer that came last shows a place that was asked for. */
   isGoing = false;
@@ -99,10 +99,10 @@ class Reader {
 
   /** The question that waits longest is answered. */
   answer(): void {
-    const question = this.asked.shift();
-    this.isGoing = question?.id.startsWith('goto') ?? false;
-    if (!question) return;
-    this.page(question.room as RoomName, question.before, question.limit, question.id);
+    const query = this.requested.shift();
+    this.isGoing = query?.id.startsWith('goto') ?? false;
+    if (!query) return;
+    this.page(query.room as RoomName, query.before, query.limit, query.id);
   }
 
   /** Lines of the past, also of those that did not come yet. */
@@ -136,8 +136,8 @@ class Reader {
     const follows = !room.scrolled || passed.every(({ session, index }) => session === OWN && isHere(index));
     if (this.isLooking && follows) this.met[current as RoomName] = Math.max(met, ...inSight);
     for (const effect of this.story.effects()) {
-      if (effect.type === 'ask' && effect.question.type === 'history')
-        this.asked.push({ ...effect.question, id: effect.id });
+      if (effect.type === 'query' && effect.query.type === 'history')
+        this.requested.push({ ...effect.query, id: effect.id });
       if (effect.type !== 'read') continue;
       expect(effect.index).toBeGreaterThan(this.told[effect.room] ?? 0);
       // What one says oneself is read, too.
@@ -383,10 +383,10 @@ test('/clear marks everything as read', () => {
   expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, divider: undefined, readThrough: 32, scrolled: undefined });
   // It stays clear until the person scrolls up.
   story.enter('/query bob').effects();
-  const asksForLines = (key: string) =>
+  const queriesLines = (key: string) =>
     story
       .press(key)
       .effects()
-      .some(({ type }) => type === 'ask');
-  expect([asksForLines('M-1'), asksForLines('pageup')]).toEqual([false, true]);
+      .some(({ type }) => type === 'query');
+  expect([queriesLines('M-1'), queriesLines('pageup')]).toEqual([false, true]);
 });

@@ -53,8 +53,8 @@ test('after a join it asks for people and topic, and prints neither answer', () 
   story.effects();
   story.hear(presence({ nick: 'alice', session: OWN }));
   expect(story.effects()).toEqual([
-    { type: 'ask', question: { type: 'query', what: 'names', name: 'lobby' }, id: '' },
-    { type: 'ask', question: { type: 'query', what: 'rooms', name: 'lobby' }, id: 'topic' },
+    { type: 'query', query: { type: 'query', what: 'names', name: 'lobby' }, id: '' },
+    { type: 'query', query: { type: 'query', what: 'rooms', name: 'lobby' }, id: 'topic' },
   ]);
   const about = [{ name: 'lobby', topic: 'the log', members: 1, private: false }];
   story.hear({ type: 'answer', what: 'rooms', name: 'lobby', rows: about, id: 'topic' });
@@ -68,7 +68,7 @@ test('after a join it asks for people and topic, and prints neither answer', () 
 describe('a /retain that deletes lines', () => {
   const refusal = (id: string) =>
     ({ type: 'error', code: 'deletes-lines', message: 'this would delete 3 of the 9 lines', id }) as const;
-  const asked = (story: Story) =>
+  const requested = (story: Story) =>
     story.effects().flatMap((effect) => {
       return effect.type === 'post' && effect.command.type === 'retain'
         ? [[effect.command.room, effect.command.confirmed]]
@@ -77,26 +77,26 @@ describe('a /retain that deletes lines', () => {
 
   test('says how many, and deletes them when it is entered again', () => {
     const story = Story.online().enter('/retain 1d').hear(refusal('1'));
-    expect(asked(story)).toEqual([['lobby', false]]);
+    expect(requested(story)).toEqual([['lobby', false]]);
     expect(notices(story)).toEqual([
       'this would delete 3 of the 9 lines. Nothing was changed: enter /retain 1d again to confirm',
     ]);
-    expect(asked(story.enter('/retain 1d'))).toEqual([['lobby', true]]);
+    expect(requested(story.enter('/retain 1d'))).toEqual([['lobby', true]]);
     // Once.
-    expect(asked(story.enter('/retain 1d'))).toEqual([['lobby', false]]);
+    expect(requested(story.enter('/retain 1d'))).toEqual([['lobby', false]]);
   });
 
   test('deletes nothing if another limit, line or room came between', () => {
     const again = '/retain 1d';
-    expect(asked(Story.online().enter(again).enter(again))).toEqual(Array(2).fill(['lobby', false]));
+    expect(requested(Story.online().enter(again).enter(again))).toEqual(Array(2).fill(['lobby', false]));
     const told = () => {
       const story = Story.online().hear(presence({ nick: 'alice', session: OWN, room: 'dev', index: 2 }));
       story.press('M-1').enter(again).hear(refusal('1')).effects();
       return story;
     };
-    expect(asked(told().enter('/retain 2d'))).toEqual([['lobby', false]]);
-    expect(asked(told().enter('hi').enter(again))).toEqual([['lobby', false]]);
-    expect(asked(told().press('M-2').enter(again))).toEqual([['dev', false]]);
+    expect(requested(told().enter('/retain 2d'))).toEqual([['lobby', false]]);
+    expect(requested(told().enter('hi').enter(again))).toEqual([['lobby', false]]);
+    expect(requested(told().press('M-2').enter(again))).toEqual([['dev', false]]);
   });
 });
 
@@ -280,7 +280,7 @@ describe('people', () => {
     expect(nicks(story)).toEqual([]);
     story.effects();
     story.hear(presence({ nick: 'alice', session: OWN, index: 1, position: 9 }));
-    expect(story.effects()).toMatchObject([{ question: { what: 'names', name: 'lobby' } }, {}]);
+    expect(story.effects()).toMatchObject([{ query: { what: 'names', name: 'lobby' } }, {}]);
   });
 
   test('are not asked for after a kick, which the servers would refuse', () => {
@@ -440,12 +440,12 @@ describe('earlier lines', () => {
     return story;
   }
 
-  const question = { type: 'history', room: 'lobby', before: 51, limit: 100 };
-  const asked = { type: 'ask', question, id: 'earlier lobby' };
+  const query = { type: 'history', room: 'lobby', before: 51, limit: 100 };
+  const requested = { type: 'query', query, id: 'earlier lobby' };
 
   test('are fetched once, before they are visible', () => {
     const story = late().press('pageup', 'pageup');
-    expect(story.effects()).toEqual([asked]);
+    expect(story.effects()).toEqual([requested]);
   });
 
   test('of a joined room come before notices, each once, and move nothing on the screen', () => {
@@ -479,13 +479,13 @@ describe('earlier lines', () => {
     expect(indexes).toEqual([47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60]);
     story.effects();
     story.press('pageup');
-    expect(story.effects()).toEqual([{ ...asked, question: { ...question, before: 47 } }]);
+    expect(story.effects()).toEqual([{ ...requested, query: { ...query, before: 47 } }]);
   });
 
   test('are fetched up to a join or leave, with the message right before it', () => {
     const story = new Story().hear(presence({ index: 50, position: 90 }), message({ index: 51, position: 91 }));
     story.effects();
-    expect(story.press('pageup').effects()).toEqual([asked]);
+    expect(story.press('pageup').effects()).toEqual([requested]);
     const lines = [message({ index: 50, position: 80 }), presence({ index: 50, position: 90 })];
     story.hear({ type: 'history', room: 'lobby', lines, more: true });
     const log = [...room(story).lines].flatMap((line) => ('position' in line ? [line.position] : []));
@@ -504,15 +504,15 @@ describe('earlier lines', () => {
   test('are fetched again after an error', () => {
     const story = late().press('pageup');
     story.hear({ type: 'error', code: 'too-many-questions', message: 'no', id: 'earlier lobby' });
-    expect(room(story).earlier).toBe('unasked');
+    expect(room(story).earlier).toBe('unrequested');
     expect(notices(story)).toEqual(['error: no']);
     story.effects();
-    expect(story.press('pageup').effects()).toEqual([asked]);
+    expect(story.press('pageup').effects()).toEqual([requested]);
   });
 
   test('of a new conversation do not exist, which is no error', () => {
     const story = Story.online().enter('/msg @zed').press('pageup');
-    expect(story.effects()).toMatchObject([{ question: { type: 'history', room: '@zed' }, id: 'earlier @zed' }]);
+    expect(story.effects()).toMatchObject([{ query: { type: 'history', room: '@zed' }, id: 'earlier @zed' }]);
     story.hear({ type: 'error', code: 'no-such-room', message: 'there is none', id: 'earlier @zed' });
     expect(notices(story)).toEqual([]);
     expect(story.press('pageup').effects()).toEqual([]);

@@ -487,7 +487,7 @@ describe('scrolling', () => {
     const end = inSight(story);
     story.effects();
     expect(inSight(story.press('M-home')).slice(0, 9)).toEqual(allRows(story).slice(0, 9));
-    expect(story.effects()).toMatchObject([{ type: 'ask', question: { type: 'history', room: 'lobby' } }]);
+    expect(story.effects()).toMatchObject([{ type: 'query', query: { type: 'history', room: 'lobby' } }]);
     expect(inSight(story.press('M-end'))).toEqual(end);
     expect(shownOf(story.type('!').state).input).toEqual(['> draft!']);
   });

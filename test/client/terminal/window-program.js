@@ -53,7 +53,7 @@ function connect(onEvent) {
         say(`${command.text} (said)`, confirmed.seq, 'bb');
       });
     },
-    ask() {},
+    sendQuery() {},
     markRead() {},
     typing() {},
     close() {

@@ -36,8 +36,8 @@ describe('/why and /status', () => {
     ['/why 1042', { type: 'why', room: 'lobby', index: 0, position: 1042 }],
     ['/why #12', { type: 'why', room: 'lobby', index: 12, position: 0 }],
     ['/status', { type: 'cluster' }],
-  ])('%s', (line, question) => {
-    expect(parseInput(line, '#lobby', 'window')).toEqual({ type: 'ask', question });
+  ])('%s', (line, query) => {
+    expect(parseInput(line, '#lobby', 'window')).toEqual({ type: 'query', query });
   });
 
   test.each(['0', '-1', '1.5', 'yesterday', '9007199254740993', '0x10', '1 2', '#', '#0', '##1', '# 1'])(
@@ -52,7 +52,7 @@ describe('/why and /status', () => {
 
   test('/why needs a room', () => {
     expect(parseInput('/why', '', 'window')).toMatchObject({ type: 'problem' });
-    expect(parseInput('/status', '', 'window')).toEqual({ type: 'ask', question: { type: 'cluster' } });
+    expect(parseInput('/status', '', 'window')).toEqual({ type: 'query', query: { type: 'cluster' } });
   });
 
   test.each([
@@ -60,18 +60,18 @@ describe('/why and /status', () => {
     ['{"type":"why","index":7}', { type: 'why', room: 'lobby', index: 7, position: 0 }],
     ['{"type":"why","room":"@bob"}', { type: 'why', room: '@bob', index: 0, position: 0 }],
     ['{"type":"cluster","id":"c"}', { type: 'cluster' }],
-  ])('%s', (line, question) => {
-    expect(parseJsonInput(line, 'lobby').action).toEqual({ type: 'ask', question });
+  ])('%s', (line, query) => {
+    expect(parseJsonInput(line, 'lobby').action).toEqual({ type: 'query', query });
   });
 
   test('/status is asked at once, even if posts have no outcome', () => {
     const script = new Script().online();
     script.command({ type: 'join', room: 'garden' }).flush();
-    script.did(script.session.ask({ type: 'why', room: 'garden', index: 0, position: 7 }, script.nowMs));
-    script.did(script.session.ask({ type: 'cluster' }, script.nowMs, { id: 'c', line: 0 }));
-    const asked = script.look();
-    expect(requestsIn(asked, 'why')).toEqual([]);
-    expect(requestsIn(asked, 'cluster')).toEqual([{ type: 'cluster', id: 2 }]);
+    script.did(script.session.sendQuery({ type: 'why', room: 'garden', index: 0, position: 7 }, script.nowMs));
+    script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs, { id: 'c', line: 0 }));
+    const requested = script.look();
+    expect(requestsIn(requested, 'why')).toEqual([]);
+    expect(requestsIn(requested, 'cluster')).toEqual([{ type: 'cluster', id: 2 }]);
     expect(requestsIn(script.acks(1, 1, 1).look(), 'why')).toEqual([
       { type: 'why', id: 1, room: 'garden', index: 0, position: 7 },
     ]);
@@ -82,9 +82,9 @@ describe('the answer', () => {
   test('comes once, as an event with the id of the question', () => {
     const script = new Script().online();
     script.did(
-      script.session.ask({ type: 'why', room: 'lobby', index: 0, position: 0 }, script.nowMs, { id: 'w', line: 3 }),
+      script.session.sendQuery({ type: 'why', room: 'lobby', index: 0, position: 0 }, script.nowMs, { id: 'w', line: 3 }),
     );
-    script.did(script.session.ask({ type: 'cluster' }, script.nowMs, { id: 'c', line: 4 }));
+    script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs, { id: 'c', line: 4 }));
     const { position, round, time } = WHY;
     const ballot = { counter: 3, server: 2 };
     // A server of 0.2.0 also sends a timeline.
@@ -99,8 +99,8 @@ describe('the answer', () => {
 
   test('says how often an own post was sent, but not that of others', () => {
     const script = new Script().online();
-    const asked = (position: number) => {
-      script.did(script.session.ask({ type: 'why', room: 'lobby', index: 0, position }, script.nowMs));
+    const requested = (position: number) => {
+      script.did(script.session.sendQuery({ type: 'why', room: 'lobby', index: 0, position }, script.nowMs));
       const [{ id } = { id: 0 }] = requestsIn(script.look(), 'why');
       const { round, time } = WHY;
       const ballot = { counter: 3, server: 2 };
@@ -110,13 +110,13 @@ describe('the answer', () => {
     script.command({ type: 'say', room: 'lobby', text: 'hi', kind: 'message' }).flush();
     script.nowMs += 7;
     script.acks(1, 1, 41);
-    expect(asked(41)).toMatchObject({ position: 41, resends: 0, afterMs: 7 });
-    expect(asked(42)).not.toHaveProperty('resends');
+    expect(requested(41)).toMatchObject({ position: 41, resends: 0, afterMs: 7 });
+    expect(requested(42)).not.toHaveProperty('resends');
   });
 
   test('has no leader without a ballot', () => {
     const script = new Script().online();
-    script.did(script.session.ask({ type: 'cluster' }, script.nowMs));
+    script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs));
     script.says({ type: 'cluster', id: 1, server: 1, ballot: { counter: 0, server: 0 }, servers: [] });
     expect(eventsIn(script.look(), 'cluster')).toMatchObject([{ leader: 0, ballot: '' }]);
   });
@@ -160,8 +160,8 @@ describe('how a line was agreed on, in words', () => {
     [0, 'sent once, acknowledged 12 ms after it was posted'],
     [1, 'sent again 1 time, acknowledged 12 ms after it was posted'],
     [2, 'sent again 2 times, acknowledged 12 ms after it was posted'],
-  ])("a post of one's own that was sent again %d times", (resends, words) => {
-    expect(whyLines({ ...WHY, resends, afterMs: 12 })[3]).toBe(words);
+  ])("a post of one's own that was sent again %d times", (resends, expected) => {
+    expect(whyLines({ ...WHY, resends, afterMs: 12 })[3]).toBe(expected);
   });
 
   test('a direct message has no link', () => {
@@ -211,8 +211,8 @@ describe('how many servers may fail', () => {
     [4, 7, '4 of 7 servers are up; one more failure stops posting'],
     [3, 7, 'posting has stopped: 3 of 7 servers are up, 4 are needed'],
     [1, 7, 'posting has stopped: 1 of 7 servers is up, 4 are needed'],
-  ])('%d of %d: %s', (there, all, words) => {
-    expect(clusterHealth({ servers: up(there, all), leader: 1 })).toBe(words);
+  ])('%d of %d: %s', (there, all, expected) => {
+    expect(clusterHealth({ servers: up(there, all), leader: 1 })).toBe(expected);
   });
 
   test.each(['new', 'recovering', 'restoring'] as const)('a server that is %s does not count', (state) => {

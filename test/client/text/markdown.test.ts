@@ -92,6 +92,6 @@ test.each([
   ['**bold**, `code` and [a plan](https://example.org)', 'bold, code and a plan'],
   ['> quoted\n\n1. one\n2. two\n```js\nlet a\n```', 'quoted 1. one 2. two let a'],
   ['2*3*4 and snake_case_name', '2*3*4 and snake_case_name'],
-])('an excerpt has the words without the marks: %j', (text, words) => {
-  expect(plainOf(text)).toBe(words);
+])('an excerpt has the words without the marks: %j', (text, expected) => {
+  expect(plainOf(text)).toBe(expected);
 });

@@ -3,13 +3,13 @@ import { DEFAULT_URL, parseInvitation, wayInOf } from '../../../src/config/keys/
 import type { KeyFile } from '../../../src/config/keys/key-file';
 import { newKeyPair } from '../../../src/protocol/transport/security';
 
-const PAGE = 'https://chat.example.org/team/';
+const WEB_APP = 'https://chat.example.org/team/';
 const OWN = { join: 'ABCD-EFGH', nick: 'Zoë', room: 'c&c+#' };
 const PERSON = { code: 'ABCDEFGH', nick: OWN.nick, room: OWN.room };
 
 function keyFor([address = '', ...others]: readonly string[]): KeyFile {
   const balancer = { address, others, publicKey: newKeyPair().publicKey };
-  return { cluster: 'team-1.b_c', holder: 'client', ...newKeyPair(), balancer, url: PAGE };
+  return { cluster: 'team-1.b_c', holder: 'client', ...newKeyPair(), balancer, url: WEB_APP };
 }
 
 test.each([
@@ -18,10 +18,10 @@ test.each([
   [['tcp://[::1]:7400', 'tcp://[2001:db8::7]:7408']],
 ])('a link to %j gives back the key file, the code, the nick and the room', (endpoints) => {
   const key = keyFor(endpoints);
-  const link = linkOf(wayInOf(PAGE, endpoints, key), OWN);
+  const link = linkOf(wayInOf(WEB_APP, endpoints, key), OWN);
   expect(parseInvitation(` ${link}\n`)).toEqual({ ...PERSON, key });
   // A browser leaves it as it is, and sends nothing of it but the address of the page.
-  expect([new URL(link).href, link.split('#')[0]]).toEqual([link, PAGE]);
+  expect([new URL(link).href, link.split('#')[0]]).toEqual([link, WEB_APP]);
   expect(link).not.toMatch(/[[\]\s]/);
 });
 
@@ -32,7 +32,7 @@ test('a link to a cluster without keys has only the code and the nick', () => {
 
 describe('no key comes of a link', () => {
   const endpoints = ['tcp://[::1]:7400', 'tcp://node2:7408'];
-  const link = linkOf(wayInOf(PAGE, endpoints, keyFor(endpoints)), OWN);
+  const link = linkOf(wayInOf(WEB_APP, endpoints, keyFor(endpoints)), OWN);
 
   test('that is cut off anywhere', () => {
     const cuts = Array.from(link, (_, length) => link.slice(0, length));

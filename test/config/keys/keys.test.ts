@@ -188,8 +188,8 @@ describe('a key file is refused', () => {
 
   it.each([0o644, 0o640, 0o604, 0o660, 0o620, 0o601])('that other users may read or change, mode %o', (mode) => {
     chmodSync(file(), mode);
-    const words = `server-1.key: other users may read this secret key (mode 0${mode.toString(8)}): chmod 600 ${file()}`;
-    expect(() => readKeyFile(file())).toThrow(words);
+    const expected = `server-1.key: other users may read this secret key (mode 0${mode.toString(8)}): chmod 600 ${file()}`;
+    expect(() => readKeyFile(file())).toThrow(expected);
     chmodSync(file(), 0o600);
     expect(readKeyFile(file()).holder).toBe('server-1');
   });
@@ -205,7 +205,7 @@ describe('a key file is refused', () => {
     ],
     ['with an unknown field', () => change(file(), '{', '{ "more": 1,'), /not a key file/],
     ['of an unknown holder', () => change(file(), 'server-1', 'mallory'), /not a key file .*: see holder; /],
-  ])('%s', (_, damage, words) => {
+  ])('%s', (_, damage, expected) => {
     damage();
     let message = '';
     try {
@@ -213,7 +213,7 @@ describe('a key file is refused', () => {
     } catch (error) {
       message = (error as Error).message;
     }
-    expect(message).toMatch(words);
+    expect(message).toMatch(expected);
     expect(message).not.toContain('\n');
   });
 
@@ -267,9 +267,9 @@ describe('a list of public keys is refused', () => {
       () => change(list(), /("client": ").*"/, '$1none"'),
       /not a list of public keys .*: see keys.client/,
     ],
-  ])('%s', (_, damage, words) => {
+  ])('%s', (_, damage, expected) => {
     damage();
-    expect(() => readPublicKeys(config)).toThrow(words);
+    expect(() => readPublicKeys(config)).toThrow(expected);
   });
 
   it('by the other servers if a server is missing, but not by clients and the balancer', () => {

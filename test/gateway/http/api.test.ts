@@ -154,7 +154,7 @@ describe('a hook', () => {
       await hook('before');
       gateway.setCut(true);
       const answer = hook('alert');
-      await gateway.ring(HOLD_MS);
+      await gateway.fire(HOLD_MS);
       expect([(await answer).status, (await answer).headers.get('retry-after')]).toEqual([503, '1']);
       expect(await (await answer).json()).toMatchObject({ code: 'unavailable' });
       await waiting(0);
@@ -169,7 +169,7 @@ describe('a hook', () => {
       await hook('before');
       gateway.cutSilently();
       const answer = send();
-      await gateway.ring(HOLD_MS);
+      await gateway.fire(HOLD_MS);
       expect(await (await answer).json()).toMatchObject({ status: 503, code: 'unconfirmed' });
       gateway.setCut(false);
       expect((await send()).status).toBe(200);
@@ -234,7 +234,7 @@ describe('a hook', () => {
       // The uploads of a session take turns, and this one never ends.
       void session.upload({ room: 'own', name: 'slow', bytes: 1, read: () => new Promise(() => {}) }, () => {});
       const answer = hook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
-      await gateway.ring(FILES_MS);
+      await gateway.fire(FILES_MS);
       expect((await answer).status).toBe(200);
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: they took too long]']);
     }));
@@ -267,7 +267,7 @@ describe('a shutdown', () => {
       const answers = [call('post', { room, text: 'submitted' }), hook('waits').then((answer) => answer.json())];
       await waiting(2);
       void gateway.http.close();
-      await gateway.ring(GRACE_MS);
+      await gateway.fire(GRACE_MS);
       expect(await Promise.all(answers)).toMatchObject([
         { status: 503, code: 'unconfirmed' },
         { status: 503, code: 'unavailable' },
@@ -316,7 +316,7 @@ describe('the API', () => {
     withPrograms(async ({ gateway, call, room, texts }) => {
       gateway.setCut(true);
       const answer = call('post', { room, text: 'late' });
-      await gateway.ring(HOLD_MS);
+      await gateway.fire(HOLD_MS);
       expect(await answer).toMatchObject({ status: 503, code: 'unavailable' });
       gateway.setCut(false);
       await call('post', { room, text: 'next' });
@@ -346,7 +346,7 @@ describe('the API', () => {
   test('a comment has no empty line after it, which httpx-sse would report as an event', () =>
     withPrograms(async ({ gateway, stream }) => {
       const { read } = await stream();
-      await gateway.ring(COMMENT_MS);
+      await gateway.fire(COMMENT_MS);
       await until('it has the comment', () => read.all.includes('\n:\n'));
       expect(read.all).toMatch(/^retry: 1000\nevent: ready\nid: (\d+)\ndata: {"type":"ready","position":\1}\n\n:\n$/);
     }));
@@ -511,7 +511,7 @@ describe('bad input', () => {
       const count = (status: number) => slow.filter(({ received }) => received.includes(` ${status} `)).length;
       await until('all but 16 MiB are refused', () => count(429) === 25);
       expect([(await hook('alert')).status, (await call('post', { room, text: 'x' })).status]).toEqual([200, 200]);
-      await gateway.ring(BODY_MS);
+      await gateway.fire(BODY_MS);
       await until('the others time out', () => count(408) === 15);
       await waiting(0);
     }));
@@ -549,11 +549,11 @@ describe('bad input', () => {
     withPrograms(async ({ port, token, call, waiting, gateway }) => {
       await call('me');
       const socket = connect(port, '127.0.0.1').on('error', () => {});
-      const ask = (times: number) =>
+      const sendRequest = (times: number) =>
         socket.write(`GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n\r\n`.repeat(times));
-      ask(3);
+      sendRequest(3);
       await waiting(3);
-      ask(2);
+      sendRequest(2);
       await until('all have ended', () => gateway.http.requests.size === 0 && socket.resume().destroyed);
     }));
 
@@ -565,7 +565,7 @@ describe('bad input', () => {
       await until('it has ended', async () => {
         // As JSON each of these characters takes two bytes.
         await Promise.all([1, 2, 3].map(() => does({ type: 'say', room, text: '"'.repeat(60_000), kind: 'message' })));
-        await gateway.ring(COMMENT_MS);
+        await gateway.fire(COMMENT_MS);
         await call('me');
         return gateway.http.requests.size === 0;
       });

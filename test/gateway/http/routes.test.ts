@@ -30,7 +30,7 @@ const closed: string[] = [];
 let listener: Listener;
 
 beforeAll(async () => {
-  const link = { machine: thisMachine, limits: { questionsAtOnce: 1 } } as ClusterLink;
+  const link = { machine: thisMachine, limits: { queriesAtOnce: 1 } } as ClusterLink;
   const log = { error: (text: string) => void errors.push(text) } as Logger;
   const service = new HttpService(link, { url: '', sessionOf: unexpected }, log);
   const place = { host: '127.0.0.1', port: 0 };
@@ -45,7 +45,7 @@ beforeAll(async () => {
 afterAll(() => listener.close());
 
 /** HTTP/1.0 by hand, because clients tidy up addresses and add headers. */
-async function ask(request: string, ...sent: readonly string[]) {
+async function sendRequest(request: string, ...sent: readonly string[]) {
   const socket = connect(listener.port, '127.0.0.1');
   socket.write([`${request} HTTP/1.0`, ...sent, '', ''].join('\r\n'));
   const answer = await buffer(socket);
@@ -64,20 +64,20 @@ test.each([
   ['/icon.svg', 'icon.svg', 'image/svg+xml'],
   ['/manifest.json', 'manifest.json', 'application/manifest+json'],
 ])('%s is %s', async (address, name, type) => {
-  const { status, headers, body } = await ask(`GET ${address}`);
+  const { status, headers, body } = await sendRequest(`GET ${address}`);
   expect({ status, ...headers }).toMatchObject({ status: 200, ...GUARDED, 'content-type': `${type}; charset=utf-8` });
   expect(body.equals(built(name))).toBe(true);
 });
 
 test.each(['/', '/?from=mail'])('%s is the page, which knows its version', async (address) => {
-  const [{ status, headers, body }, version] = [await ask(`GET ${address}`), await ask('GET /version')];
+  const [{ status, headers, body }, version] = [await sendRequest(`GET ${address}`), await sendRequest('GET /version')];
   expect({ status, ...headers }).toMatchObject({ status: 200, ...GUARDED, 'content-type': 'text/html; charset=utf-8' });
   expect(String(version.body)).toMatch(/^[\w-]{43}$/);
   expect(String(body)).toBe(String(built('index.html')).replace('version=""', `version="${version.body}"`));
 });
 
 test('the picture for the home screen comes as it is', async () => {
-  const { headers, body } = await ask('GET /icon.png', 'accept-encoding: br');
+  const { headers, body } = await sendRequest('GET /icon.png', 'accept-encoding: br');
   expect([headers['content-type'], body.equals(built('icon.png'))]).toEqual(['image/png', true]);
 });
 
@@ -85,32 +85,32 @@ test.each([
   ['gzip, deflate, br', 'br', brotliDecompressSync],
   ['gzip', 'gzip', gunzipSync],
 ])('whoever accepts %s gets %s', async (accepted, encoding, unpack) => {
-  const { headers, body } = await ask('GET /main.js', `accept-encoding: ${accepted}`);
+  const { headers, body } = await sendRequest('GET /main.js', `accept-encoding: ${accepted}`);
   expect(headers).toMatchObject({ 'content-encoding': encoding, vary: 'accept-encoding' });
   expect(unpack(body).equals(built('main.js'))).toBe(true);
 });
 
 test('a file that the browser has is not sent again', async () => {
-  const head = await ask('HEAD /main.js', 'host: [::1]:6680');
+  const head = await sendRequest('HEAD /main.js', 'host: [::1]:6680');
   expect([head.status, head.body.length]).toEqual([200, 0]);
-  const again = await ask('GET /main.js', `if-none-match: ${head.headers.etag}`);
+  const again = await sendRequest('GET /main.js', `if-none-match: ${head.headers.etag}`);
   expect(again).toMatchObject({ status: 304, headers: GUARDED, body: { length: 0 } });
-  expect((await ask('GET /style.css', `if-none-match: ${head.headers.etag}`)).status).toBe(200);
+  expect((await sendRequest('GET /style.css', `if-none-match: ${head.headers.etag}`)).status).toBe(200);
 });
 
 test.each(['GET /missing.js', 'GET /main.js.br', 'GET /../bin.js', 'GET /..%2fmain.js', 'GET /page/main.js', 'POST /'])(
   '%s finds nothing',
   async (request) => {
-    expect(await ask(request)).toMatchObject({ status: 404, headers: GUARDED });
+    expect(await sendRequest(request)).toMatchObject({ status: 404, headers: GUARDED });
   },
 );
 
 test('a host that is no name is refused', async () => {
-  expect(await ask('GET /', 'host: two words')).toMatchObject({ status: 400, headers: GUARDED });
+  expect(await sendRequest('GET /', 'host: two words')).toMatchObject({ status: 400, headers: GUARDED });
 });
 
 test('a response has the common headers unless it sets its own, and only the log tells why a handler failed', async () => {
-  expect(await ask('POST /upload/token')).toMatchObject({
+  expect(await sendRequest('POST /upload/token')).toMatchObject({
     status: 500,
     headers: { ...GUARDED, 'cache-control': 'no-store' },
     body: Buffer.from('this gateway has a fault; see its log\n'),

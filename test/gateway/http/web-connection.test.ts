@@ -1,7 +1,7 @@
 /** What the gateway passes on for a page. */
 
 import { defaultLimits } from '../../../src/config/limits';
-import { PageLink } from '../../../src/gateway/http/web-connection';
+import { WebLink } from '../../../src/gateway/http/web-connection';
 import { LoginThrottle } from '../../../src/gateway/login-throttle';
 import { Output } from '../../../src/gateway/output';
 import { thisMachine } from '../../../src/lib/machine';
@@ -52,7 +52,7 @@ function attached() {
     machine: { ...thisMachine, clock },
     throttle: new LoginThrottle(),
   };
-  const link = new PageLink(gateway, '192.0.2.1', new Output(() => {}));
+  const link = new WebLink(gateway, '192.0.2.1', new Output(() => {}));
   receive([
     encodeToClient({ type: 'attached', attachment: 7, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' }),
     Buffer.alloc(0),

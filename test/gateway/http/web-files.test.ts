@@ -1,12 +1,12 @@
 /** The cache of the web app's files. routes.test.ts checks what is served. */
 import fs from 'node:fs/promises';
-import { pageFiles } from '../../../src/gateway/http/web-files';
+import { webAppFiles } from '../../../src/gateway/http/web-files';
 
 test('a file is read once a second, however many ask for it, and an invented name is never read', async () => {
   jest.useFakeTimers();
   const readdir = jest.spyOn(fs, 'readdir').mockResolvedValue(['main.js'] as never);
   const readFile = jest.spyOn(fs, 'readFile').mockResolvedValue(Buffer.from('old'));
-  const get = async (address: string) => (await pageFiles.request(address)).text();
+  const get = async (address: string) => (await webAppFiles.request(address)).text();
   expect(await Promise.all(['/main.js', '/main.js', '/invented.js'].map(get))).toEqual(['old', 'old', '404 Not Found']);
 
   readFile.mockResolvedValue(Buffer.from('upgraded'));

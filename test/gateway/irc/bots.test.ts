@@ -163,8 +163,8 @@ test('a host names one person: with any nick, in any reply, and in the past', ()
     ]);
     await ann.does(`NICK ${next}`, `MODE ${room} +v bob${runs}`);
     await ann.does(`PRIVMSG ${room} :after`);
-    const asked = ['WHO', 'WHOIS', 'USERHOST', 'MONITOR +'].map((command) => `${command} ${next}`);
-    await bob.does(...asked, `CHATHISTORY LATEST ${room} * 9`);
+    const requested = ['WHO', 'WHOIS', 'USERHOST', 'MONITOR +'].map((command) => `${command} ${next}`);
+    await bob.does(...requested, `CHATHISTORY LATEST ${room} * 9`);
     const about = bob.lines.filter((line) => new RegExp(`(?:${nick}|${next})[!=]| (?:311|352) `).test(line));
     expect(new Set(commandsIn(about))).toEqual(new Set('353 NICK MODE PRIVMSG 352 311 302 730 JOIN'.split(' ')));
     expect(about.filter((line) => !line.includes(`${host}`))).toEqual([]);
@@ -224,7 +224,7 @@ describe('a login', () => {
       const sasl = await register(gateway, enter('bob'), 'open:sesame now');
       const [bob, pass] = [`bob${runs}`, `PASS :bob${runs}:open:sesame now`];
       await gateway.client().does(...enter('ann'));
-      gateway.asksForGuests = true;
+      gateway.requestsGuests = true;
       for (const lines of [
         [pass, `NICK ${bob}`, user],
         ['PASS open:sesame now', `NICK ${bob}`, 'USER bot 0 * :J\xf6rg'],
@@ -251,7 +251,7 @@ describe('a login', () => {
       const answers: (readonly string[])[] = [];
       for (let count = 0; count < 8; count += 1) void guess().then((lines) => answers.push(lines));
       await until('all but one are refused', () => answers.length === 7);
-      await gateway.ring(1000);
+      await gateway.fire(1000);
       await until('the last one is refused', () => answers.length === 8);
       expect(new Set(answers.map((lines) => commandsIn(lines).join(' ')))).toEqual(new Set(['464 ERROR *closed']));
       expect(answers.filter((lines) => withText(lines, 'Too many tries'))).toHaveLength(2);

@@ -47,7 +47,7 @@ test.each([
     ann.send(`PRIVMSG ${room} :later`, 'PONG restart');
     if (answers) bob.send('PONG restart');
     await ann.gets('*closed');
-    if (!answers) await gateway.ring(2000);
+    if (!answers) await gateway.fire(2000);
     await closed;
     for (const { lines } of [ann, bob, gateway.client()])
       expect(lines.slice(-2)).toEqual([expect.stringMatching(/ERROR .*reconnect in a moment/), '*closed']);
@@ -201,12 +201,12 @@ test('guesses at a password are slowed down', () =>
       'all but one are refused',
       () => guessers.filter(({ lines }) => lines.join().includes(' 464 ')).length === 9,
     );
-    await gateway.ring(1000);
+    await gateway.fire(1000);
     await Promise.all(guessers.map((guesser) => guesser.gets(' 464 ')));
     expect(guessers.filter(({ lines }) => lines.join().includes('Too many tries'))).toHaveLength(4);
     const bob = gateway.client();
     bob.send('PASS sesame', ...enter('bob'));
-    await gateway.ring(2000);
+    await gateway.fire(2000);
     await bob.gets(' 001 ');
   }));
 

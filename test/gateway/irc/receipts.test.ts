@@ -52,12 +52,12 @@ test('whoever leaves in order has got all that was written', () => {
 });
 
 test('a crowded gateway asks later, and not everybody at once', () => {
-  const firstAsked = (lot: number) => {
+  const firstPinged = (lot: number) => {
     const these = new Receipts(() => {}, lot);
     these.onWritten('lobby', 1);
     return [0, 39_000, 40_000, 59_000, 60_000].find((now) => these.tick(now, () => 't', false, 10_000));
   };
-  expect([0, 1].map(firstAsked)).toEqual([40_000, 60_000]);
+  expect([0, 1].map(firstPinged)).toEqual([40_000, 60_000]);
 });
 
 test('a client that fetches what it missed is asked only after a minute', () => {

@@ -6,8 +6,8 @@ import { vapidKeysOf } from '../../../src/config/keys/gateway-secret';
 import { ircMessage } from '../../../src/gateway/irc/push-message';
 import { deliver } from '../../../src/gateway/push/deliver';
 import { INTERNET, type Network } from '../../../src/gateway/push/public-https';
-import { pageMessage } from '../../../src/gateway/push/web-message';
-import type { DuePush, EndedCall } from '../../../src/protocol/wire/pushes';
+import { webMessage } from '../../../src/gateway/push/web-message';
+import type { DuePush, EndedNotification } from '../../../src/protocol/wire/pushes';
 import { ALICE } from '../../chat/world';
 import { until } from '../../protocol/transport/until';
 import { certificate, HOST, Phone, type Posted, pushService } from './service';
@@ -27,7 +27,7 @@ const PUSH: DuePush = {
   subscription: 1,
   endpoint: '',
   ...phone.keys,
-  form: 'page',
+  form: 'web',
   person: 2,
   nick: 'bob',
   line: [],
@@ -164,7 +164,7 @@ describe('what a device gets', () => {
     ...PUSH,
     line: [runOf({ ...LINE, room, nick, text })],
   });
-  const ended = (room: string, index: number, why: EndedCall['why']) => ({
+  const ended = (room: string, index: number, why: EndedNotification['why']) => ({
     room,
     index,
     position: index,
@@ -173,7 +173,7 @@ describe('what a device gets', () => {
   });
 
   test('a page: the line with its link, or what to close', () => {
-    const said = (push: DuePush) => JSON.parse(pageMessage(push).payload);
+    const said = (push: DuePush) => JSON.parse(webMessage(push).payload);
     expect(said(lineIn('@ann', '**a**\nb'))).toMatchObject({
       title: 'ann',
       body: 'a b',
@@ -184,8 +184,8 @@ describe('what a device gets', () => {
   });
 
   test('Safari: of what is over, only deletions', () => {
-    const calls = [ended('a', 1, 'read'), ended('a', 2, 'deleted'), ended('b', 3, 'other')];
-    const message = pageMessage({ ...PUSH, endpoint: 'https://web.push.apple.com/one', ended: calls });
+    const notifications = [ended('a', 1, 'read'), ended('a', 2, 'deleted'), ended('b', 3, 'other')];
+    const message = webMessage({ ...PUSH, endpoint: 'https://web.push.apple.com/one', ended: notifications });
     expect(message).toEqual({ payload: '{"close":["2-2"]}', ended: [1, 2, 3] });
   });
 
@@ -194,7 +194,7 @@ describe('what a device gets', () => {
       for (const length of [8, 27, 128]) {
         const nick = '語'.repeat(length);
         const push = { ...lineIn(`@${Array(7).fill(nick)}`, letter.repeat(1000), nick), nick };
-        for (const { payload } of [pageMessage(push), ircMessage(push, 'gateway')])
+        for (const { payload } of [webMessage(push), ircMessage(push, 'gateway')])
           expect(Buffer.byteLength(payload)).toBeLessThanOrEqual(3993);
       }
     }
@@ -204,12 +204,12 @@ describe('what a device gets', () => {
     expect(ircMessage(lineIn('@ann', 'a\r\nb'), 'gateway').payload).toMatch(
       /^@msgid=\S+;time=\S+ :ann!\S+ PRIVMSG bob :a {2}b$/,
     );
-    const calls = [ended('a', 1, 'read'), ended('b', 2, 'read'), ended('a', 3, 'read'), ended('a', 4, 'deleted')];
-    expect(ircMessage({ ...PUSH, form: 'irc', ended: calls }, 'gateway')).toEqual({
+    const notifications = [ended('a', 1, 'read'), ended('b', 2, 'read'), ended('a', 3, 'read'), ended('a', 4, 'deleted')];
+    expect(ircMessage({ ...PUSH, form: 'irc', ended: notifications }, 'gateway')).toEqual({
       payload: ':gateway MARKREAD #a timestamp=1970-01-01T00:00:00.003Z',
       ended: [1, 3, 4],
     });
-    expect(ircMessage({ ...PUSH, form: 'irc-redact', ended: calls }, 'gateway')).toMatchObject({
+    expect(ircMessage({ ...PUSH, form: 'irc-redact', ended: notifications }, 'gateway')).toMatchObject({
       payload: expect.stringMatching(/^:gateway REDACT #a \w+-4$/),
       ended: [4],
     });

@@ -16,7 +16,7 @@ export const TEST_LIMITS: TransportLimits = {
   // Servers rely on this one when they size what they send.
   maxMessageBytes: defaultLimits().transport.maxMessageBytes,
   maxSockets: 256,
-  peerQuestions: 64,
+  peerRequests: 64,
   reconnectMs: 5,
   reconnectMaxMs: 40,
   zmtpHeartbeatMs: 1000,

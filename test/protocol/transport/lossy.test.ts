@@ -59,21 +59,21 @@ describe('the lossy transport', () => {
       onUndelivered: () => {},
       onDisconnect: () => {},
     });
-    const asked = 'tcp://memory:2';
-    await network.transport().bindReplier(asked, (question, answer) => answer(question));
+    const requested = 'tcp://memory:2';
+    await network.transport().bindReplier(requested, (request, answer) => answer(request));
     const lossy = lossyTransport(network.transport(), { random: seededRandom(1), loss: 0, reorder: 0, late: 1 });
     const dealer = lossy.connectDealer(
       ADDRESS,
       () => {},
       () => {},
     );
-    const requester = lossy.connectRequester(asked);
-    for (const address of [ADDRESS, asked]) lossy.cut(address);
+    const requester = lossy.connectRequester(requested);
+    for (const address of [ADDRESS, requested]) lossy.cut(address);
     dealer.send([bytes('cut')]);
-    expect(await requester.ask(bytes('cut'), 10)).toBeUndefined();
-    for (const address of [ADDRESS, asked]) lossy.mend(address);
+    expect(await requester.sendRequest(bytes('cut'), 10)).toBeUndefined();
+    for (const address of [ADDRESS, requested]) lossy.mend(address);
     dealer.send([bytes('mended')]);
-    expect(text(await requester.ask(bytes('mended'), 20_000))).toBe('mended');
+    expect(text(await requester.sendRequest(bytes('mended'), 20_000))).toBe('mended');
     await until('it is heard', () => heard.length > 0);
     expect(heard).toEqual(['mended']);
   });

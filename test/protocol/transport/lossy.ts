@@ -61,8 +61,8 @@ export function lossyTransport(inner: Transport, policy: LossPolicy): LossyTrans
   const connectRequester = (address: string): Requester => {
     const requester = inner.connectRequester(address);
     return {
-      ask: async (question, timeoutMs) => {
-        if (!cuts.has(address)) return requester.ask(question, timeoutMs);
+      sendRequest: async (request, timeoutMs) => {
+        if (!cuts.has(address)) return requester.sendRequest(request, timeoutMs);
         await new Promise((resolve) => setTimeout(resolve, timeoutMs));
         return undefined;
       },
@@ -73,7 +73,7 @@ export function lossyTransport(inner: Transport, policy: LossPolicy): LossyTrans
   return {
     bindPublisher: (address) => inner.bindPublisher(address),
     connectSubscriber,
-    bindReplier: (address, onQuestion) => inner.bindReplier(address, onQuestion),
+    bindReplier: (address, onRequest) => inner.bindReplier(address, onRequest),
     connectRequester,
     bindRouter: (address, handlers, intake) => inner.bindRouter(address, handlers, intake),
     connectDealer: (address, onMessage, onLink) => {

@@ -164,23 +164,23 @@ class MemoryTransport implements Transport {
 
   async bindReplier(
     address: string,
-    onQuestion: (question: Uint8Array, answer: (payload: Uint8Array) => void) => void,
+    onRequest: (request: Uint8Array, answer: (payload: Uint8Array) => void) => void,
   ): Promise<Replier> {
-    const questions: { from: Connection; frames: Frames }[] = [];
+    const requests: { from: Connection; frames: Frames }[] = [];
     let busy = false;
     const next = () => {
-      const question = questions.shift();
-      busy = question !== undefined;
-      if (!question || bound.closed) return;
-      const [number, payload] = question.frames as [Uint8Array, Uint8Array];
-      onQuestion(payload, (answer) => {
-        deliver(question.from, [number, answer]);
+      const request = requests.shift();
+      busy = request !== undefined;
+      if (!request || bound.closed) return;
+      const [number, payload] = request.frames as [Uint8Array, Uint8Array];
+      onRequest(payload, (answer) => {
+        deliver(request.from, [number, answer]);
         setImmediate(next);
       });
     };
     const bound = this.bind(address, {
       accept: (from) => (frames) => {
-        questions.push({ from, frames });
+        requests.push({ from, frames });
         if (!busy) setImmediate(next);
         busy = true;
       },
@@ -276,11 +276,11 @@ class MemoryRequester implements Requester {
     );
   }
 
-  ask(question: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
+  sendRequest(request: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
     if (this.connection.closed) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const deadlineMs = performance.now() + timeoutMs;
-      this.waiting.push(() => this.askOne(question, deadlineMs, resolve));
+      this.waiting.push(() => this.requestOne(request, deadlineMs, resolve));
       if (!this.settle) this.waiting.shift()?.();
     });
   }
@@ -290,7 +290,7 @@ class MemoryRequester implements Requester {
     while (this.settle) this.settle(undefined);
   }
 
-  private askOne(question: Uint8Array, deadlineMs: number, resolve: (answer: Uint8Array | undefined) => void): void {
+  private requestOne(request: Uint8Array, deadlineMs: number, resolve: (answer: Uint8Array | undefined) => void): void {
     const timer = setTimeout(() => this.settle?.(undefined), Math.max(0, deadlineMs - performance.now()));
     this.settle = (answer) => {
       clearTimeout(timer);
@@ -300,7 +300,7 @@ class MemoryRequester implements Requester {
       this.waiting.shift()?.();
     };
     this.number += 1;
-    this.unsent = question;
+    this.unsent = request;
     this.send();
   }
 

@@ -11,7 +11,7 @@ import { loadConfig } from '../../../src/config/load';
 import { createLogger } from '../../../src/lib/log';
 import { seededRandom } from '../../../src/lib/prng';
 import { checkHost } from '../../../src/monitor/checkup';
-import { type Answer, answered, type Lookup, lookUp } from '../../../src/protocol/transport/lookup';
+import { type LookupResult, answered, type Lookup, lookUp } from '../../../src/protocol/transport/lookup';
 import { addressOf, Name } from '../../../src/protocol/transport/names';
 import { INSECURE } from '../../../src/protocol/transport/security';
 import type { Transport } from '../../../src/protocol/transport/transport';
@@ -58,12 +58,12 @@ async function listenAt(host: string): Promise<Transport> {
   return transport;
 }
 
-function asking(transport: Transport, host = 'peer.invalid'): () => Promise<string> {
+function requesting(transport: Transport, host = 'peer.invalid'): () => Promise<string> {
   const requester = transport.connectRequester(at(host));
-  return async () => text(await requester.ask(bytes('who?'), 500));
+  return async () => text(await requester.sendRequest(bytes('who?'), 500));
 }
 
-const answers = (ask: () => Promise<string>, host: string) => until(host, async () => (await ask()) === host);
+const answers = (sendRequest: () => Promise<string>, host: string) => until(host, async () => (await sendRequest()) === host);
 
 onLinux('a subscriber follows a name to its new address once the connection is lost', async () => {
   const [first, second] = [create(), create()];
@@ -92,17 +92,17 @@ test.each([
   standFor('127.0.0.1');
   const peer = await listenAt('127.0.0.1');
   const transport = create();
-  const ask = asking(transport);
-  await answers(ask, '127.0.0.1');
+  const sendRequest = requesting(transport);
+  await answers(sendRequest, '127.0.0.1');
   lookup = failing;
   // Another port of the same host is closed, so the name is looked up again.
   transport.connectRequester('tcp://peer.invalid:1');
   await until('a second lookup', () => lookups > 1);
-  await answers(ask, '127.0.0.1');
+  await answers(sendRequest, '127.0.0.1');
   await peer.close();
   await listenAt('127.0.0.1');
-  await answers(ask, '127.0.0.1');
-  await answers(asking(transport), '127.0.0.1');
+  await answers(sendRequest, '127.0.0.1');
+  await answers(requesting(transport), '127.0.0.1');
 });
 
 test('a dealer is told that its name is unknown, and sends what waits once it is known', async () => {
@@ -134,19 +134,19 @@ onLinux('of several addresses, closed ones and those of other programs are passe
   await once(stranger.listen(port, '127.0.0.3').unref(), 'listening');
   await listenAt('127.0.0.1');
   standFor('::1', '127.0.0.2', '127.0.0.3', '127.0.0.1');
-  await answers(asking(create()), '127.0.0.1');
+  await answers(requesting(create()), '127.0.0.1');
   stranger.close();
 });
 
 withIpv6.each(['::1', '127.0.0.1'])('a port on all interfaces is reached by a name that has only %s', async (host) => {
   await listenAt('*');
   standFor(host);
-  await answers(asking(create()), '*');
+  await answers(requesting(create()), '*');
 });
 
 withIpv6.each(['::1', '127.0.0.1', 'localhost'])('localhost leads to a port at %s', async (host) => {
   await listenAt(host);
-  const answer = await create({ lookUp }).connectRequester(at('localhost')).ask(bytes('who?'), PATIENCE_MS);
+  const answer = await create({ lookUp }).connectRequester(at('localhost')).sendRequest(bytes('who?'), PATIENCE_MS);
   expect(text(answer)).toBe(host);
 });
 
@@ -160,7 +160,7 @@ test('each change of a name is logged once', async () => {
   const now = jest.spyOn(performance, 'now');
   const found = (address: string) => ({ addresses: [address] });
   const unknown = { error: 'ENOTFOUND' };
-  const news: Answer[] = [
+  const news: LookupResult[] = [
     found('::2'),
     found('::2'),
     unknown,

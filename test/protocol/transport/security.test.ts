@@ -73,10 +73,10 @@ function connect(kind: Kind, transport: Transport, heard: string[]): () => void 
     });
   } else {
     const requester = transport.connectRequester(address);
-    const ask = () =>
-      void requester.ask(bytes('hello'), PATIENCE_MS).then((answer) => answer && heard.push(text(answer)));
-    ask();
-    return ask;
+    const sendRequest = () =>
+      void requester.sendRequest(bytes('hello'), PATIENCE_MS).then((answer) => answer && heard.push(text(answer)));
+    sendRequest();
+    return sendRequest;
   }
   return ignore;
 }
@@ -139,8 +139,8 @@ describe.each(KINDS)('a bound %s whose list of keys has changed', (kind) => {
     const leaver = new TestSecurity(() => port);
     port.admitted.add(leaver.publicKey);
     const [staying, leaving, coming]: [string[], string[], string[]] = [[], [], []];
-    const askAgain = connect(kind, create(member), staying);
-    const askInVain = connect(kind, create(leaver), leaving);
+    const requestAgain = connect(kind, create(member), staying);
+    const requestInVain = connect(kind, create(leaver), leaving);
     await until('both hear', () => staying.length > 0 && leaving.length > 0);
     port.admitted.delete(leaver.publicKey);
     member.changed(['clients']);
@@ -150,8 +150,8 @@ describe.each(KINDS)('a bound %s whose list of keys has changed', (kind) => {
     member.changed(['servers']);
     await until('it is refused', () => refusals.some(({ bound, why }) => bound && why === 'key'));
     leaving.splice(0);
-    askAgain();
-    askInVain();
+    requestAgain();
+    requestInVain();
     await until('the other hears again', () => staying.length > 0);
     expect(leaving).toEqual([]);
     // However often it tries, and at once.
@@ -267,7 +267,7 @@ describe.each(KINDS)('a socket that connects to a %s', (kind) => {
     port.admitted.add(watcher.publicKey);
     const heard: string[] = [];
     const transport = create(watcher);
-    const askAgain = connect(kind, transport, heard);
+    const requestAgain = connect(kind, transport, heard);
     await until('it hears', () => heard.length > 0);
     stopFirst();
     await first.close();
@@ -277,7 +277,7 @@ describe.each(KINDS)('a socket that connects to a %s', (kind) => {
     await until('the old key is refused', () => refusals.some(({ why }) => why === 'other key'));
     heard.length = 0;
     watcher.changed();
-    askAgain();
+    requestAgain();
     await until('it hears again', () => heard.length > 0);
     stop();
   });

@@ -66,8 +66,8 @@ describe('the ZeroMQ transport', () => {
       listening,
     });
     opened.push(transport);
-    await transport.bindReplier('tcp://203.0.113.7:7101', (question, answer) => answer(question));
-    const answer = await create().connectRequester(address).ask(bytes('here'), PATIENCE_MS);
+    await transport.bindReplier('tcp://203.0.113.7:7101', (request, answer) => answer(request));
+    const answer = await create().connectRequester(address).sendRequest(bytes('here'), PATIENCE_MS);
     expect(text(answer as Uint8Array)).toBe('here');
   });
 
@@ -84,8 +84,8 @@ describe('the ZeroMQ transport', () => {
     const publisher = await create().bindPublisher(pub);
     const published: string[] = [];
     create().connectSubscriber(pub, (payload) => void published.push(text(payload)), ignore);
-    await create().bindReplier(rep, (question, answer) => answer(question));
-    expect(text(await create().connectRequester(rep).ask(bytes('who?'), PATIENCE_MS))).toBe('who?');
+    await create().bindReplier(rep, (request, answer) => answer(request));
+    expect(text(await create().connectRequester(rep).sendRequest(bytes('who?'), PATIENCE_MS))).toBe('who?');
     const publishing = setInterval(() => publisher.publish(bytes('news')), 10);
     await until('it is published', () => published.length > 0);
     clearInterval(publishing);
@@ -138,9 +138,9 @@ describe('the ZeroMQ transport', () => {
     const other = heard.find(({ peer }) => peer !== isDeaf)?.peer as PeerKey;
     for (let message = 0; message < 100; message += 1) router.send(isDeaf, [Buffer.alloc(90_000)]);
     await until('its connection is closed', () => disconnected > 0);
-    const asking = setInterval(() => router.send(isDeaf, [bytes('still there?')]), 20);
+    const requesting = setInterval(() => router.send(isDeaf, [bytes('still there?')]), 20);
     await until('it is gone', () => gone.length > 0);
-    clearInterval(asking);
+    clearInterval(requesting);
     expect(gone[0]).toBe(`${isDeaf} gone`);
     router.send(other, [bytes('still served')]);
     await until('the other is served', () => got.includes('still served'));
@@ -265,8 +265,8 @@ describe('the ZeroMQ transport', () => {
   it('neither asks questions nor sends answers that are too large', async () => {
     await create().bindReplier(address, (_, answer) => answer(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1)));
     const requester = create().connectRequester(address);
-    expect(await requester.ask(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1), PATIENCE_MS)).toBeUndefined();
-    expect(await requester.ask(bytes('?'), PATIENCE_MS)).toHaveLength(0);
+    expect(await requester.sendRequest(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1), PATIENCE_MS)).toBeUndefined();
+    expect(await requester.sendRequest(bytes('?'), PATIENCE_MS)).toHaveLength(0);
     expect(drops.map(({ reason }) => reason)).toEqual(['too-large', 'too-large']);
   });
 
@@ -361,9 +361,9 @@ describe('the ZeroMQ transport', () => {
   });
 
   it('keeps answering after questions without an envelope or with several frames', async () => {
-    const questions: string[] = [];
-    await create().bindReplier(address, (question, answer) => {
-      questions.push(text(question));
+    const requests: string[] = [];
+    await create().bindReplier(address, (request, answer) => {
+      requests.push(text(request));
       answer(bytes('!'));
     });
     const dealer = raw(new zmq.Dealer({ linger: 0 }));
@@ -372,41 +372,41 @@ describe('the ZeroMQ transport', () => {
     await dealer.send(['', 'two', 'frames']);
     expect((await dealer.receive()).map(String)).toEqual(['', '']);
     const requester = create().connectRequester(address);
-    for (let n = 0; n < 3; n += 1) expect(text(await requester.ask(bytes(`${n}`), PATIENCE_MS))).toBe('!');
-    expect(questions).toEqual(['0', '1', '2']);
+    for (let n = 0; n < 3; n += 1) expect(text(await requester.sendRequest(bytes(`${n}`), PATIENCE_MS))).toBe('!');
+    expect(requests).toEqual(['0', '1', '2']);
   });
 
   it('refuses a question at once if too many are waiting', async () => {
     const answers: (() => void)[] = [];
-    await create().bindReplier(address, (question, answer) => answers.push(() => answer(question)));
-    const requester = create({ peerQuestions: 3 }).connectRequester(address);
-    const asked = Array.from({ length: 6 }, (_, n) => requester.ask(bytes(`${n}`), PATIENCE_MS));
+    await create().bindReplier(address, (request, answer) => answers.push(() => answer(request)));
+    const requester = create({ peerRequests: 3 }).connectRequester(address);
+    const requested = Array.from({ length: 6 }, (_, n) => requester.sendRequest(bytes(`${n}`), PATIENCE_MS));
     // One question is being asked and three wait. The last two are refused until there is an answer.
-    expect(await Promise.all(asked.slice(4))).toEqual([undefined, undefined]);
+    expect(await Promise.all(requested.slice(4))).toEqual([undefined, undefined]);
     const answering = setInterval(() => answers.shift()?.(), 1);
-    expect((await Promise.all(asked.slice(0, 4))).map(text)).toEqual(['0', '1', '2', '3']);
+    expect((await Promise.all(requested.slice(0, 4))).map(text)).toEqual(['0', '1', '2', '3']);
     clearInterval(answering);
     expect(drops.map(({ reason }) => reason)).toEqual(['backlog', 'backlog']);
   });
 
   it('does not ask a question that has waited too long', async () => {
-    const questions: string[] = [];
+    const requests: string[] = [];
     const silent = raw(new zmq.Router({ linger: 0 }));
     await silent.bind(address);
     const requester = create().connectRequester(address);
     // One exchange comes first, so that no question times out while the connection is being made.
-    const connected = requester.ask(bytes('hello'), PATIENCE_MS);
+    const connected = requester.sendRequest(bytes('hello'), PATIENCE_MS);
     await silent.send(await silent.receive());
     await connected;
-    void receiveAll(silent, (frames) => void questions.push(text(frames.at(-1))));
+    void receiveAll(silent, (frames) => void requests.push(text(frames.at(-1))));
     // All questions are asked at once, so the others time out long before the first one does.
-    const asked = Array.from({ length: 10 }, (_, n) => requester.ask(bytes(`${n}`), n === 0 ? 500 : 1));
-    expect(await Promise.all(asked)).toEqual(asked.map(() => undefined));
-    const last = requester.ask(bytes('last'), PATIENCE_MS);
-    await until('the last is asked', () => questions.includes('last'));
+    const requested = Array.from({ length: 10 }, (_, n) => requester.sendRequest(bytes(`${n}`), n === 0 ? 500 : 1));
+    expect(await Promise.all(requested)).toEqual(requested.map(() => undefined));
+    const last = requester.sendRequest(bytes('last'), PATIENCE_MS);
+    await until('the last is asked', () => requests.includes('last'));
     requester.close();
     expect(await last).toBeUndefined();
-    expect(questions).toEqual(['0', 'last']);
+    expect(requests).toEqual(['0', 'last']);
   });
 
   it('sends everything that is queued before it closes, if it gets the time', async () => {
@@ -427,9 +427,9 @@ describe('the ZeroMQ transport', () => {
     const leaving = create({ sendHighWaterMark: 10 });
     const dealer = leaving.connectDealer(address, ignore, ignore);
     for (let n = 0; n < 1000; n += 1) dealer.send([bytes('to nobody')]);
-    const question = leaving.connectRequester(address).ask(bytes('anyone?'), PATIENCE_MS);
+    const request = leaving.connectRequester(address).sendRequest(bytes('anyone?'), PATIENCE_MS);
     await leaving.close(100);
-    expect(await question).toBeUndefined();
+    expect(await request).toBeUndefined();
   });
 
   it('reconnects all kinds of sockets when a peer comes back', async () => {

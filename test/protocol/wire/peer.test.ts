@@ -8,7 +8,7 @@ const { encodePeer, decodePeer } = createPeerCodec('synod');
 const ballot = { counter: 3, server: 2 };
 
 function envelope(message: PeerEnvelope['message']): PeerEnvelope {
-  return { from: 1, birth: '0123456789abcdef', question: 0, wallMs: 1_700_000_000_000, message };
+  return { from: 1, birth: '0123456789abcdef', requestId: 0, wallMs: 1_700_000_000_000, message };
 }
 
 /** A message with the fields after its head changed. */

@@ -70,7 +70,7 @@ describe('in a cluster', () => {
     await cluster.enter(leader, 1);
     await cluster.enter(other, 2);
     const here = async () => {
-      const answer = await cluster.ask(leader, 1, { type: 'query', id: 1, what: 'people', name: '' }, 'answer');
+      const answer = await cluster.sendQuery(leader, 1, { type: 'query', id: 1, what: 'people', name: '' }, 'answer');
       return answer.rows.length;
     };
     return { cluster, leader, other, here };

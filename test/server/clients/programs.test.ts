@@ -31,7 +31,7 @@ function talk(server: ServerHarness): void {
   server.pass(500);
 }
 
-const questionsAbout = (room: string): readonly ClientRequest[] => [
+const queriesAbout = (room: string): readonly ClientRequest[] => [
   { type: 'history', id: 1, room, before: 0, limit: 10 },
   { ...searchRequest('tulip'), room },
   { type: 'query', id: 1, what: 'names', name: room },
@@ -54,8 +54,8 @@ test('a hook is told the outcomes of its posts, and nothing else', () => {
   server.request(ANN, { type: 'typing', room: 'lobby', on: true });
   server.submit(PROGRAM, PROGRAM, 1, [say('disk full')]);
   server.pass(500);
-  for (const question of [...questionsAbout('lobby'), { type: 'query', id: 1, what: 'people', name: '' } as const])
-    server.request(PROGRAM, question);
+  for (const query of [...queriesAbout('lobby'), { type: 'query', id: 1, what: 'people', name: '' } as const])
+    server.request(PROGRAM, query);
   expect(toProgram(server).map((one) => (one.type === 'error' ? one.code : one.type))).toEqual([
     'challenge',
     'welcome',
@@ -69,7 +69,7 @@ test('a hook is told the outcomes of its posts, and nothing else', () => {
 test('a bot gets nothing of a room that it is not in', () => {
   const server = scene('add-bot');
   talk(server);
-  for (const question of questionsAbout('garden')) server.request(PROGRAM, question);
+  for (const query of queriesAbout('garden')) server.request(PROGRAM, query);
   server.request(PROGRAM, searchRequest('tulip'));
   expect([server.toldTo(PROGRAM, 'error').length, server.toldTo(PROGRAM, 'typing')]).toEqual([5, []]);
   expect(textsTo(server)).toEqual(['tulip before', 'tulip after', 'tulip after', 'tulip before']);

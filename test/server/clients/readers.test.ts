@@ -39,7 +39,7 @@ test('whoever has left a private room, even if invited again, learns nothing new
   server.submit(ALICE, ALICE, 2, [PRIVATE, say('line 1')]);
   server.submit(BOB, BOB, 2, [{ type: 'leave', room, text: '' }]);
   server.submit(ALICE, ALICE, 4, [{ type: 'ask-in', room, nick: 'bob' }, say('line 2')]);
-  const questions: readonly ClientRequest[] = [
+  const queries: readonly ClientRequest[] = [
     HISTORY,
     SEARCH,
     { type: 'place', id: 1, room, time: 0, position: 0 },
@@ -47,14 +47,14 @@ test('whoever has left a private room, even if invited again, learns nothing new
     { type: 'why', id: 1, room, index: 2, position: 0 },
     ...(['names', 'rules', 'invited'] as const).map((what) => ({ type: 'query', id: 1, what, name: room }) as const),
   ];
-  for (const question of questions) expect(answerTo(server, question)).toMatchObject({ type: 'error' });
+  for (const query of queries) expect(answerTo(server, query)).toMatchObject({ type: 'error' });
   expect(answerTo(server, { type: 'query', id: 1, what: 'rooms', name: room })).toMatchObject({ rows: [] });
   expect(linesFor(server, { type: 'read', after: 0 })).toEqual([1]);
   server.request(ALICE, { type: 'query', id: 1, what: 'invited', name: room });
   expect(server.toldTo(ALICE, 'answer')).toMatchObject([{ rows: [{ name: 'bob' }] }]);
 });
 
-test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no answer to $type', async (question) => {
+test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no answer to $type', async (query) => {
   const server = withTwo({ snapshotBytes: 4000 });
   server.submit(ALICE, ALICE, 2, [PRIVATE]);
   for (let seq = 3; seq < 13; seq += 1) {
@@ -62,7 +62,7 @@ test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no a
     server.pass(20);
     await server.work();
   }
-  expect(answerTo(server, question)).toBeUndefined();
+  expect(answerTo(server, query)).toBeUndefined();
   server.submit(ALICE, ALICE, 13, [KICK]);
   // A search waits for the index, which reads one volume after the other.
   for (let step = 0; step < 20; step += 1) {

@@ -49,11 +49,11 @@ class Server extends ServerHarness {
 /** No volume can be read, and no peer answers. */
 function damageVolumes(server: Server) {
   const parts = server.core as unknown as { readonly files: FileWork; readonly restoring: Restoring };
-  const asked = jest.spyOn(parts.restoring, 'mend').mockReturnValue(undefined);
+  const requested = jest.spyOn(parts.restoring, 'mend').mockReturnValue(undefined);
   const reading = jest.spyOn(server.storage, 'read').mockImplementation(async (file) => {
     throw new StorageError('damaged-file', 'it is damaged', { file });
   });
-  return { parts, asked, reading };
+  return { parts, requested, reading };
 }
 
 const step = fc.record({ room: fc.nat(ROOMS.length - 1), lines: fc.integer({ min: 1, max: 12 }), tasks: fc.nat(12) });
@@ -84,7 +84,7 @@ test('a server that writes its files late writes the same ones, though rooms hav
 
 test('a server that waits long for a damaged volume writes the same snapshots in the end, and no other ones before', async () => {
   const [whole, damaged] = [new Server(), new Server()];
-  const { parts, asked, reading } = damageVolumes(damaged);
+  const { parts, requested, reading } = damageVolumes(damaged);
   const talk = async (times: number) => {
     for (let time = 0; time < times; time += 1) {
       for (const server of [whole, damaged]) {
@@ -97,9 +97,9 @@ test('a server that waits long for a damaged volume writes the same snapshots in
   await talk(60);
   const early = damaged.snapshots.size;
   expect(early).toBeLessThan(whole.snapshots.size);
-  expect(asked).toHaveBeenCalled();
+  expect(requested).toHaveBeenCalled();
   reading.mockRestore();
-  for (const [{ name }] of asked.mock.calls) parts.files.onMended(name);
+  for (const [{ name }] of requested.mock.calls) parts.files.onMended(name);
   await talk(6);
   expect(damaged.snapshots.size).toBeGreaterThan(early);
   for (const [round, name] of damaged.snapshots) expect(name).toBe(whole.snapshots.get(round));
@@ -145,7 +145,7 @@ test('an overloaded server takes no clients, even while it still leads', () => {
 
 test('posts do not wait for a damaged volume', async () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
-  const { asked } = damageVolumes(server);
+  const { requested } = damageVolumes(server);
   for (let time = 0; time < 60; time += 1) {
     const { position } = server.core.status();
     for (let line = 0; line < 8; line += 1) server.post(say('x'.repeat(100)));
@@ -153,7 +153,7 @@ test('posts do not wait for a damaged volume', async () => {
     await server.write(Number.POSITIVE_INFINITY);
     expect(server.core.status().position).toBe(position + 8);
   }
-  expect(asked).toHaveBeenCalled();
+  expect(requested).toHaveBeenCalled();
 });
 
 test('few bytes that cause many events bring a snapshot as soon as many bytes do', async () => {

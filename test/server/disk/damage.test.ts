@@ -16,23 +16,23 @@ async function served() {
   }
   const volumes = (await server.disk.list('history')).map((name) => `history/${name}`);
   expect(volumes.length).toBeGreaterThan(2);
-  const ask = async (before: number, limit: number) => {
+  const sendQuery = async (before: number, limit: number) => {
     server.request(1, { type: 'history', id: before, room: 'lobby', before, limit });
     await server.work();
     const page = server.toldTo(1, 'history').find(({ id }) => id === before);
     return { lines: eventsOf(page?.runs ?? []).filter(({ kind }) => kind === 'message'), more: page?.more };
   };
-  return { server, volumes, ask };
+  return { server, volumes, sendQuery };
 }
 
 test.each([0, 1])('volume %d', async (number) => {
-  const { server, volumes, ask } = await served();
+  const { server, volumes, sendQuery } = await served();
   await server.disk.remove(volumes[number] as string);
-  const all = await ask(0, LINES);
+  const all = await sendQuery(0, LINES);
   const [first] = all.lines;
   expect(all.more).toBe(true);
   expect(all.lines).toHaveLength(LINES + 1 - (first?.index ?? 0));
-  expect((await ask(first?.index ?? 0, 10)).lines).toEqual([]);
+  expect((await sendQuery(first?.index ?? 0, 10)).lines).toEqual([]);
   expect(server.toldTo(1, 'error').at(-1)).toMatchObject({
     id: first?.index,
     code: 'damaged',
@@ -40,7 +40,7 @@ test.each([0, 1])('volume %d', async (number) => {
   });
   const logs = server.effects.filter((effect) => effect.type === 'log' && effect.text.includes('damaged'));
   expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(volumes[number] as string) })]);
-  if (number > 0) expect((await ask(11, 10)).lines.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+  if (number > 0) expect((await sendQuery(11, 10)).lines.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   // Whoever was away in the meantime gets all that there is, and goes on.
   server.gone(1);
   server.attach(2);

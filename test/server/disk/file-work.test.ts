@@ -7,11 +7,11 @@ const NOTHING = new Uint8Array(0);
 const DAMAGE = new StorageError('damaged-file', 'it is damaged', { file: 'a file' });
 
 function setUp() {
-  const asked: number[] = [];
+  const requested: number[] = [];
   const done: string[] = [];
   const damaged: string[] = [];
   const files = new FileWork(
-    (effect) => effect.type === 'files' && asked.push(effect.id),
+    (effect) => effect.type === 'files' && requested.push(effect.id),
     { readings: 4, readingsAtOnce: 2 },
     (file) => damaged.push(file),
   );
@@ -26,16 +26,16 @@ function setUp() {
       () => done.push(name),
       () => done.push(`no ${name}`),
     );
-  return { files, asked, done, damaged, reading, start };
+  return { files, requested, done, damaged, reading, start };
 }
 
 test('a reading has to wait if enough others are running', () => {
-  const { files, asked, done, start } = setUp();
+  const { files, requested, done, start } = setUp();
   expect(['one', 'two', 'three'].map((name) => start(name, 2))).toEqual([true, true, true]);
-  expect(asked).toHaveLength(2);
-  for (let read = 0; read < asked.length; read += 1) files.onResult(asked[read] as number, NOTHING);
+  expect(requested).toHaveLength(2);
+  for (let read = 0; read < requested.length; read += 1) files.onResult(requested[read] as number, NOTHING);
   expect(done).toEqual(['one', 'two', 'three']);
-  expect(asked).toHaveLength(6);
+  expect(requested).toHaveLength(6);
 });
 
 test('a reading that needs no file is finished at once, even if it had to wait', () => {
@@ -45,89 +45,89 @@ test('a reading that needs no file is finished at once, even if it had to wait',
 });
 
 test('too many readings are refused, until one is finished', () => {
-  const { files, asked, start } = setUp();
+  const { files, requested, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four']) expect(start(name, 1)).toBe(true);
   expect(start('five', 1)).toBe(false);
-  files.onResult(asked[0] as number, NOTHING);
+  files.onResult(requested[0] as number, NOTHING);
   expect(start('five', 1)).toBe(true);
 });
 
 test('a reading starts again from the beginning once its damaged file was replaced, and holds up no others', () => {
-  const { files, asked, done, damaged, start } = setUp();
+  const { files, requested, done, damaged, start } = setUp();
   for (const name of ['one', 'two', 'three']) start(name, 2);
-  files.onResult(asked[0] as number, NOTHING);
-  files.onDamagedFile(asked[2] as number, DAMAGE);
+  files.onResult(requested[0] as number, NOTHING);
+  files.onDamagedFile(requested[2] as number, DAMAGE);
   expect(damaged).toEqual(['a file']);
   // The third one takes its place.
-  expect(asked).toHaveLength(4);
-  for (const id of asked.slice(1)) files.onResult(id, NOTHING);
+  expect(requested).toHaveLength(4);
+  for (const id of requested.slice(1)) files.onResult(id, NOTHING);
   files.onMended('a file');
-  for (let read = 4; read < asked.length; read += 1) files.onResult(asked[read] as number, NOTHING);
+  for (let read = 4; read < requested.length; read += 1) files.onResult(requested[read] as number, NOTHING);
   expect(done).toEqual(['two', 'three', 'one']);
-  expect(asked).toHaveLength(8);
+  expect(requested).toHaveLength(8);
 });
 
 test('work that must not wait gets no result if its file is damaged', () => {
-  const { files, asked, reading } = setUp();
+  const { files, requested, reading } = setUp();
   const results: unknown[] = [];
   files.runOnce(
     () => reading(1),
     (result) => results.push(result),
   );
-  files.onDamagedFile(asked[0] as number, DAMAGE);
+  files.onDamagedFile(requested[0] as number, DAMAGE);
   files.onMended('a file');
   expect(results).toEqual([undefined]);
-  expect(asked).toHaveLength(1);
+  expect(requested).toHaveLength(1);
 });
 
 test('readings that waited for the same file start again a few at a time', () => {
-  const { files, asked, done, start } = setUp();
+  const { files, requested, done, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four']) start(name, 1);
-  for (let read = 0; read < 4; read += 1) files.onDamagedFile(asked[read] as number, DAMAGE);
+  for (let read = 0; read < 4; read += 1) files.onDamagedFile(requested[read] as number, DAMAGE);
   files.onMended('a file');
-  expect(asked).toHaveLength(4 + 2);
-  for (let read = 4; read < asked.length; read += 1) files.onResult(asked[read] as number, NOTHING);
+  expect(requested).toHaveLength(4 + 2);
+  for (let read = 4; read < requested.length; read += 1) files.onResult(requested[read] as number, NOTHING);
   expect(done).toEqual(['one', 'two', 'three', 'four']);
 });
 
 test('nothing waits for a file that nobody has, until it is there after all', () => {
-  const { files, asked, done, damaged, start } = setUp();
+  const { files, requested, done, damaged, start } = setUp();
   for (const name of ['one', 'two']) start(name, 1);
-  files.onDamagedFile(asked[0] as number, DAMAGE);
+  files.onDamagedFile(requested[0] as number, DAMAGE);
   files.onLost('a file');
-  for (const id of asked.slice(1)) files.onDamagedFile(id, DAMAGE);
+  for (const id of requested.slice(1)) files.onDamagedFile(id, DAMAGE);
   expect(done).toEqual(['no two', 'no one']);
   expect(damaged).toEqual(['a file']);
   files.onMended('a file');
   start('three', 1);
-  files.onDamagedFile(asked.at(-1) as number, DAMAGE);
+  files.onDamagedFile(requested.at(-1) as number, DAMAGE);
   expect(damaged).toEqual(['a file', 'a file']);
 });
 
 test('readings that wait for a damaged file count as well, until they have an answer', () => {
-  const { files, asked, start } = setUp();
+  const { files, requested, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four']) start(name, 1);
-  for (let read = 0; read < 4; read += 1) files.onDamagedFile(asked[read] as number, DAMAGE);
+  for (let read = 0; read < 4; read += 1) files.onDamagedFile(requested[read] as number, DAMAGE);
   expect(start('five', 1)).toBe(false);
   files.onLost('a file');
-  for (let read = 4; read < asked.length; read += 1) files.onDamagedFile(asked[read] as number, DAMAGE);
+  for (let read = 4; read < requested.length; read += 1) files.onDamagedFile(requested[read] as number, DAMAGE);
   expect(start('six', 1)).toBe(true);
 });
 
 test("the server's own work that waits for a damaged file can begin again, while clients go on waiting", () => {
-  const { files, asked, done, reading, start } = setUp();
+  const { files, requested, done, reading, start } = setUp();
   const results: unknown[] = [];
   files.run(
     () => reading(1),
     (result) => results.push(result),
   );
   start('one', 1);
-  for (const id of [...asked]) files.onDamagedFile(id, DAMAGE);
+  for (const id of [...requested]) files.onDamagedFile(id, DAMAGE);
   files.restartOwn();
-  expect(asked).toHaveLength(3);
-  files.onDamagedFile(asked[2] as number, DAMAGE);
+  expect(requested).toHaveLength(3);
+  files.onDamagedFile(requested[2] as number, DAMAGE);
   expect([results, done]).toEqual([[], []]);
   files.onMended('a file');
-  for (const id of asked.slice(3)) files.onResult(id, NOTHING);
+  for (const id of requested.slice(3)) files.onResult(id, NOTHING);
   expect([results, done]).toEqual([[1], ['one']]);
 });

@@ -10,7 +10,7 @@ import { storageOn } from '../storage';
 
 const TICK_MS = 10;
 const PIECE_BYTES = 100;
-const { questionTimeoutMs } = LIMITS.paxos;
+const { requestTimeoutMs } = LIMITS.paxos;
 
 interface PeerFile extends FileInfo {
   readonly content: Uint8Array;
@@ -23,12 +23,12 @@ function fileOf(number: number, bytes: number): PeerFile {
 }
 
 /** How a peer answers; undefined: it is silent. */
-type Peer = (asked: FetchPiece, file: PeerFile) => Partial<FilePiece> | undefined;
+type Peer = (requested: FetchPiece, file: PeerFile) => Partial<FilePiece> | undefined;
 
 const honest: Peer = ({ offset }, { content }) => ({ bytes: content.slice(offset, offset + PIECE_BYTES) });
 const without: Peer = () => ({});
 const silent: Peer = () => undefined;
-const lying: Peer = (asked, file) => honest(asked, { ...file, content: file.content.map((byte) => byte ^ 1) });
+const lying: Peer = (requested, file) => honest(requested, { ...file, content: file.content.map((byte) => byte ^ 1) });
 
 /** A server that fetches files from these peers, which have the ids 1, 2, … */
 async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
@@ -42,7 +42,7 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
   const fetched: string[] = [];
   const gone: string[] = [];
   /** Who was asked for what, in order. */
-  const asked: { readonly to: number; readonly name: string; readonly offset: number }[] = [];
+  const requested: { readonly to: number; readonly name: string; readonly offset: number }[] = [];
   const logs: string[] = [];
   const sources = new Sources(peers.map((_, at) => at + 1));
   const fetching = new Fetching(
@@ -54,9 +54,9 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
   const perform = async (effect: ServerEffect) => {
     if (effect.type === 'files') work.onResult(effect.id, await carryOut(effect.task, storage));
     if (effect.type === 'log') logs.push(effect.text);
-    if (effect.type !== 'ask' || effect.message.type !== 'FetchPiece') return;
+    if (effect.type !== 'request' || effect.message.type !== 'FetchPiece') return;
     const { name, offset } = effect.message;
-    asked.push({ to: effect.to, name, offset });
+    requested.push({ to: effect.to, name, offset });
     const file = files.find((one) => one.name === name) as PeerFile;
     const answer = peers[effect.to - 1]?.(effect.message, file);
     const empty = { type: 'FilePiece', name, offset, bytes: new Uint8Array(0), waitMs: 0 } as const;
@@ -69,21 +69,21 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
     }
   };
   fetching.add(files);
-  return { fetching, storage, fetched, gone, asked, logs, pass };
+  return { fetching, storage, fetched, gone, requested, logs, pass };
 }
 
 const FILES = [1, 2, 3, 4, 5].map((number) => fileOf(number, 950));
 const NAMES = FILES.map(({ name }) => name);
 
 test('several files come at the same time, each from one peer', async () => {
-  const { storage, fetched, gone, asked, pass } = await setUp(FILES, [honest, honest]);
+  const { storage, fetched, gone, requested, pass } = await setUp(FILES, [honest, honest]);
   await pass(1000);
   expect(fetched.toSorted()).toEqual(NAMES);
   expect(gone).toEqual([]);
   expect(await storage.list('history')).toEqual(FILES.map(({ name, bytes }) => ({ name, bytes })));
-  const givers = NAMES.map((name) => new Set(asked.filter((one) => one.name === name).map(({ to }) => to)).size);
+  const givers = NAMES.map((name) => new Set(requested.filter((one) => one.name === name).map(({ to }) => to)).size);
   expect(givers).toEqual([1, 1, 1, 1, 1]);
-  expect(new Set(asked.slice(0, 2).map(({ to }) => to)).size).toBe(2);
+  expect(new Set(requested.slice(0, 2).map(({ to }) => to)).size).toBe(2);
 });
 
 test.each([
@@ -94,7 +94,7 @@ test.each([
   ['says forever that it is busy', () => ({ waitMs: 50 })],
 ] as const)('if a peer %s, the files come from another one', async (_, peer) => {
   const { fetched, gone, logs, pass } = await setUp(FILES, [peer, honest]);
-  await pass(30 * questionTimeoutMs);
+  await pass(30 * requestTimeoutMs);
   expect(fetched.toSorted()).toEqual(NAMES);
   expect(gone).toEqual([]);
   expect(logs.some((text) => text.startsWith('server 1 sent a damaged file'))).toBe(peer === lying);
@@ -102,7 +102,7 @@ test.each([
 
 test('the only copy of a file is fetched again if it got damaged on its way', async () => {
   let pieces = 0;
-  const unlucky: Peer = (asked, file) => (++pieces === 2 ? lying : honest)(asked, file);
+  const unlucky: Peer = (requested, file) => (++pieces === 2 ? lying : honest)(requested, file);
   const { fetched, gone, pass } = await setUp(FILES.slice(0, 1), [unlucky, without]);
   await pass(1000);
   expect([fetched, gone]).toEqual([[NAMES[0]], []]);
@@ -113,39 +113,39 @@ test('a file that no peer sends is given up, and for certain once all have said 
   const [file] = FILES as [PeerFile];
   const late: Peer = () => (isSilent ? undefined : {});
   const { fetching, fetched, gone, pass } = await setUp([file], [lying, late]);
-  await pass(30 * questionTimeoutMs);
+  await pass(30 * requestTimeoutMs);
   // Whoever continues from a peer's snapshot can ask for a newer one.
   expect(gone).toEqual([`${file.name}?`]);
   isSilent = false;
   fetching.add([file]);
-  await pass(10 * questionTimeoutMs);
+  await pass(10 * requestTimeoutMs);
   expect([fetched, gone]).toEqual([[], [`${file.name}?`, file.name]]);
 });
 
 test('a large file arrives although a peer often does not answer in time', async () => {
   const large = fileOf(7, 200 * PIECE_BYTES);
-  let questions = 0;
-  const slow: Peer = (asked, file) => {
-    questions += 1;
-    return questions % 20 === 0 ? undefined : honest(asked, file);
+  let requests = 0;
+  const slow: Peer = (requested, file) => {
+    requests += 1;
+    return requests % 20 === 0 ? undefined : honest(requested, file);
   };
   const { fetched, pass } = await setUp([large], [slow, silent]);
-  await pass(200 * questionTimeoutMs);
+  await pass(200 * requestTimeoutMs);
   expect(fetched).toEqual([large.name]);
 });
 
 test('a late answer to an earlier question changes nothing', async () => {
   const [file] = FILES as [PeerFile];
   let fetching: Fetching | undefined;
-  const repeating: Peer = (asked, one) => {
-    const earlier = Math.max(0, asked.offset - PIECE_BYTES);
+  const repeating: Peer = (requested, one) => {
+    const earlier = Math.max(0, requested.offset - PIECE_BYTES);
     const late = { type: 'FilePiece', name: one.name, offset: earlier, waitMs: 0 } as const;
-    if (earlier < asked.offset) fetching?.onPiece(1, { ...late, bytes: new Uint8Array(PIECE_BYTES) });
-    fetching?.onPiece(2, { ...late, offset: asked.offset, bytes: new Uint8Array(PIECE_BYTES) });
-    return honest(asked, one);
+    if (earlier < requested.offset) fetching?.onPiece(1, { ...late, bytes: new Uint8Array(PIECE_BYTES) });
+    fetching?.onPiece(2, { ...late, offset: requested.offset, bytes: new Uint8Array(PIECE_BYTES) });
+    return honest(requested, one);
   };
   const server = await setUp([file], [repeating, silent]);
   fetching = server.fetching;
-  await server.pass(30 * questionTimeoutMs);
+  await server.pass(30 * requestTimeoutMs);
   expect([server.fetched, server.logs]).toEqual([[file.name], []]);
 });

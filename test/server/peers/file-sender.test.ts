@@ -24,8 +24,8 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   await server.work();
   const [file] = await server.storage.list('history');
   if (!file) throw new Error('there is no file');
-  const ask = (question: number, offset = 0) =>
-    server.core.onPeer(2, server.core.birth, { type: 'FetchPiece', name: file.name, offset }, question);
+  const sendRequest = (requestId: number, offset = 0) =>
+    server.core.onPeer(2, server.core.birth, { type: 'FetchPiece', name: file.name, offset }, requestId);
   /** Does what the server needs for its answer. @param readMs how long each reading takes */
   const answered = async (effects: readonly ServerEffect[], readMs = 0): Promise<FilePiece> => {
     let [effect] = effects;
@@ -37,30 +37,30 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
     if (effect?.type === 'reply' && effect.message.type === 'FilePiece') return effect.message;
     throw new Error('no piece came');
   };
-  return { server, file, post, ask, answered };
+  return { server, file, post, sendRequest, answered };
 }
 
 test('a peer gets an answer at once, even if it has to wait for the piece, because other questions wait behind this one', async () => {
-  const { server, ask, answered } = await setUp();
-  const reading = ask(1);
+  const { server, sendRequest, answered } = await setUp();
+  const reading = sendRequest(1);
   expect(reading).toMatchObject([{ type: 'files' }]);
-  const early = ask(2);
-  expect(early).toMatchObject([{ type: 'reply', question: 2 }]);
+  const early = sendRequest(2);
+  expect(early).toMatchObject([{ type: 'reply', requestId: 2 }]);
   const { bytes, waitMs } = await answered(early);
   expect(bytes).toHaveLength(0);
   expect(waitMs).toBeGreaterThan(0);
   expect((await answered(reading)).bytes.length).toBeGreaterThan(0);
   server.pass(restorePauseMs);
-  expect(ask(3)).toMatchObject([{ type: 'files' }]);
+  expect(sendRequest(3)).toMatchObject([{ type: 'files' }]);
 });
 
 test('peers get only a share of the time of a server', async () => {
   const [readMs, restoreShare] = [10, 0.5];
-  const { server, ask, answered } = await setUp({ restoreShare });
+  const { server, sendRequest, answered } = await setUp({ restoreShare });
   const beganMs = server.nowMs;
   let pieces = 0;
-  for (let asked = 1; asked <= 200; asked += 1) {
-    const { bytes } = await answered(ask(asked), readMs);
+  for (let requested = 1; requested <= 200; requested += 1) {
+    const { bytes } = await answered(sendRequest(requested), readMs);
     if (bytes.length > 0) pieces += 1;
     server.nowMs += 1;
   }
@@ -70,9 +70,9 @@ test('peers get only a share of the time of a server', async () => {
 });
 
 test('while people post, a peer gets smaller pieces and has to wait, but not if they post very much', async () => {
-  const { server, post, ask, answered } = await setUp();
+  const { server, post, sendRequest, answered } = await setUp();
   const given = async () => {
-    const { bytes, waitMs } = await answered(ask(1));
+    const { bytes, waitMs } = await answered(sendRequest(1));
     server.pass(1000);
     return [bytes.length, waitMs];
   };
@@ -86,21 +86,21 @@ test('while people post, a peer gets smaller pieces and has to wait, but not if 
 });
 
 test('a peer is not told to wait for a file that is not here, or ends too early', async () => {
-  const { post, file, ask, answered, server } = await setUp();
+  const { post, file, sendRequest, answered, server } = await setUp();
   const other = { type: 'FetchPiece', name: file.name.replace(/.$/, (digit) => (digit === '0' ? '1' : '0')) } as const;
   const unknown = server.core.onPeer(2, server.core.birth, { ...other, offset: 0 }, 1);
   expect(await answered(unknown)).toMatchObject({ bytes: new Uint8Array(0), waitMs: 0 });
   post(1);
-  const { bytes, waitMs } = await answered(ask(1, file.bytes));
+  const { bytes, waitMs } = await answered(sendRequest(1, file.bytes));
   expect([bytes.length, waitMs]).toEqual([0, 0]);
 });
 
 test('a file that is shorter than it should be counts as damaged at once, not only when somebody reads it', async () => {
-  const { server, file, ask } = await setUp();
+  const { server, file, sendRequest } = await setUp();
   const whole = await server.storage.readPiece(file.name, 0, file.bytes);
   await server.disk.remove(file.name);
   await (await server.disk.open(file.name, true)).write(0, [whole.subarray(0, 1000)]);
-  const [reading] = ask(1);
+  const [reading] = sendRequest(1);
   if (reading?.type !== 'files') throw new Error('it reads nothing');
   const effects = server.core.onFiles(reading.id, await carryOut(reading.task, server.storage));
   expect(effects.map((effect) => (effect.type === 'log' ? effect.text : effect.type))).toEqual([

@@ -1,5 +1,5 @@
 import type { Timers } from '../../../src/lib/machine';
-import { NO_ANSWER, PeerQuestions } from '../../../src/server/peers/peer-requests';
+import { NO_ANSWER, PeerRequests } from '../../../src/server/peers/peer-requests';
 
 /** Timers that end when the test says so. */
 class HandTimers implements Timers {
@@ -24,65 +24,65 @@ const ready = (text: string) => (number: number) => Buffer.from(`${text} to ${nu
 
 function port() {
   const timers = new HandTimers();
-  const questions = new PeerQuestions(timers, 250);
+  const requests = new PeerRequests(timers, 250);
   const heard: string[] = [];
   const answer = (payload: Uint8Array) =>
     void heard.push(payload === NO_ANSWER ? '-' : Buffer.from(payload).toString());
   return {
     timers,
-    questions,
+    requests,
     heard,
-    ask: (from: number, number: number) => questions.ask(from, 'Prepare', number, answer),
+    receive: (from: number, number: number) => requests.receive(from, 'Prepare', number, answer),
   };
 }
 
 test('an answer that is ready in time is sent once, with the number that the peer gave the question', () => {
-  const { timers, questions, heard, ask } = port();
-  const id = ask(2, 70) as number;
-  questions.answer(2, id, ready('yes'));
-  questions.answer(2, id, ready('yes'));
+  const { timers, requests, heard, receive } = port();
+  const id = receive(2, 70) as number;
+  requests.answer(2, id, ready('yes'));
+  requests.answer(2, id, ready('yes'));
   timers.pass();
   expect(heard).toEqual(['yes to 70']);
 });
 
 test('if an answer waits for the disk, the socket is freed, and the peer gets the answer when it asks again', () => {
-  const { timers, questions, heard, ask } = port();
-  const id = ask(2, 70) as number;
+  const { timers, requests, heard, receive } = port();
+  const id = receive(2, 70) as number;
   timers.pass();
-  expect(ask(2, 70)).toBeUndefined();
+  expect(receive(2, 70)).toBeUndefined();
   timers.pass();
   expect(heard).toEqual(['-', '-']);
-  questions.answer(2, id, ready('yes'));
-  expect(ask(2, 70)).toBeUndefined();
+  requests.answer(2, id, ready('yes'));
+  expect(receive(2, 70)).toBeUndefined();
   expect(heard).toEqual(['-', '-', 'yes to 70']);
 });
 
 test('an answer that becomes ready while the peer asks again is sent at once', () => {
-  const { timers, questions, heard, ask } = port();
-  const id = ask(2, 70) as number;
+  const { timers, requests, heard, receive } = port();
+  const id = receive(2, 70) as number;
   timers.pass();
-  ask(2, 70);
-  questions.answer(2, id, ready('yes'));
+  receive(2, 70);
+  requests.answer(2, id, ready('yes'));
   expect(heard).toEqual(['-', 'yes to 70']);
 });
 
 test('a repeated question counts as new after its answer, and so does another one, or that of another peer', () => {
-  const { questions, heard, ask } = port();
-  questions.answer(2, ask(2, 70) as number, ready('first'));
-  questions.answer(2, ask(2, 70) as number, ready('second'));
-  questions.answer(3, ask(3, 70) as number, ready('third'));
-  questions.answer(2, ask(2, 71) as number, ready('fourth'));
+  const { requests, heard, receive } = port();
+  requests.answer(2, receive(2, 70) as number, ready('first'));
+  requests.answer(2, receive(2, 70) as number, ready('second'));
+  requests.answer(3, receive(3, 70) as number, ready('third'));
+  requests.answer(2, receive(2, 71) as number, ready('fourth'));
   expect(heard).toEqual(['first to 70', 'second to 70', 'third to 70', 'fourth to 71']);
 });
 
 test('a new process does not get a late answer to the one before it', () => {
-  const { timers, questions, heard, ask } = port();
-  const id = ask(2, 70) as number;
+  const { timers, requests, heard, receive } = port();
+  const id = receive(2, 70) as number;
   timers.pass();
-  questions.answer(2, id, ready('old'));
-  questions.forget(2);
-  const next = ask(2, 70) as number;
-  questions.answer(2, id, ready('older'));
-  questions.answer(2, next, ready('new'));
+  requests.answer(2, id, ready('old'));
+  requests.forget(2);
+  const next = receive(2, 70) as number;
+  requests.answer(2, id, ready('older'));
+  requests.answer(2, next, ready('new'));
   expect(heard).toEqual(['-', 'new to 70']);
 });

@@ -28,7 +28,7 @@ const config: ClusterConfig = {
   storage: 'memory',
   keys: '',
   access: OPEN_TO_ALL,
-  limits: { ...LIMITS, paxos: { ...LIMITS.paxos, questionTimeoutMs: 50 } },
+  limits: { ...LIMITS, paxos: { ...LIMITS.paxos, requestTimeoutMs: 50 } },
 };
 
 let server: RunningServer | undefined;
@@ -51,10 +51,10 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
   const logged: string[] = [];
   for (const id of [2, 3]) {
     await network.transport().bindReplier(`tcp://r:${id}`, (payload, answer) => {
-      const { question } = codec.decodePeer(payload) as PeerEnvelope;
-      numbers.push(question);
+      const { requestId } = codec.decodePeer(payload) as PeerEnvelope;
+      numbers.push(requestId);
       const message = { type: 'NotLeader', serial: 0, leader: { counter: 0, server: 0 } } as const;
-      answer(codec.encodePeer({ from: as(id), birth: '', question: answerTo(question), wallMs: Date.now(), message }));
+      answer(codec.encodePeer({ from: as(id), birth: '', requestId: answerTo(requestId), wallMs: Date.now(), message }));
     });
   }
   const log = createLogger('test', 'warn', (line) => logged.push(line));
@@ -128,7 +128,7 @@ test('the vote of a server with another number of members is dropped and logged'
   const vote = (members: number) => {
     const [ballot, vector] = [{ counter: 1, server: 2 }, new Array<number>(members).fill(1)];
     const message = { type: 'Accepted', ballot, rounds: [], vector, votes: 0 } as const;
-    publisher.publish(codec.encodePeer({ from: 2, birth: '', question: 0, wallMs: 0, message }));
+    publisher.publish(codec.encodePeer({ from: 2, birth: '', requestId: 0, wallMs: 0, message }));
   };
   // Messages that are published before anybody subscribes reach nobody.
   await until('it is logged', () => {
@@ -170,16 +170,16 @@ async function alone() {
 test('an answer carries the number of its question, and a question from a stranger gets none', async () => {
   const { logged, others } = await alone();
   const requester = others.connectRequester('tcp://r:1');
-  const ask = (from: number, question: number) => {
+  const sendQuery = (from: number, requestId: number) => {
     // Not a question that `synod backup` may ask.
     const message = { type: 'PreVote', ballot: { counter: 1, server: from }, committed: 0 } as const;
-    return requester.ask(codec.encodePeer({ from, birth: '', question, wallMs: 0, message }), PATIENCE_MS);
+    return requester.sendRequest(codec.encodePeer({ from, birth: '', requestId, wallMs: 0, message }), PATIENCE_MS);
   };
   for (const number of [7, 9_000_000]) {
-    expect(codec.decodePeer((await ask(2, number)) as Uint8Array)).toMatchObject({ from: 1, question: number });
+    expect(codec.decodePeer((await sendQuery(2, number)) as Uint8Array)).toMatchObject({ from: 1, requestId: number });
   }
   expect(logged).toEqual([]);
-  for (const from of [0, 1, 4]) expect(await ask(from, 7)).toHaveLength(0);
+  for (const from of [0, 1, 4]) expect(await sendQuery(from, 7)).toHaveLength(0);
   expect(logged).toEqual([expect.stringMatching(/dropped a message from a question: server 0 is not a peer/)]);
   requester.close();
 });
@@ -189,7 +189,7 @@ test('a message that a server publishes in the name of another one is dropped', 
   const publisher = await others.bindPublisher('tcp://p:2');
   const message = { type: 'RequestValue', from: 0 } as const;
   await until('it is told', () => {
-    publisher.publish(codec.encodePeer({ from: 3, birth: '', question: 0, wallMs: 0, message }));
+    publisher.publish(codec.encodePeer({ from: 3, birth: '', requestId: 0, wallMs: 0, message }));
     return logged.length > 0;
   });
   expect(logged[0]).toMatch(/dropped a message from PUB of server 2: it says that it is server 3/);

@@ -83,7 +83,7 @@ async function everyLineOf(cluster: VirtualCluster, server: number, client: numb
   const found: string[] = [];
   for (let before = 0, more = true; more; ) {
     const request = { type: 'history', id: 1, room: 'lobby', before, limit: 50 } as const;
-    const page = await cluster.ask(server, client, request, 'history');
+    const page = await cluster.sendQuery(server, client, request, 'history');
     const some = eventsOf(page.runs).filter(({ kind }) => kind === 'message');
     found.unshift(...some.map(({ text }) => text));
     before = some[0]?.index ?? 0;
@@ -166,9 +166,9 @@ test('lines that a room no longer keeps are not read any more, and are deleted f
   await cluster.pass(40_000);
   await cluster.enter(server, 2);
   const request = { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 } as const;
-  const last = await cluster.ask(server, 2, request, 'history');
+  const last = await cluster.sendQuery(server, 2, request, 'history');
   expect(eventsOf(last.runs).at(-1)?.index).toBe(LINES);
-  const gone = await cluster.ask(server, 2, { ...request, before: LINES - 200 }, 'history');
+  const gone = await cluster.sendQuery(server, 2, { ...request, before: LINES - 200 }, 'history');
   expect(gone.runs).toEqual([]);
   expect(gone.more).toBe(false);
   await cluster.say(server, 1, LINES + 3, LINES);
@@ -301,7 +301,7 @@ test('a server takes a volume that the others wrote again, if its own is damaged
   expect(await filesAt(own)).toEqual(await filesAt(server));
   expect([cluster.damaged.size, cluster.core(own).status().clients]).toEqual([0, 1]);
   const request = { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 } as const;
-  expect(eventsOf((await cluster.ask(own, 2, request, 'history')).runs)).toHaveLength(50);
+  expect(eventsOf((await cluster.sendQuery(own, 2, request, 'history')).runs)).toHaveLength(50);
 });
 
 test('a server writes no other snapshots than its peers while it waits for a damaged file, and has the right files in the end', async () => {
@@ -340,7 +340,7 @@ test('if all servers have lost a file, they go on, and refuse only what was in i
   await cluster.until('a refusal', refused);
   await cluster.say(server, 1, LINES + 2, LINES);
   await cluster.until('equal servers', () => cluster.equal());
-  const page = await cluster.ask(server, 1, { type: 'history', id: 8, room: 'lobby', before: 0, limit: 3 }, 'history');
+  const page = await cluster.sendQuery(server, 1, { type: 'history', id: 8, room: 'lobby', before: 0, limit: 3 }, 'history');
   expect(eventsOf(page.runs).map(({ index }) => index)).toEqual([2 * LINES - 2, 2 * LINES - 1, 2 * LINES]);
   expect([...cluster.damaged]).toEqual([]);
 });

@@ -41,7 +41,7 @@ async function logOf(
   const perform = async (effect: ServerEffect) => {
     if (effect.type === 'files') files.onResult(effect.id, await carryOut(effect.task, own));
     if (effect.type === 'log') logs.push(effect.text);
-    if (effect.type !== 'ask') return;
+    if (effect.type !== 'request') return;
     const { to, message } = effect;
     if (message.type === 'FindSnapshot') {
       restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 9, file: peers.file });
@@ -52,7 +52,7 @@ async function logOf(
     }
   };
   begin(restoring);
-  for (; nowMs < timeouts * LIMITS.paxos.questionTimeoutMs; nowMs += TICK_MS) {
+  for (; nowMs < timeouts * LIMITS.paxos.requestTimeoutMs; nowMs += TICK_MS) {
     restoring.tick();
     for (let effect = effects.shift(); effect; effect = effects.shift()) await perform(effect);
   }

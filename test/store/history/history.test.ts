@@ -28,10 +28,10 @@ test('a page is the same, wherever its lines lie', () => {
     floorLine: fc.oneof(fc.constant(0), fc.nat(40)),
   });
   fc.assert(
-    fc.property(shape, query, ({ happenings: all, ...filling }, { room: at, ...asked }) => {
+    fc.property(shape, query, ({ happenings: all, ...filling }, { room: at, ...requested }) => {
       const events = eventsFrom(all);
       const { history, store } = filled(events, filling);
-      const wanted = { room: ROOMS[at] as string, ...asked };
+      const wanted = { room: ROOMS[at] as string, ...requested };
       const ofRoom = events.filter(({ room }) => room === wanted.room);
       expect(eventsIn(store.run(readPage(history, wanted)))).toEqual(eventsIn(lastLines(ofRoom.map(runOf), wanted)));
     }),
@@ -94,12 +94,12 @@ test('what a session missed comes page by page, in order, once, without a gap', 
 });
 
 test('what is at a position of a room is found, wherever it lies, and nothing of another room', () => {
-  const asked = fc.record({
+  const requested = fc.record({
     floor: fc.oneof(fc.constant(0), fc.nat(50)),
     places: fc.array(fc.nat(), { minLength: 3, maxLength: 8 }),
   });
   fc.assert(
-    fc.property(shape, asked, ({ happenings: all, ...filling }, { floor, places }) => {
+    fc.property(shape, requested, ({ happenings: all, ...filling }, { floor, places }) => {
       const events = eventsFrom(all);
       const { history, store } = filled(events, filling);
       for (const room of ROOMS) {

@@ -131,7 +131,7 @@ export interface TextRow {
 }
 
 /** A place on the screen: a row, and the cells before it in that row. */
-export interface Place {
+export interface ScreenPosition {
   readonly row: number;
   readonly column: number;
 }
@@ -160,13 +160,13 @@ export function rowsOfText(text: readonly string[], width: number): readonly Tex
 }
 
 /** The place of a cursor with `position` graphemes before it. Between two rows, it is at the start of the later one. */
-export function placeOf(text: readonly string[], rows: readonly TextRow[], position: number): Place {
+export function placeOf(text: readonly string[], rows: readonly TextRow[], position: number): ScreenPosition {
   const row = rows.findLastIndex(({ start }) => start <= position);
   return { row, column: cellsOf(printedRow(text, { start: rows[row]?.start ?? 0, end: position })) };
 }
 
 /** The position in a row that is closest to a column, in graphemes from the start of the text. */
-export function positionAt(text: readonly string[], rows: readonly TextRow[], { row, column }: Place): number {
+export function positionAt(text: readonly string[], rows: readonly TextRow[], { row, column }: ScreenPosition): number {
   const { start, end } = rows[row] as TextRow;
   // The position behind the last grapheme of a wrapped row is the start of the next row.
   const last = rows[row + 1]?.start === end ? end - 1 : end;

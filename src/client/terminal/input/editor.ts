@@ -35,7 +35,7 @@ export interface Editor extends Draft {
   /** The draft, while a line of the history is shown instead. */
   readonly unsent: string;
   /** A question to the person. While there is one, keys answer it and do not change the draft. */
-  readonly question: HistorySearch | PasteQuestion | undefined;
+  readonly prompt: HistorySearch | PastePrompt | undefined;
 }
 
 /** A draft, and the line of the history that it came from. */
@@ -75,7 +75,7 @@ export const EMPTY_EDITOR: Editor = {
   history: [],
   historyAt: 0,
   unsent: '',
-  question: undefined,
+  prompt: undefined,
 };
 
 /** An editor without a past. */
@@ -96,8 +96,8 @@ export function cursorIn({ before }: Editor): number {
 /** Takes the model's draft if that has changed, as one undo step. A paste that waited is then part of it. */
 export function followDraft(editor: Editor, draft: string, cursor: number): Editor {
   if (draft === draftIn(editor) && cursor === cursorIn(editor)) return editor;
-  const question = editor.question?.type === 'paste' ? undefined : editor.question;
-  return changeDraft({ ...editor, question }, draftOf(draft, cursor));
+  const prompt = editor.prompt?.type === 'paste' ? undefined : editor.prompt;
+  return changeDraft({ ...editor, prompt }, draftOf(draft, cursor));
 }
 
 /** What would be lost with the editor. While a line of the history is shown, that is the draft below it. */
@@ -108,8 +108,8 @@ export function unsentIn(editor: Editor): string {
   return joined(unsent, line === history[historyAt] ? '' : line, waitingPaste(editor));
 }
 
-function waitingPaste({ question }: Editor): string {
-  return question?.type === 'paste' ? question.text : '';
+function waitingPaste({ prompt }: Editor): string {
+  return prompt?.type === 'paste' ? prompt.text : '';
 }
 
 function joined(...parts: readonly string[]): string {
@@ -184,7 +184,7 @@ function editWithoutKills(editor: Editor, chord: string, key: Key, width: number
     case 'C-x':
       return { ...editor, lastAction: { type: 'ctrl-x' } };
     case 'C-r':
-      return { ...endAction(editor), question: newSearch(editor.history) };
+      return { ...endAction(editor), prompt: newSearch(editor.history) };
     default: {
       const text = typedBy(key);
       return text === '' ? undefined : changeDraft(editor, insertText(editor, text), { type: 'typing' });
@@ -337,7 +337,7 @@ function rotateKillRing({ texts, at }: KillRing): KillRing {
 // Questions that keys answer: what to do with a long paste, and which line of the history to take.
 
 /** A long paste that waits for a decision. */
-export interface PasteQuestion {
+export interface PastePrompt {
   readonly type: 'paste';
   readonly text: string;
 }
@@ -353,14 +353,14 @@ export interface HistorySearch {
 }
 
 /** The result of a key that answers a question. */
-export interface Answer {
+export interface PromptResult {
   readonly editor: Editor;
   /** Messages to post, each exactly as it is. */
   readonly messages: readonly string[];
 }
 
 /** A paste with more lines than this raises a question. */
-const MAX_UNASKED_LINES = 4;
+const MAX_UNCONFIRMED_LINES = 4;
 /** The most messages that one paste can send. Nobody means to send more at once. */
 export const MAX_PASTED_MESSAGES = 200;
 /** The longest search query, in UTF-16 units. */
@@ -379,11 +379,11 @@ export function draftInFile(file: string): string {
 
 /** Inserts a paste, or asks about a long one. A second paste before the answer is added to the first. */
 export function paste(editor: Editor, text: string): Editor {
-  const { question } = editor;
-  if (question?.type === 'paste') return { ...editor, question: { type: 'paste', text: question.text + text } };
+  const { prompt } = editor;
+  if (prompt?.type === 'paste') return { ...editor, prompt: { type: 'paste', text: prompt.text + text } };
   const accepted = acceptMatch(editor);
-  if (pastedLines(text).length <= MAX_UNASKED_LINES) return insertPaste(accepted, text);
-  return { ...endAction(accepted), question: { type: 'paste', text } };
+  if (pastedLines(text).length <= MAX_UNCONFIRMED_LINES) return insertPaste(accepted, text);
+  return { ...endAction(accepted), prompt: { type: 'paste', text } };
 }
 
 /** Inserts a paste without its last line break, which comes along when somebody copies a whole line. */
@@ -396,7 +396,7 @@ export function pastedLines(text: string): readonly string[] {
 }
 
 /** The lines of a paste that can be posted: all that are not blank. */
-export function pastedMessages({ text }: PasteQuestion): readonly string[] {
+export function pastedMessages({ text }: PastePrompt): readonly string[] {
   return pastedLines(text).filter((line) => line.trim() !== '');
 }
 
@@ -407,38 +407,38 @@ export function draftUnits(editor: Editor): number {
 
 /** The draft, or the line that a search found. */
 export function visibleDraft(editor: Editor): Draft {
-  const { question, history } = editor;
-  const line = question?.type === 'search' ? history[question.at] : undefined;
-  return question?.type === 'search' && line !== undefined ? draftOf(line, matchIn(line, question.query)) : editor;
+  const { prompt, history } = editor;
+  const line = prompt?.type === 'search' ? history[prompt.at] : undefined;
+  return prompt?.type === 'search' && line !== undefined ? draftOf(line, matchIn(line, prompt.query)) : editor;
 }
 
 /** Ends a search: the line that was found becomes the draft. A paste keeps waiting for its answer. */
 export function acceptMatch(editor: Editor): Editor {
-  const { question, history } = editor;
-  if (question?.type !== 'search') return editor;
-  const done = { ...editor, question: undefined };
-  if (question.at === history.length) return done;
+  const { prompt, history } = editor;
+  if (prompt?.type !== 'search') return editor;
+  const done = { ...editor, prompt: undefined };
+  if (prompt.at === history.length) return done;
   const { before, after } = visibleDraft(editor);
-  return { ...recallLine(done, question.at), before, after };
+  return { ...recallLine(done, prompt.at), before, after };
 }
 
 /** @returns undefined if nothing is asked, or if the key is no answer and has its usual meaning */
-export function answerQuestion(editor: Editor, key: Key): Answer | undefined {
-  const { question } = editor;
-  if (question?.type === 'paste') return answerPaste(editor, question, key);
-  const next = question && continueSearch(editor, question, key);
+export function answerPrompt(editor: Editor, key: Key): PromptResult | undefined {
+  const { prompt } = editor;
+  if (prompt?.type === 'paste') return answerPaste(editor, prompt, key);
+  const next = prompt && continueSearch(editor, prompt, key);
   return next && { editor: next, messages: [] };
 }
 
-function answerPaste(editor: Editor, question: PasteQuestion, key: Key): Answer | undefined {
-  const done = { ...editor, question: undefined };
+function answerPaste(editor: Editor, prompt: PastePrompt, key: Key): PromptResult | undefined {
+  const done = { ...editor, prompt: undefined };
   switch (chordOf(key) || typedBy(key)) {
     case 'return':
     case 'enter':
-      return { editor: insertPaste(done, question.text), messages: [] };
+      return { editor: insertPaste(done, prompt.text), messages: [] };
     // With Alt: a plain letter may have been typed ahead, and would send everything.
     case 'M-s': {
-      const messages = pastedMessages(question);
+      const messages = pastedMessages(prompt);
       return messages.length > MAX_PASTED_MESSAGES ? { editor, messages: [] } : { editor: done, messages };
     }
     case 'escape':
@@ -455,7 +455,7 @@ function answerPaste(editor: Editor, question: PasteQuestion, key: Key): Answer 
 
 function continueSearch(editor: Editor, search: HistorySearch, key: Key): Editor | undefined {
   const { history } = editor;
-  const searching = (question: HistorySearch): Editor => ({ ...editor, question });
+  const searching = (prompt: HistorySearch): Editor => ({ ...editor, prompt });
   switch (chordOf(key)) {
     case 'C-r':
       return searching(nextMatch(search, history, -1));
@@ -469,7 +469,7 @@ function continueSearch(editor: Editor, search: HistorySearch, key: Key): Editor
       return acceptMatch(editor);
     case 'escape':
     case 'C-g':
-      return { ...editor, question: undefined };
+      return { ...editor, prompt: undefined };
     default: {
       const typed = typedBy(key);
       return typed === '' ? undefined : searching(extendQuery(search, history, typed));

@@ -2,7 +2,7 @@
 
 import { fold, isConversation } from '../../../chat/names';
 import type { Preferences } from '../../../config/preferences';
-import { type Action, ask, post as postCommand, say } from '../../commands/actions';
+import { type Action, sendQuery, post as postCommand, say } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
 import { LINE_COMMANDS, lineCommand } from '../../commands/table';
 import { countsOf } from '../../model/attention';
@@ -28,7 +28,7 @@ import { isAlarmShown } from '../view/status';
 import { MAX_DRAFT_UNITS, textOf } from './draft';
 import {
   acceptMatch,
-  answerQuestion,
+  answerPrompt,
   cleanText,
   draftUnits,
   edit,
@@ -109,7 +109,7 @@ function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
 
 /** Keys that answer a question of the editor. The lines of a paste are posted as they are, even if they start with `/`. */
 function onAnswerKey(state: WindowState, key: Key): WindowUpdated | undefined {
-  const answer = answerQuestion(editorOf(state), key);
+  const answer = answerPrompt(editorOf(state), key);
   if (!answer) return undefined;
   const posts = answer.messages.map((text) => say(state.chat.current.name, text, 'message'));
   const problem = posts.find(({ type }) => type === 'problem');
@@ -211,7 +211,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'f2':
       return openCluster(state);
     case 'f4':
-      return withChat(state, run(chat, ask({ type: 'inbox' })));
+      return withChat(state, run(chat, sendQuery({ type: 'inbox' })));
     case 'f3':
       return noEffects(showBare(state));
     default:
@@ -234,7 +234,7 @@ function editLastLine(state: WindowState): WindowUpdated | undefined {
 function onEnter(state: WindowState): WindowUpdated {
   const editor = editorOf(state);
   // A paste still waits for its answer.
-  if (editor.question) return noEffects(state);
+  if (editor.prompt) return noEffects(state);
   const { draft, draftId } = state.chat.current;
   if (isInCodeBlock(draft)) return noEffects(onDraftKey(state, { name: 'return', meta: true }));
   const entered = withEditor(state, enterLine(editor));
@@ -292,7 +292,7 @@ function nextTimestamps(chat: ChatModel): ChatModel {
 function onDraftKey(state: WindowState, key: Key): WindowState {
   const editor = editorOf(state);
   // The person has to answer a question first, and this key is no answer.
-  if (editor.question) return state;
+  if (editor.prompt) return state;
   const edited = edit(editor, state.kills, key, inputWidth(state.size));
   return edited ? { ...withEditor(state, edited.editor), kills: edited.kills } : withEditor(state, endAction(editor));
 }

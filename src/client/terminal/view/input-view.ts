@@ -1,11 +1,11 @@
 /** The rows at the bottom of the window: the draft, and above it the question that keys answer. Pure. */
 
-import { type Place, placeOf, printedRow, rowsOfText, type TextRow } from '../input/draft';
+import { type ScreenPosition, placeOf, printedRow, rowsOfText, type TextRow } from '../input/draft';
 import {
   type Editor,
   type HistorySearch,
   MAX_PASTED_MESSAGES,
-  type PasteQuestion,
+  type PastePrompt,
   pastedLines,
   pastedMessages,
   visibleDraft,
@@ -16,7 +16,7 @@ import { type Glyphs, moreMark, SGR } from './style';
 
 export interface InputView {
   readonly rows: readonly string[];
-  readonly cursor: Place;
+  readonly cursor: ScreenPosition;
 }
 
 /** The most visible rows of the draft. They never take more than a third of the window. */
@@ -40,11 +40,11 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   const height = Math.min(rows.length, MAX_ROWS, Math.max(1, Math.floor(size.rows / 3)));
   const first = Math.max(0, cursor.row - height + 1);
   const visible = rows.slice(first, first + height);
-  const question = questionRows(state, editor);
+  const prompt = promptRows(state, editor);
   const shown = visible.map((row, at) => marginOf(rows, first + at, first, height, glyphs) + printedRow(text, row));
   return {
-    rows: [...question, ...shown],
-    cursor: { row: question.length + cursor.row - first, column: MARGIN + cursor.column },
+    rows: [...prompt, ...shown],
+    cursor: { row: prompt.length + cursor.row - first, column: MARGIN + cursor.column },
   };
 }
 
@@ -56,19 +56,19 @@ function marginOf(rows: readonly TextRow[], at: number, first: number, height: n
 }
 
 /** The question and what each key does; no rows if nothing is asked. */
-function questionRows(state: WindowState, editor: Editor): readonly string[] {
+function promptRows(state: WindowState, editor: Editor): readonly string[] {
   const { columns } = state.size;
-  const texts = questionTexts(state, editor);
+  const texts = promptTexts(state, editor);
   if (texts.length === 0) return [];
   const text = texts.find((each) => cellsOf(each) <= columns) ?? truncate(texts.at(-1) ?? '', columns);
   return [`${SGR.bold}${text}${SGR.reset}`];
 }
 
 /** The question in several lengths, the longest first. The first one that fits is shown. */
-function questionTexts({ roomNumber }: WindowState, { question }: Editor): readonly string[] {
+function promptTexts({ roomNumber }: WindowState, { prompt }: Editor): readonly string[] {
   if (roomNumber !== undefined) return roomNumberTexts(roomNumber);
-  if (!question) return [];
-  return question.type === 'paste' ? pasteTexts(question) : searchTexts(question);
+  if (!prompt) return [];
+  return prompt.type === 'paste' ? pasteTexts(prompt) : searchTexts(prompt);
 }
 
 function roomNumberTexts(digits: string): readonly string[] {
@@ -76,10 +76,10 @@ function roomNumberTexts(digits: string): readonly string[] {
   return [`${room} | two digits, or one and Enter; Esc cancels`, room];
 }
 
-function pasteTexts(question: PasteQuestion): readonly string[] {
-  const lines = pastedLines(question.text).length;
-  const { length } = question.text;
-  const canSend = pastedMessages(question).length <= MAX_PASTED_MESSAGES;
+function pasteTexts(prompt: PastePrompt): readonly string[] {
+  const lines = pastedLines(prompt.text).length;
+  const { length } = prompt.text;
+  const canSend = pastedMessages(prompt).length <= MAX_PASTED_MESSAGES;
   return [
     ` ${lines} lines pasted, ${length} characters: Enter inserts them, ${canSend ? 'Alt-S sends each line as a message, ' : ''}Esc discards them`,
     ` ${lines} lines pasted: Enter inserts them, ${canSend ? 'Alt-S sends each, ' : ''}Esc discards them`,

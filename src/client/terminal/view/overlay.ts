@@ -6,13 +6,13 @@ import { roomLabel } from '../../../chat/names';
 import { counted, formatDuration } from '../../../lib/format';
 import { type HelpRow, helpOn } from '../../commands/input';
 import { inboxItems, openItem } from '../../model/attention';
-import { ask, noEffects } from '../../model/effects';
+import { sendQuery, noEffects } from '../../model/effects';
 import { shownNick } from '../../model/messages';
 import { foundItems, openFound, searchOn } from '../../model/search';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, dateOf, isSameDay } from '../../text/dates';
-import { botMark, foundParts, foundWords, quotation } from '../../text/events';
+import { botMark, foundParts, formatFound, quotation } from '../../text/events';
 import { KEYS, type Key } from '../input/keys';
 import type { WindowState, WindowUpdated } from '../state';
 import { withChat } from '../to-model';
@@ -40,7 +40,7 @@ export interface HelpOverlay {
 export interface ClusterOverlay {
   readonly type: 'cluster';
   /** Whether the servers were asked and have not answered yet. */
-  readonly isAsked: boolean;
+  readonly isRequested: boolean;
   readonly top: number;
 }
 
@@ -64,28 +64,28 @@ const ID = 'cluster pane';
 
 /** F2 asks for the state of the servers, and asks again on every tick while the pane is open. */
 export function openCluster(state: WindowState): WindowUpdated {
-  return askCluster({ ...state, overlay: { type: 'cluster', isAsked: false, top: 0 } });
+  return queryCluster({ ...state, overlay: { type: 'cluster', isRequested: false, top: 0 } });
 }
 
-export function askCluster(state: WindowState): WindowUpdated {
+export function queryCluster(state: WindowState): WindowUpdated {
   const { overlay } = state;
-  if (overlay?.type !== 'cluster' || overlay.isAsked || state.chat.link.server === 0) return noEffects(state);
-  return { model: { ...state, overlay: { ...overlay, isAsked: true } }, effects: [ask({ type: 'cluster' }, ID)] };
+  if (overlay?.type !== 'cluster' || overlay.isRequested || state.chat.link.server === 0) return noEffects(state);
+  return { model: { ...state, overlay: { ...overlay, isRequested: true } }, effects: [sendQuery({ type: 'cluster' }, ID)] };
 }
 
 /** @returns undefined if the question did not come from here */
 export function onCluster(state: WindowState, event: ClusterEvent): WindowState | undefined {
-  return event.id === ID ? mayAskAgain({ ...state, servers: { event, time: state.chat.time } }) : undefined;
+  return event.id === ID ? mayQueryAgain({ ...state, servers: { event, time: state.chat.time } }) : undefined;
 }
 
 /** Changes nothing if the error is about something else. */
 export function onClusterError(state: WindowState, id: string | undefined): WindowState {
-  return id === ID ? mayAskAgain(state) : state;
+  return id === ID ? mayQueryAgain(state) : state;
 }
 
-function mayAskAgain(state: WindowState): WindowState {
+function mayQueryAgain(state: WindowState): WindowState {
   const { overlay } = state;
-  return overlay?.type === 'cluster' ? { ...state, overlay: { ...overlay, isAsked: false } } : state;
+  return overlay?.type === 'cluster' ? { ...state, overlay: { ...overlay, isRequested: false } } : state;
 }
 
 /** @returns undefined if the key has its usual meaning */
@@ -219,8 +219,8 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
     );
     return parts.join('');
   });
-  const words = !search || search.isAsked ? 'searching' : foundWords(search, items.length);
-  return [...rows, ...wrap(`  ${printableLine(words)}`, width, MARGIN)];
+  const text = !search || search.isRequested ? 'searching' : formatFound(search, items.length);
+  return [...rows, ...wrap(`  ${printableLine(text)}`, width, MARGIN)];
 }
 
 /** The latest report on the servers. Above it stands what is wrong with the connection to them. */

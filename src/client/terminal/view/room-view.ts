@@ -23,7 +23,7 @@ import { earlierLines, type RoomModel, type Scrolled } from '../../model/room';
 import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { OutageEvent } from '../../session/events';
-import { clockOf, dayInWords, isSameDay } from '../../text/dates';
+import { clockOf, formatDay, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, quotation, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
 import { badgesFor, isMention, isOwn, type Viewer } from '../../text/relevance';
@@ -84,7 +84,7 @@ export function visibleRows(room: RoomModel, appearance: Appearance, pane: Pane)
       ...(index === end && scrolled ? all.slice(0, Math.max(1, all.length - scrolled.hidden)) : all).slice(-height),
     );
   }
-  if (rows.length < wanted) rows.unshift(`${SGR.dim}${truncate(` -- ${aboveInWords(room)}`, width)}${SGR.reset}`);
+  if (rows.length < wanted) rows.unshift(`${SGR.dim}${truncate(` -- ${formatAbove(room)}`, width)}${SGR.reset}`);
   const visible = rows.slice(Math.max(0, rows.length - wanted));
   if (!scrolled) return visible;
   const blank = Array.from({ length: Math.max(0, wanted - visible.length) }, () => '');
@@ -126,13 +126,13 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
 }
 
 /** Says what comes before the first line, and how to see it. */
-function aboveInWords(room: RoomModel): string {
+function formatAbove(room: RoomModel): string {
   if (room.name === NO_ROOM) return 'join a room: /join NAME';
   const oldest = firstLogLine(room.lines);
   const above = oldest ? linesBefore(oldest) : 0;
   const many = counted(above, 'earlier line');
   switch (earlierLines(room)) {
-    case 'asked':
+    case 'requested':
       return 'loading earlier lines';
     case 'maybe':
       return oldest ? `${many}: PgUp loads ${above === 1 ? 'it' : 'them'}` : 'PgUp loads earlier lines';
@@ -147,8 +147,8 @@ function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number):
   const count = below + missingBelow(room, below) + echoes.length - notices.length;
   // If only further rows of the last visible line are below, the count is 0.
   const lines = count > 0 ? `${counted(count, 'line')} below` : 'more below';
-  const words = ` ${lines}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
-  return `${SGR.reverse}${truncate(words, width)}${SGR.reset}`;
+  const text = ` ${lines}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
+  return `${SGR.reverse}${truncate(text, width)}${SGR.reset}`;
 }
 
 /** How many messages below are not loaded. */
@@ -294,17 +294,17 @@ function separators(room: RoomModel, index: number, pane: Pane): readonly string
   const before = index > 0 ? lines.at(index - 1)?.time : undefined;
   const rows: string[] = [];
   const add = (text: string, style = SGR.dim) => rows.push(`${style}${truncate(` -- ${text}`, width)}${SGR.reset}`);
-  if (!isSameDay(line.time, before ?? now)) add(`${dayInWords(line.time)} --`);
+  if (!isSameDay(line.time, before ?? now)) add(`${formatDay(line.time)} --`);
   const gap = gapBefore(room, index);
-  if (gap > 0 && isLogLine(line)) add(gapInWords(gap, room, linesBefore(line) <= room.deletedThrough), SGR.bold);
+  if (gap > 0 && isLogLine(line)) add(formatGap(gap, room, linesBefore(line) <= room.deletedThrough), SGR.bold);
   if (isFirstUnread(room, index, pane)) add('new --', SGR.bold + SGR.red);
   return rows;
 }
 
-function gapInWords(gap: number, { gapAsked }: RoomModel, isDeleted: boolean): string {
+function formatGap(gap: number, { gapRequested }: RoomModel, isDeleted: boolean): string {
   const many = counted(gap, 'line');
   if (isDeleted) return `${many} ${gap === 1 ? 'was' : 'were'} deleted`;
-  if (gapAsked !== undefined) return `loading ${many}`;
+  if (gapRequested !== undefined) return `loading ${many}`;
   return `${many} not loaded: Enter loads ${gap === 1 ? 'it' : 'them'}`;
 }
 

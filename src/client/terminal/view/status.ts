@@ -4,13 +4,13 @@
  */
 
 import { counted, formatDuration } from '../../../lib/format';
-import { typingWords } from '../../model/attention';
+import { formatTyping } from '../../model/attention';
 import type { List } from '../../model/list';
 import { isLogLine, type Line, linesBefore } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import type { RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
-import { uploadWords } from '../../model/uploads';
+import { formatUpload } from '../../model/uploads';
 import { missingText } from '../../text/events';
 import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
@@ -93,8 +93,8 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   const shown = cellsOf(line) > columns ? ` ${where} | ${served}${after}` : line;
   const [upload] = chat.uploads;
   const sending =
-    upload && truncate(printableLine(`sending ${uploadWords(upload)} (/cancel)`), Math.floor(0.6 * columns));
-  const typing = sending ?? printableLine(typingWords(chat));
+    upload && truncate(printableLine(`sending ${formatUpload(upload)} (/cancel)`), Math.floor(0.6 * columns));
+  const typing = sending ?? printableLine(formatTyping(chat));
   // The right end is never blank: some terminals and recordings drop blanks at the end of a row, and their colour with them.
   const right = typing || HINT;
   const left = columns - cellsOf(right) - 1;

@@ -7,7 +7,7 @@ import type { ChatModel } from '../../model/model';
 import { nicksOf, type Person, type RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
 import { botMark } from '../../text/events';
-import type { Place } from '../input/draft';
+import type { ScreenPosition } from '../input/draft';
 import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { inputView } from './input-view';
@@ -30,7 +30,7 @@ export interface View {
   readonly status: string;
   readonly input: readonly string[];
   /** The place of the cursor in the rows of the input. */
-  readonly cursor: Place;
+  readonly cursor: ScreenPosition;
   /** The title of the terminal's window: safe to print, on one line. */
   readonly windowTitle: string;
   readonly coloured: boolean;

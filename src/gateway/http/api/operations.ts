@@ -145,7 +145,7 @@ function command(
 async function indexOf({ indexes, session }: Caller, { room }: Values, position: number): Promise<object> {
   const index = indexes.get(position);
   if (index !== undefined) return { index };
-  const place = await session.ask({ type: 'place', room: room as string, time: 0, position });
+  const place = await session.sendQuery({ type: 'place', room: room as string, time: 0, position });
   return place.type === 'place' ? { index: place.index } : {};
 }
 
@@ -279,12 +279,12 @@ const INVITATIONS = [
 
 // ---- Questions ----------------------------------------------------------------------------------------------------
 
-function question(type: keyof typeof RESULTS, summary: string, needed: Fields = {}): Operation {
+function queryOperation(type: keyof typeof RESULTS, summary: string, needed: Fields = {}): Operation {
   const form = formOf(type);
   const run: Operation['run'] = async ({ caller }, values) => {
     const action = actionOf(form, values);
-    if (action.type !== 'ask') throw new SchemaError('room has to name a room');
-    const answer = await caller.session.ask(action.question);
+    if (action.type !== 'query') throw new SchemaError('room has to name a room');
+    const answer = await caller.session.sendQuery(action.query);
     if (answer.type === 'error') return answer;
     const { type: _, id, ...rest } = answer;
     return { result: rest };
@@ -299,14 +299,14 @@ function question(type: keyof typeof RESULTS, summary: string, needed: Fields = 
   };
 }
 
-const QUESTIONS = [
-  question('history', 'messages and room events before an index, or the latest ones', ROOM),
-  question('thread', 'a message with all that it answers, and all replies to it', ROOM),
-  question('search', 'messages with these words, in one room or in all'),
-  question('inbox', 'mentions of you, and unread conversations'),
-  question('place', 'the first message at or after a time', ROOM),
-  question('why', 'the round and ballot in which the servers agreed on a message', ROOM),
-  question('cluster', 'the state of the servers'),
+const SESSION_QUERIES = [
+  queryOperation('history', 'messages and room events before an index, or the latest ones', ROOM),
+  queryOperation('thread', 'a message with all that it answers, and all replies to it', ROOM),
+  queryOperation('search', 'messages with these words, in one room or in all'),
+  queryOperation('inbox', 'mentions of you, and unread conversations'),
+  queryOperation('place', 'the first message at or after a time', ROOM),
+  queryOperation('why', 'the round and ballot in which the servers agreed on a message', ROOM),
+  queryOperation('cluster', 'the state of the servers'),
 ];
 
 const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row }): Operation => {
@@ -320,7 +320,7 @@ const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row }): Operation
     fields: { [subject]: optional(text), name: optional(text) },
     result: objectOf({ rows: listOf(record(row)) }),
     async run({ caller }, values) {
-      const answer = await caller.session.ask({
+      const answer = await caller.session.sendQuery({
         type: 'query',
         what,
         name: String(values[subject] ?? values.name ?? ''),
@@ -359,7 +359,7 @@ export const OPERATIONS: readonly Operation[] = [
   ...INVITATIONS,
   TYPING,
   ME,
-  ...QUESTIONS,
+  ...SESSION_QUERIES,
   ...QUERY_OPERATIONS,
 ];
 

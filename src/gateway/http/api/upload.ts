@@ -82,9 +82,9 @@ async function discard({ bytes, read }: FileContent, request: PendingRequest): P
 
 /** The file of the message at a position; undefined: the message is deleted, or the caller can no longer read it. */
 async function fileAt(position: number, room: string, { session }: Caller) {
-  const place = await session.ask({ type: 'place', room, time: 0, position });
+  const place = await session.sendQuery({ type: 'place', room, time: 0, position });
   if (place.type === 'error') return undefined;
-  const page = await session.ask({ type: 'history', room, before: place.index + 1, limit: 1 });
+  const page = await session.sendQuery({ type: 'history', room, before: place.index + 1, limit: 1 });
   const found = page.type === 'history' ? page.lines.find((one) => one.position === position) : undefined;
   return found?.type === 'message' ? found.file : undefined;
 }

@@ -29,7 +29,7 @@ export const EXTRA_COMMANDS: Commands = {
 };
 
 async function showQuery(connection: Connection, what: QueryKind, name = ''): Promise<void> {
-  const answer = await connection.session.ask({ type: 'query', what, name });
+  const answer = await connection.session.sendQuery({ type: 'query', what, name });
   connection.notice(...(answer.type === 'answer' ? answerLines(answer) : [answer.message]));
 }
 
@@ -47,7 +47,7 @@ async function devices(connection: Connection, { params }: Call): Promise<void> 
 }
 
 async function inbox(connection: Connection): Promise<void> {
-  const answer = await connection.session.ask({ type: 'inbox' });
+  const answer = await connection.session.sendQuery({ type: 'inbox' });
   connection.notice(...(answer.type === 'inbox' ? inboxLines(answer, []) : [answer.message]));
 }
 

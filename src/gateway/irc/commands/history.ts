@@ -35,7 +35,7 @@ export const HISTORY_COMMANDS: Commands = {
 };
 
 /** A place in the past, as a client names it. */
-type Place = LogPlace | { readonly time: number };
+type HistoryAnchor = LogPlace | { readonly time: number };
 
 async function chatHistory(connection: Connection, { params, reply }: Call): Promise<void> {
   const verb = params[0]?.toUpperCase() ?? '';
@@ -66,7 +66,7 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
     return reply.fail('SEARCH', 'INVALID_PARAMS', 'A time or number is not valid');
   const room = target && roomOrNickIn(target);
   const filters = { from, since, until: through === undefined ? 0 : through + 1 };
-  const found = await connection.session.ask({ type: 'search', text, room, before: 0, limit, filters });
+  const found = await connection.session.sendQuery({ type: 'search', text, room, before: 0, limit, filters });
   if (found.type === 'error' && found.code !== 'no-such-room')
     return reply.fail('SEARCH', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message);
   const { lines = [], indexed } = found.type === 'found' ? found : {};
@@ -103,7 +103,7 @@ async function select(
   connection: Connection,
   room: string,
   verb: string,
-  [one, other]: readonly (Place | undefined)[],
+  [one, other]: readonly (HistoryAnchor | undefined)[],
   limit: number,
 ): Promise<readonly Entry[]> {
   // Lines come with their latest text.
@@ -145,15 +145,15 @@ function upFrom(index: number, limit: number): Range {
 }
 
 /** Negative if `one` is earlier, and positive if it is later. A time and an id cannot be compared: 0. */
-function compare(one: Place, other: Place): number {
+function compare(one: HistoryAnchor, other: HistoryAnchor): number {
   if ('time' in one && 'time' in other) return one.time - other.time;
   return 'index' in one && 'index' in other ? one.index - other.index || one.position - other.position : 0;
 }
 
 /** The index of the line at a place, or of the first one after it. */
-async function indexNear(connection: Connection, room: string, place: Place): Promise<number> {
+async function indexNear(connection: Connection, room: string, place: HistoryAnchor): Promise<number> {
   if ('index' in place) return place.index;
-  const found = await connection.session.ask({ type: 'place', room, time: place.time, position: 0 });
+  const found = await connection.session.sendQuery({ type: 'place', room, time: place.time, position: 0 });
   if (found.type === 'place' && found.index > 0) return found.index;
   const { lines } = await readLines(connection.session, room, { after: 0, limit: 1 });
   return (lines.at(-1)?.index ?? 0) + 1;
@@ -171,7 +171,7 @@ function timeIn(text = ''): number | undefined {
 }
 
 /** Reads `msgid=…` or `timestamp=…`. */
-function placeOf(text: string): Place | undefined {
+function placeOf(text: string): HistoryAnchor | undefined {
   const time = timeIn(text);
   return time === undefined ? parseId(/^msgid=(.+)$/.exec(text)?.[1] ?? '') : { time };
 }

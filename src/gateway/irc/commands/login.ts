@@ -51,9 +51,9 @@ async function capabilities(connection: Connection, { params: [verb = '', list =
       return answer('LIST', [...active].join(' '));
     case 'REQ': {
       if (!connection.isIn) connection.isNegotiating = true;
-      const asked = list.split(' ').filter((name) => name !== '');
-      if (asked.some((name) => !known.has(name.replace(/^-/, '')))) return answer('NAK', list);
-      for (const name of asked) {
+      const requested = list.split(' ').filter((name) => name !== '');
+      if (requested.some((name) => !known.has(name.replace(/^-/, '')))) return answer('NAK', list);
+      for (const name of requested) {
         if (name.startsWith('-')) active.delete(name.slice(1));
         else active.add(name);
       }

@@ -36,14 +36,14 @@ export const PEOPLE_COMMANDS: Commands = {
 
 // ---- WHO ----------------------------------------------------------------------------------------------------------
 
-async function who(connection: Connection, { params: [mask = '*', asked = ''], reply }: Call): Promise<void> {
+async function who(connection: Connection, { params: [mask = '*', requested = ''], reply }: Call): Promise<void> {
   const { session } = connection;
   const room = roomIn(mask);
   const found = await (room === undefined
     ? session.query('people', mask === '*' ? '' : mask)
     : session.query('names', room));
   const rows = found ?? [];
-  const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(asked) ?? [];
+  const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(requested) ?? [];
   for (const row of rows) {
     connection.cache.setGuest(whoOf(row), row.guest);
     const all = { t: token, ...whoFields(connection, row, room) };
@@ -111,8 +111,8 @@ async function away(connection: Connection, { params: [styled = ''], reply }: Ca
   const outcome = await connection.session.post({ type: 'away', text });
   if (outcome.type === 'error') return refuse(reply, outcome);
   connection.cache.setAway(connection.nick, text);
-  const [code, words] = text === '' ? [RPL.UNAWAY, 'You are back'] : [RPL.NOWAWAY, 'You are marked as away'];
-  reply.numeric(code, words);
+  const [code, description] = text === '' ? [RPL.UNAWAY, 'You are back'] : [RPL.NOWAWAY, 'You are marked as away'];
+  reply.numeric(code, description);
 }
 
 /** Real names are known to the clients of this gateway only. */

@@ -115,14 +115,14 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
     return reply.numeric(ERR.BADCHANMASK, target, why);
   }
   const key = fold(room);
-  if (connection.joining.has(key) || (connection.rooms.has(key) && !connection.unasked.has(key))) return;
+  if (connection.joining.has(key) || (connection.rooms.has(key) && !connection.unrequested.has(key))) return;
   const joined = deferred<string>();
   connection.joining.set(key, { reply, onJoined: () => joined.resolve(connection.rooms.get(key) ?? room) });
   const outcome = await connection.session.post({ type: 'join', room });
   if (outcome.type === 'error') refuse(reply, outcome, target);
   else {
     // The person was in the room already, so no event will come.
-    if (connection.unasked.has(key))
+    if (connection.unrequested.has(key))
       connection.enterRoom(connection.rooms.get(key) ?? room, connection.session.time, true);
     await showRoom(connection, await joined.promise, reply);
   }
@@ -309,11 +309,11 @@ async function userMode(connection: Connection, { params: [target = '', changes]
     const modes = `+${self?.bot || isBot ? 'B' : ''}${isInvisible ? 'i' : ''}`;
     return reply.numeric(RPL.UMODEIS, modes);
   }
-  const asked = [...changes.matchAll(/([+-]?)([^+-]+)/g)].flatMap(([, sign, letters = '']) =>
+  const requested = [...changes.matchAll(/([+-]?)([^+-]+)/g)].flatMap(([, sign, letters = '']) =>
     [...letters].map((letter) => (sign || '+') + letter),
   );
-  const known = asked.filter((change) => change in USER_MODES && !(self?.bot && change === '-B'));
+  const known = requested.filter((change) => change in USER_MODES && !(self?.bot && change === '-B'));
   for (const change of known) cache.setProfile(me, USER_MODES[change] ?? {});
   if (known.length > 0) reply.send({ source, command: 'MODE', params: [nick, known.join('')] });
-  if (known.length < asked.length) reply.numeric(ERR.UMODEUNKNOWNFLAG, 'You can set +i, -i and +B');
+  if (known.length < requested.length) reply.numeric(ERR.UMODEUNKNOWNFLAG, 'You can set +i, -i and +B');
 }

@@ -30,8 +30,8 @@ export function findCommand(name: string): CommandEntry | undefined {
   return Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
 }
 
-function help(_: Connection, { params: [asked], reply }: Call): void {
-  const subject = asked?.split(' ')[0]?.toUpperCase();
+function help(_: Connection, { params: [requested], reply }: Call): void {
+  const subject = requested?.split(' ')[0]?.toUpperCase();
   const entry = subject === undefined ? undefined : findCommand(subject);
   if (subject !== undefined && !entry) return reply.numeric(ERR.HELPNOTFOUND, subject, 'There is no such command');
   const lines = entry ? [entry.help] : Object.values(COMMANDS).map((each) => each.help);

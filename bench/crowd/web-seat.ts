@@ -10,7 +10,7 @@ import type { Seat, Visitor } from './people';
 
 const AGAIN_MS = 200;
 
-export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer: Signer): Seat {
+export function webSeat(port: number, { nick, rooms, onText }: Visitor, signer: Signer): Seat {
   let socket: WebSocket;
   let client: Client | undefined;
   let link: { readonly onFrames: (frames: Frames) => unknown; readonly onLink: OnLink };
@@ -34,7 +34,7 @@ export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer:
     const where = { endpoints: ['the gateway'], cluster, limits, transport, machine: thisMachine };
     // The gateway of 0.2.0 has no heartbeat, and expects the pings of the session.
     const transportHasHeartbeat = heartbeatMs !== undefined;
-    client = new Client({ ...where, transportHasHeartbeat, nick, signer, device: 'page', history: 0, onEvent });
+    client = new Client({ ...where, transportHasHeartbeat, nick, signer, device: 'web', history: 0, onEvent });
     for (const room of rooms) client.post({ type: 'join', room });
   };
   const dial = () => {
