@@ -1,4 +1,4 @@
-/** Bundles the page (src/web) into a folder, each file also compressed. `node scripts/build-web.js FOLDER` */
+/** Bundles the web app (src/web) into a folder, each file also compressed. `node scripts/build-web.js FOLDER` */
 'use strict';
 const { createHash } = require('node:crypto');
 const { readdirSync, readFileSync, writeFileSync } = require('node:fs');
@@ -11,7 +11,7 @@ const ts = require('typescript');
 const page = path.join(__dirname, '../src/web');
 const filesIn = (folder) => readdirSync(folder).map((name) => path.join(folder, name));
 
-/** A shared module may import Node for functions that the page does not call. Such an import is left out. */
+/** A shared module may import Node for functions that the web app does not call. Such an import is left out. */
 const withoutNode = {
   name: 'without Node',
   setup: (build) => build.onResolve({ filter: /^node:/ }, () => ({ external: true, sideEffects: false })),
@@ -39,7 +39,7 @@ const withoutUnused = {
   },
 };
 
-/** The page needs the fields and words of the features. Only servers carry out commands and answer queries, so that code is left out. */
+/** The web app needs the fields and words of the features. Only servers carry out commands and answer queries, so that code is left out. */
 const withoutRules = {
   name: 'without the rules of the chat',
   setup: (build) =>
@@ -53,9 +53,9 @@ const withoutRules = {
 
 /** The `apply` of each command and the `answer` of each query, in the order of the text. */
 function rulesIn(node) {
-  const called = ts.isCallExpression(node) && node.expression.text;
-  if (called === 'command' || called === 'operatorCommand') return [node.arguments[2]];
-  if (called === 'query') return [node.arguments[2].properties.find(({ name }) => name.text === 'answer').initializer];
+  const name = ts.isCallExpression(node) && node.expression.text;
+  if (name === 'command' || name === 'operatorCommand') return [node.arguments[2]];
+  if (name === 'query') return [node.arguments[2].properties.find(({ name }) => name.text === 'answer').initializer];
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));
   return found;
@@ -80,7 +80,7 @@ async function buildWebApp(outdir) {
   });
   const outputs = Object.entries(metafile.outputs);
   const missing = outputs.flatMap(([, { imports }]) => imports.filter((one) => one.external).map((one) => one.path));
-  if (missing.length > 0) throw new Error(`the page uses ${missing.join(', ')}, which it does not have`);
+  if (missing.length > 0) throw new Error(`the web app uses ${missing.join(', ')}, which it does not have`);
   const [, main] = outputs.find(([file]) => path.basename(file) === 'main.js');
   preload(outdir, main.imports);
   await buildWorker(outdir);
@@ -108,7 +108,7 @@ function preload(outdir, imports) {
   writeFileSync(index, readFileSync(index, 'utf8').replace('</head>', `${links.join('')}</head>`));
 }
 
-/** A browser installs the worker anew when its text changes, so that has a hash of the page. */
+/** A browser installs the worker anew when its text changes, so that has a hash of the web app. */
 function buildWorker(outdir) {
   const hash = createHash('sha256');
   for (const file of filesIn(outdir)) hash.update(readFileSync(file));

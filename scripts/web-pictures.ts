@@ -1,5 +1,5 @@
 /**
- * The pictures of the page in docs/screens: a team talks on a cluster of its own, and one of them looks at it in a browser. They have the
+ * The pictures of the web app in docs/screens: a team talks on a cluster of its own, and one of them looks at it in a browser. They have the
  * fonts of the machine. For those that are checked in, these were Inter and Noto Color Emoji.
  */
 import { writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { Cluster } from '../test/e2e/cluster';
 import type { JsonClient } from '../test/e2e/json-client';
 
 const SIZES = {
-  page: { viewport: { width: 1440, height: 900 } },
+  web: { viewport: { width: 1440, height: 900 } },
   phone: { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true, deviceScaleFactor: 2 },
 };
 const MINUTE_MS = 60_000;
@@ -67,7 +67,7 @@ export async function shootWebApp(folder: string): Promise<void> {
     const visit = await livedIn(cluster, browser);
     for (const [name, size] of Object.entries(SIZES)) {
       const page = await visit(size);
-      if (name === 'page') await page.locator('.replies').dispatchEvent('click');
+      if (name === 'web') await page.locator('.replies').dispatchEvent('click');
       await page.locator('.hljs-keyword').first().waitFor();
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme });

@@ -64,7 +64,7 @@ describe('a rule sees what breaks it', () => {
       `import type { Key } from '../client/terminal/input/keys';`,
       'only session/, model/, commands/, text/',
     ],
-    ['client/model/room.ts', `import type { Editor } from '../terminal/input/editor';`, 'what the page shares may not'],
+    ['client/model/room.ts', `import type { Editor } from '../terminal/input/editor';`, 'what the web app shares may not'],
     ['balancer/core.ts', `import { createPeerCodec } from '../wire/peer';`, 'only frames, bundles of wire'],
     [
       'balancer/core.ts',

@@ -165,7 +165,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     transport: 'types',
     config: ['json'],
     'data-folder': 'all',
-    server: ['reports/backup-questions', 'perform', 'round-error'],
+    server: ['reports/backup-requests', 'perform', 'round-error'],
   },
   'gateway/webhooks': { chat: ['text'], client: ['text/emoji', 'text/inert'] },
   transfer: {
@@ -228,7 +228,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'markdown-it': ['client/text/markdown.ts'],
   preact: ['page/'],
   'highlight.js/': ['web/view/highlighter.tsx'],
-  'preact/hooks': ['page/sheets/'],
+  'preact/hooks': ['web/dialogs/'],
   '@noble/hashes/sha2.js': ['page/'],
   'prom-client': ['monitor/endpoint.ts'],
   'web-push': ['gateway/push/deliver.ts'],
@@ -319,7 +319,7 @@ function layering(file: SourceFile, { from, typesOnly }: Import): readonly strin
 
 function sharedClient(file: SourceFile, imported: string, from: string): readonly string[] {
   const isShared = (name: string) => isIn({ path: name }, SHARED_CLIENT);
-  return isShared(partOf(file.path)[1]) && !isShared(imported) ? [`what the page shares may not import ${from}`] : [];
+  return isShared(partOf(file.path)[1]) && !isShared(imported) ? [`what the web app shares may not import ${from}`] : [];
 }
 
 function packages(file: SourceFile, { from }: Import): readonly string[] {

@@ -19,7 +19,7 @@ import { FLOODS, type FloodKind } from './floods';
 
 /** What it says before, so that there are pages to read: lines, and their bytes. */
 const SAID = { lines: 150, bytes: 3500 };
-/** Questions that one who reads keeps under way. */
+/** Queries that one who reads keeps under way. */
 const PIPELINED = 32;
 /** Posts that it is ahead of the last acknowledgement, and in one frame. */
 const AHEAD = 1500;

@@ -4,7 +4,7 @@ export const FLOODS = {
   posts: 'valid posts, as fast as they can be sent',
   unread: 'pages asked for from the beginning, as fast as it can be, and none read',
   pages: 'the same, and all are read',
-  frames: 'pings, hellos, questions to the balancer and unknown frames',
+  frames: 'pings, hellos, requests to the balancer and unknown frames',
   garbage: 'noise for the server, in frames as large as the port takes',
 } as const;
 

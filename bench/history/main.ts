@@ -19,7 +19,7 @@ import { HEAD, type HistoryRow, showRow } from './row';
 
 const ROOMS = 10;
 const PAGES = 1000;
-/** Between an answer and the next question. */
+/** Between an answer and the next query. */
 const PAGE_PAUSE_MS = 5;
 /** A process that has just started is slow until its code is compiled: these are not counted. */
 const FIRST_PAGES = 300;

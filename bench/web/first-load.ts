@@ -1,10 +1,10 @@
-/** What a browser needs to show the page: index.html, and all that this names. */
+/** What a browser needs to show the web app: index.html, and all that this names. */
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 
 export const WEB_APP = path.join(__dirname, '../../dist/web');
 
-/** Without the icon for the home screen, which is loaded when the page is put there. */
+/** Without the icon for the home screen, which is loaded when the web app is put there. */
 export function firstLoad(): readonly string[] {
   return readFileSync(path.join(WEB_APP, 'index.html'), 'utf8').match(/(?<=(?:src|href)=")[^"]+(?<!\.png)(?=")/g) ?? [];
 }

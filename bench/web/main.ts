@@ -1,4 +1,4 @@
-/** `npm run bench:web`: how large the page is, how fast it starts on a slow phone, and what a flood and a long history cost it. */
+/** `npm run bench:web`: how large the web app is, how fast it starts on a slow phone, and what a flood and a long history cost it. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -78,7 +78,7 @@ async function run(): Promise<void> {
   }
 }
 
-/** A browser that has never seen the page. */
+/** A browser that has never seen the web app. */
 async function open(browser: Browser, link: () => string, slower: number, viewport = { width: 390, height: 844 }) {
   const address = link();
   const page = await browser.newPage({ viewport });

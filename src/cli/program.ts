@@ -41,7 +41,7 @@ From one host to three:
 const CONNECT = 'where the balancers are, if not where the configuration says: tcp://host:port, several with commas';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
 const URL =
-  'where browsers reach the page of synod gateway (default: url of the configuration, else http://localhost:6680)';
+  'where browsers reach the web app of synod gateway (default: url of the configuration, else http://localhost:6680)';
 const NICK = 'your nick (default: the one that your key has, else your user name)';
 const KEYGEN = 'first create the keys of the cluster if it has none';
 const KEY =
@@ -239,7 +239,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .option('--keygen', KEYGEN)
     .option('--host <address>', 'where to listen; :: is everywhere, with IPv4 and IPv6', '127.0.0.1')
     .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
-    .option('--web-port <port>', 'another port, for the page and for IRC over WebSocket', wholeNumber(0, 65_535))
+    .option('--web-port <port>', 'another port, for the web app and for IRC over WebSocket', wholeNumber(0, 65_535))
     .option('--name <name>', 'what the gateway calls itself (default: the name of the cluster and .synod)')
     // Has no effect. With it, a command line of 0.2.0 needs only the new name of the command.
     .addOption(new Option('--shared').hideHelp())
@@ -314,7 +314,7 @@ function lookAfterCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => onEnd(await (await import('./maintain/status')).status(flags)));
   program
     .command('doctor')
-    .description('check ports, keys, versions, clocks, disks, the page and its certificate, and say what to do')
+    .description('check ports, keys, versions, clocks, disks, the web app and its certificate, and say what to do')
     .addOption(config())
     .option('--json', 'print one JSON object per line')
     .addOption(insecure())

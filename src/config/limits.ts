@@ -267,7 +267,7 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   invariant(server.readingsAtOnce <= server.readings, 'not more readings run than may wait');
   invariant(server.queriesOfClient < server.readings, 'one client cannot use all readings');
   // A question is repeated while the first one may still be waiting, and pages are read at the same time.
-  invariant(2 * client.queriesAtOnce + 2 <= server.queriesOfClient, 'a server accepts all questions of a client');
+  invariant(2 * client.queriesAtOnce + 2 <= server.queriesOfClient, 'a server accepts all queries of a client');
   invariant(server.pageBytes <= server.answerBytesAtOnce, 'a server can answer with a whole page at once');
   invariant(server.restoreShare < 1, 'a server has time left while a peer gets its data from it');
   invariant(server.pieceBytes <= largest, 'a piece of a file fits in a message');

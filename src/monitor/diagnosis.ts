@@ -64,7 +64,7 @@ export function diagnose({ hosts, ports, problems, electionTimeoutMs, gateway }:
       .filter(({ isServer }) => isServer)
       .flatMap(({ name, disk }) => ofDisk(name, disk, electionTimeoutMs)),
     cluster: ofCluster(problems, hosts),
-    webApp: gateway?.webApp ? [ofWebApp(gateway.webApp)] : [],
+    web: gateway?.webApp ? [ofWebApp(gateway.webApp)] : [],
     tls: gateway ? ofCertificates(gateway) : [],
   };
   return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ subject, ...one })));

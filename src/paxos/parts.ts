@@ -13,7 +13,7 @@ import { Membership } from './quorum';
 export type Ignored =
   | 'unknown sender'
   | 'other generation'
-  | 'no question'
+  | 'no request'
   | 'stale ballot'
   | 'late answer'
   | 'stale incarnation'

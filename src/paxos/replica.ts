@@ -315,7 +315,7 @@ export class Replica {
     }
     if (isBroadcast(message)) this.onBroadcast(from, message);
     else if (!isRequest(message)) this.onAnswer(from, message);
-    else if (requestId === undefined) this.parts.ignore('no question');
+    else if (requestId === undefined) this.parts.ignore('no request');
     else this.onRequest(from, message, requestId);
   }
 

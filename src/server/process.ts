@@ -261,7 +261,7 @@ class ServerProcess implements RunningServer {
     if ('bad' in envelope) return this.onBadInput(`REP of server ${from}`, envelope.bad);
     if (envelope.from !== from)
       return this.onBadInput(`REP of server ${from}`, `it says that it is server ${envelope.from}`);
-    if (envelope.requestId !== requestId) return this.onBadInput(`REP of server ${from}`, 'it answers another question');
+    if (envelope.requestId !== requestId) return this.onBadInput(`REP of server ${from}`, 'it answers another request');
     this.toCore(envelope);
   }
 
@@ -269,7 +269,7 @@ class ServerProcess implements RunningServer {
   private onRequest(payload: Uint8Array, answer: (payload: Uint8Array) => void): void {
     const envelope = this.peerCodec.decodePeer(payload);
     if ('bad' in envelope) {
-      this.onBadInput('a question', envelope.bad);
+      this.onBadInput('a request', envelope.bad);
       return answer(NO_ANSWER);
     }
     if (isOfTools(envelope.message)) return answer(this.toTool(envelope));
@@ -279,7 +279,7 @@ class ServerProcess implements RunningServer {
       return;
     }
     if (!this.requesters.has(envelope.from)) {
-      this.onBadInput('a question', `server ${envelope.from} is not a peer`);
+      this.onBadInput('a request', `server ${envelope.from} is not a peer`);
       return answer(NO_ANSWER);
     }
     const requestId = this.requests.receive(envelope.from, envelope.message.type, envelope.requestId, answer);

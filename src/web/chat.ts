@@ -91,7 +91,7 @@ export class Chat {
   readonly threads = new Threads(this);
   readonly writing = new Writing(this);
   /** For sheets. Its outcomes go past the model, so they leave no line and no toast. */
-  readonly requests: Requests = new Requests(() => this.client, 'sheet ');
+  readonly requests: Requests = new Requests(() => this.client, 'dialog ');
   private readonly client: Client;
   /** Outboxes of closed tabs. Each gets a client that sends its posts and ends. */
   private readonly others: readonly Outbox[];

@@ -110,7 +110,7 @@ describe('a client that reads nothing', () => {
     expect(attachedTo(world)).toBe(1);
   });
 
-  test('is asked again if the first question was lost', () => {
+  test('is asked again if the first request was lost', () => {
     const world = World.open();
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);

@@ -1,5 +1,5 @@
 /**
- * Who may ask and do what. A new command, query or question fails here until it has a row. Write the row from what is right.
+ * Who may ask and do what. A new command or query fails here until it has a row. Write the row from what is right.
  *
  * R is a public room, P a private one, and C one's own conversation with Dora. Only the owner has one, and the removed and the lost.
  *
@@ -91,13 +91,13 @@ const COMMANDS = `
   subscribe          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   unsubscribe        yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
-  add-call            .       .      .        .        .     .    .     .      .        .      .       .
+  add-notification    .       .      .        .        .     .    .     .      .        .      .       .
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
 `;
 
-/** Whether the answer shows the place. `similar` suggests writing to Dora. `deliver` is no question: it is what comes live. */
-const QUESTIONS = `
+/** Whether the answer shows the place. `similar` suggests writing to Dora. `deliver` is no query: it is what comes live. */
+const QUERIES = `
                   operator  owner  member  outsider  guest  bot  hook  reader  invited  removed  lost  stranger
   history            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   search             R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -334,7 +334,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     subscribing('phone'),
     { type: 'unsubscribe', endpoint: text },
     { type: 'send-pushes', vapid: VAPID, position: 0 },
-    { type: 'add-call', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
+    { type: 'add-notification', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },
     ...(['add-bot', 'add-hook'] as const).map((type) => ({ type, nick: 'other', room, renew: false, ...hash })),
     { type: 'remove-bot', nick: 'bot' },
@@ -408,7 +408,7 @@ describe('the command', () => {
   });
 });
 
-// ---- Questions, against a server ----------------------------------------------------------------------------------
+// ---- Queries, against a server ----------------------------------------------------------------------------------
 
 function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarness {
   const server = new ServerHarness(
@@ -571,7 +571,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
   }
 }
 
-describe('the question', () => {
+describe('the query', () => {
   const [open, closed] = [serverOf('open', ['reader']), serverOf('closed', KINDS)];
 
   test('table has a row for each', () => {
@@ -579,10 +579,10 @@ describe('the question', () => {
     const requests = ClientRequest.members
       .map(({ type }) => type)
       .filter((type) => !/^(greet|open|submit|query)$/.test(type));
-    expect(namesIn(QUESTIONS)).toEqual(new Set([...queries, ...requests, 'deliver']));
+    expect(namesIn(QUERIES)).toEqual(new Set([...queries, ...requests, 'deliver']));
   });
 
-  test.each([...rowsOf(QUESTIONS)])('%s', (name, cells) => {
+  test.each([...rowsOf(QUERIES)])('%s', (name, cells) => {
     expectRow(cells, (who, place) => shows(who === 'reader' ? open : closed, who, name, place));
   });
 });

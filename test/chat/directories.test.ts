@@ -1,4 +1,4 @@
-/** What the sheets of the page ask. access.test.ts says who gets an answer. */
+/** What the dialogs of the page ask. access.test.ts says who gets an answer. */
 
 import type { Command } from '../../src/chat/commands';
 import { answerQuery } from '../../src/chat/queries';

@@ -95,7 +95,7 @@ export function personCommands(
     fc.record({ type: fc.constant('tags' as const), room, text, next: fc.boolean() }),
     fc.record({
       type: fc.constant('tags' as const),
-      room: nick.map((called) => `@${called}`),
+      room: nick.map((name) => `@${name}`),
       text,
       next: fc.boolean(),
     }),
@@ -218,7 +218,7 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   const numbers = [...state.table(Pushes).byPerson.values()].flatMap((one) =>
     one.subscriptions.map(({ number }) => number),
   );
-  if (command.type === 'add-call') return { ...command, position: state.position + command.position, to: numbers };
+  if (command.type === 'add-notification') return { ...command, position: state.position + command.position, to: numbers };
   if (command.type === 'pushed')
     return { ...command, subscription: numbers[command.subscription] ?? 0, shown: state.position + command.shown };
   if (command.type !== 'advance') return command;

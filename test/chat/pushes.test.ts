@@ -94,12 +94,12 @@ describe('a subscription', () => {
     expect([endpoints(world), restored(world.state).table(Pushes).size]).toEqual([left.map(endpointOf), left.length]);
   });
 
-  test('keeps the latest calls of a busy room beside those of others, and takes none twice', () => {
+  test('keeps the latest notifications of a busy room beside those of others, and takes none twice', () => {
     const world = withSender();
     world.does(BOB, subscribing('one'));
     const to = subscriptionsOf(world, BOB).map(({ number }) => number);
     const notification = (room: string, position: number) =>
-      world.does(GATEWAY, { type: 'add-call', room, index: position, position, time: 0, isDeleted: false, to });
+      world.does(GATEWAY, { type: 'add-notification', room, index: position, position, time: 0, isDeleted: false, to });
     const positions = () => subscriptionsOf(world, BOB)[0]?.notifications.map(({ position }) => position);
     notification('quiet', 100);
     for (const position of [...Array(50).keys(), 49, 3]) notification('busy', 101 + position);
@@ -129,7 +129,7 @@ test('with a greedy member and a greedy gateway, the state keeps its bounds, and
     if (round % 20 === 0) world.does(BOB, subscribing('', { ...largest, endpoint: largest.endpoint + round }));
     const to = subscriptionsOf(world, BOB).map(({ number }) => number);
     const fitted = (one: Command, at: number): readonly Command[] =>
-      one.type === 'add-call' ? [{ ...one, to, position: 100 * round + at, isDeleted: false }] : [];
+      one.type === 'add-notification' ? [{ ...one, to, position: 100 * round + at, isDeleted: false }] : [];
     const commands = greed.burst(24, { rooms: [], nicks: [], consumers: [] }).flatMap(fitted);
     if (commands.length > 0) world.does(GATEWAY, ...commands);
     world.apply({ type: 'active', session: BOB, on: round % 2 === 0 });

@@ -74,7 +74,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       type: fc.constant('read' as const),
       room: fc.oneof(
         room,
-        nick.map((called) => `@${called}`),
+        nick.map((name) => `@${name}`),
       ),
       index: fc.nat(4),
     }),
@@ -169,14 +169,14 @@ export const logs: fc.Arbitrary<readonly Round[]> = fc.array(
   { minLength: 10, maxLength: 60, size: 'max' },
 );
 
-function open(number: number, called: string, hash = ''): Open {
+function open(number: number, name: string, hash = ''): Open {
   return {
     type: 'open',
     session: id(number),
     key: keyFor(id(number)),
     device: 'laptop',
     code: hash,
-    nick: called,
+    nick: name,
     named: false,
     guest: false,
     server: 1,
@@ -337,7 +337,7 @@ export function lookedUp(state: ChatMachine) {
       bots: [...state.botsOf(key)].sort(),
     })),
     codes: CODES.map((hash) => [state.hasCode(hash), state.invitedBy(hash, 0)?.key]),
-    nicks: NICKS.map((called) => [state.nicks.holderOf(called), state.nicks.conflictFor(called, '')]),
+    nicks: NICKS.map((name) => [state.nicks.holderOf(name), state.nicks.conflictFor(name, '')]),
     authors: [...state.people.values()].map(({ number }) => state.nickNow({ nick: '', author: number })),
     names: ROOMS.map((name) => state.roomNamed(name)?.key),
     members: [...state.roomsByKey.values()].map(({ members }) => members),

@@ -14,15 +14,15 @@ export function subscribing(name: string, more: Partial<CommandOf<'subscribe'>> 
 const name = fc.constantFrom('phone', 'laptop');
 
 export const subscriberCommands: fc.Arbitrary<Command> = fc.oneof(
-  fc.tuple(name, fc.constantFrom('web', 'irc')).map(([called, form]) => subscribing(called, { form })),
-  name.map((called) => ({ type: 'unsubscribe' as const, endpoint: endpointOf(called) })),
+  fc.tuple(name, fc.constantFrom('web', 'irc')).map(([name, form]) => subscribing(name, { form })),
+  name.map((name) => ({ type: 'unsubscribe' as const, endpoint: endpointOf(name) })),
 );
 
 /** Here positions count from that of the log, and subscriptions from the first one: see `fitted`. */
 export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ type: fc.constant('send-pushes' as const), vapid: fc.constant(VAPID), position: fc.nat(40) }),
   fc.record({
-    type: fc.constant('add-call' as const),
+    type: fc.constant('add-notification' as const),
     room: fc.constantFrom('lobby', 'garden'),
     index: fc.nat(3),
     position: fc.nat(2),

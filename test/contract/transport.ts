@@ -36,7 +36,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       return { router, heard, undelivered, disconnects: () => disconnects };
     };
 
-    /** Repeats a question with a short timeout until it has reached the peer, because a timeout may come before the connection. */
+    /** Repeats a request with a short timeout until it has reached the peer, because a timeout may come before the connection. */
     const requestInVain = (requester: Requester, request: string, hasArrived: () => boolean) =>
       until('it is asked', async () => {
         expect(await requester.sendRequest(bytes(request), 100)).toBeUndefined();
@@ -192,7 +192,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       }
     });
 
-    it('answers questions one at a time, each with its own answer', async () => {
+    it('answers requests one at a time, each with its own answer', async () => {
       let open = 0;
       let most = 0;
       await create().bindReplier(address, (request, answer) => {
@@ -215,11 +215,11 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(most).toBe(1);
     });
 
-    it('takes a late answer neither for that of the next question nor as its failure', async () => {
+    it('takes a late answer neither for that of the next request nor as its failure', async () => {
       const answers: (() => void)[] = [];
       await create().bindReplier(address, (request, answer) => {
         const reply = () => answer(bytes(`re: ${text(request)}`));
-        // A repetition of the first question can only arrive after it has timed out as well.
+        // A repetition of the first request can only arrive after it has timed out as well.
         if (text(request) === 'first' && answers.length > 0) reply();
         else answers.push(reply);
       });
@@ -228,7 +228,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       const second = requester.sendRequest(bytes('second'), PATIENCE_MS);
       answers[0]?.();
       await until('the second is asked', () => answers.length === 2);
-      // The late answer has come by now, or comes while the second question waits for its own.
+      // The late answer has come by now, or comes while the second request waits for its own.
       await new Promise((resolve) => setTimeout(resolve, 50));
       answers[1]?.();
       expect(text(await second)).toBe('re: second');

@@ -109,7 +109,7 @@ export async function openSettings(page: Page, name: string): Promise<void> {
   await press(page.locator('.menu'), name);
 }
 
-/** Reads the link that a sheet shows, and closes all that is open. */
+/** Reads the link that a dialog shows, and closes all that is open. */
 export async function takeLink(page: Page): Promise<string> {
   const link = await page.getByRole('textbox', { name: 'Link' }).inputValue();
   await press(page, 'Close');

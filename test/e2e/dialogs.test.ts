@@ -22,7 +22,7 @@ async function confirm(page: Page, name: string, prompt: RegExp): Promise<void> 
 
 async function close(page: Page): Promise<void> {
   await press(page, 'Close');
-  await page.locator('.sheet').waitFor({ state: 'detached' });
+  await page.locator('.dialog').waitFor({ state: 'detached' });
   if (await page.locator('.drawer').isVisible()) await press(page, 'Close');
   await isClosed(page);
 }
@@ -83,7 +83,7 @@ testPage(
     await close(olga);
     expect(await olga.evaluate('JSON.stringify(localStorage) + document.body.innerHTML')).not.toMatch(/hooks\/|synod_/);
 
-    // The keyboard: Esc ends the question and not the sheet, and the focus goes back.
+    // The keyboard: Esc ends the prompt and not the dialog, and the focus goes back.
     await say(bob, 'the last line');
     await sees(olga, 'the last line');
     await press(olga, 'Room settings');
@@ -109,7 +109,7 @@ testPage(
     await says(olga, 'Not in this room');
     expect(await ann.command('/locks')).toMatchObject({ rows: [] });
     await close(olga);
-    await sees(bob, 'You are no longer in #launch', '.question');
+    await sees(bob, 'You are no longer in #launch', '.prompt');
     await say(bob, 'let me back');
     await sees(bob, 'Not posted: you are not in launch.');
 

@@ -264,7 +264,7 @@ describe("with a server's key", () => {
     expect(client.events.some(({ reason }) => reason === 'forged')).toBe(false);
   });
 
-  test('questions in the name of no peer, of another cluster, or in an old ballot change nothing', async () => {
+  test('requests in the name of no peer, of another cluster, or in an old ballot change nothing', async () => {
     for (const { id, rep } of config.servers) {
       const socket = new zmq.Request({ ...keysOf(`server-${id === 1 ? 2 : 1}`, `server-${id}`) });
       strangers.push(socket);

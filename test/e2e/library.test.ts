@@ -94,7 +94,7 @@ describe('the installed package', () => {
     expect(command(['--version'])).toBe(`${version}\n`);
   });
 
-  test('has the page', () => {
+  test('has the web app', () => {
     expect(readdirSync(installed('dist/web'))).toEqual(expect.arrayContaining(['index.html', 'main.js.br']));
   });
 

@@ -188,7 +188,7 @@ testWith(['caddy'], 'all gets through Caddy, and a guesser slows down only himse
   await expectAllGetsThrough(`https://localhost:${ports.caddy}/chat/`, ca, '127.0.0.2');
   const { stdout } = await synod(['doctor', '--config', config]);
   expect(stdout).toMatch(
-    /^ok +page .* WebSockets get through\n\w+ +tls +the certificate of https.* runs out in 1\d h/m,
+    /^ok +web .* WebSockets get through\n\w+ +tls +the certificate of https.* runs out in 1\d h/m,
   );
 });
 
@@ -212,7 +212,7 @@ function ircAt(options: ConnectionOptions, password = token) {
 
 testWith(['nginx', 'openssl'], 'the same through nginx, which also takes IRC', async () => {
   certify('nginx', 30);
-  for (const name of ['page.conf', 'irc.conf']) {
+  for (const name of ['web.conf', 'irc.conf']) {
     const text = readFileSync(path.join(__dirname, '../../ops/nginx', name), 'utf8')
       .replace(/listen \[::\].*/, '')
       .replace(/\b(?:443|6697|6680|6667)\b/g, (port) =>

@@ -1,4 +1,4 @@
-/** Real, encrypted pushes: from a real cluster to Chromium with the page closed, and to an IRC client. */
+/** Real, encrypted pushes: from a real cluster to Chromium with the web app closed, and to an IRC client. */
 import type { ServerResponse } from 'node:http';
 import path from 'node:path';
 import { freePorts } from '../../bench/lib/ports';
@@ -12,14 +12,14 @@ import { pushChromium } from './push-chromium';
 afterEach(closeAll);
 
 /**
- * Notes in the worker what rings, and what is shown silently. It also keeps notifications on the screen: Chromium would close them
+ * Notes in the worker what notifies, and what is shown silently. It also keeps notifications on the screen: Chromium would close them
  * sooner than a gateway takes over from one that died together with its server.
  */
 const LISTEN = `
-  self.rung = []; self.silent = [];
+  self.notified = []; self.silent = [];
   const show = registration.showNotification.bind(registration);
   registration.showNotification = (title, how) => show(title, { ...how, requireInteraction: true })
-    .then(() => (how.silent ? silent : rung).push(title + ': ' + how.body));
+    .then(() => (how.silent ? silent : notified).push(title + ': ' + how.body));
 `;
 const ON_SCREEN = 'registration.getNotifications().then((all) => all.map(({ body }) => body))';
 const CLICK = `registration.getNotifications().then((all) =>
@@ -27,7 +27,7 @@ const CLICK = `registration.getNotifications().then((all) =>
 
 testWith(
   ['chromium', 'openssl'],
-  'a push rings once with the page closed, although its gateway is killed',
+  'a push notifies once with the web app closed, although its gateway is killed',
   async () => {
     const pem = certificate();
     const cluster = await Cluster.create({ closed: true });
@@ -71,7 +71,7 @@ testWith(
     await page.getByRole('button', { name: 'Join', exact: true }).click();
     await ann.until((event) => event.type === 'presence' && event.nick === 'bob' && event.event === 'join', 'Bob');
     await enter('/set notify desktop');
-    await until('the page has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
+    await until('the web app has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
     await enter('/devices password');
     const password = /(?:[2-9A-Z]{4}-){5}[2-9A-Z]{4}/;
     const [secret = ''] = password.exec(await page.getByText(password).first().innerText()) ?? [];
@@ -101,12 +101,12 @@ testWith(
     respond = () => {};
     ann.post('1', 'bob: are you there?');
     const [first, second] = ['ann in #lobby: bob: are you there?', 'ann in #lobby: and now, bob?'];
-    await has('rung', [first]);
+    await has('notified', [first]);
     respond = (answer) => answer.writeHead(201).end();
     await Promise.all([cluster.signal('first gateway', 'SIGKILL'), cluster.signal(`server ${leader}`, 'SIGKILL')]);
     ann.post('2', 'not for him');
     ann.post('3', 'and now, bob?');
-    await has('rung', [first, second]);
+    await has('notified', [first, second]);
     await comesSilently(first);
     expect(await worker.evaluate(ON_SCREEN)).toHaveLength(2);
     expect(cluster.logs.get('second gateway')).toContain('sends the pushes');
@@ -138,13 +138,13 @@ testWith(
     await push(bodies[0] as Buffer);
     await comesSilently('Nothing new: undefined');
 
-    // An open page rings by itself. The push that follows when he leaves it does not ring again.
+    // An open page notifies by itself. The push that follows when he leaves it does not notify again.
     ann.write(JSON.stringify({ type: 'post', room: '@bob', text: 'psst' }));
-    await has('rung', [first, second, 'ann: psst']);
+    await has('notified', [first, second, 'ann: psst']);
     await has(ON_SCREEN, ['psst']);
     await page.evaluate(`dispatchEvent(new Event('pagehide'))`);
     await comesSilently('ann: psst');
-    expect(await worker.evaluate('rung')).toHaveLength(3);
+    expect(await worker.evaluate('notified')).toHaveLength(3);
     await worker.evaluate(CLICK);
     await page.getByText('psst', { exact: true }).first().waitFor();
 

@@ -301,14 +301,14 @@ test('status asks those for whom there is a key, and says whom it did not ask', 
   const onServer = await status();
   expect([onServer.status, onServer.stdout]).toEqual([
     69,
-    expect.stringContaining('balancer not asked, because no client key'),
+    expect.stringContaining('balancer not queried, because no client key'),
   ]);
   expect((await synod(['keygen', '--config', cluster.config, '--for', 'client'])).status).toBe(0);
   rmSync(path.join(keys, 'server-2.key'));
   const atHome = await status();
   expect([atHome.status, atHome.stdout]).toEqual([
     69,
-    expect.stringContaining('the servers were not asked, because no server key'),
+    expect.stringContaining('the servers were not queried, because no server key'),
   ]);
   rmSync(path.join(keys, 'client.key'));
   const nowhere = await status();

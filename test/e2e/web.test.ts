@@ -744,7 +744,7 @@ testPage(
     await ann.joined();
     const lost = await enter(await invite('bob'));
     await say(lost, '/join ann');
-    await sees(lost, 'Did you mean', '.question');
+    await sees(lost, 'Did you mean', '.prompt');
     await inspect(lost, 'missing-room');
     await press(lost, '@ann');
     await sees(lost, '@ann', 'h1');
@@ -825,7 +825,7 @@ testPage('a pasted picture is shown from its preview, sound plays, and a search 
   await phone.click('figure img');
   await openMenu(page.locator('.highlighted .message'));
   await press(page, 'Delete');
-  await press(page.locator('.question'), 'Delete');
+  await press(page.locator('.prompt'), 'Delete');
   await phone.locator('figure img').waitFor({ state: 'detached' });
   await phone.locator('.viewer').waitFor({ state: 'detached' });
   await page.locator('.found .card').waitFor({ state: 'detached' });

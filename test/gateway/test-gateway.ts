@@ -50,7 +50,7 @@ export class TestGateway {
   private isCut = false;
   private tellLink: OnLink = () => {};
   private skippedMs = 0;
-  /** The timers of the gateway that have neither rung nor were cancelled. */
+  /** The timers of the gateway that have neither fired nor were cancelled. */
   private readonly timers = new Set<{ readonly ms: number; readonly act: () => void }>();
 
   constructor() {

@@ -12,9 +12,9 @@ describe('a token bucket', () => {
   });
 
   test('never gives more than a burst, one large request, and the rate', () => {
-    const asks = fc.array(fc.record({ afterMs: fc.nat(500), count: fc.integer({ min: 1, max: 20 }) }));
+    const takes = fc.array(fc.record({ afterMs: fc.nat(500), count: fc.integer({ min: 1, max: 20 }) }));
     fc.assert(
-      fc.property(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 30 }), asks, (rate, burst, all) => {
+      fc.property(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 30 }), takes, (rate, burst, all) => {
         const bucket = new TokenBucket(rate, burst, 0);
         let [nowMs, taken] = [0, 0];
         for (const { afterMs, count } of all) {

@@ -47,7 +47,7 @@ test.each<[Visit, string]>([
   [{ status: 200 }, 'problem: U answers, but WebSockets do not get through'],
   [{ status: 502 }, 'problem: U answers with 502'],
   [{ status: 'ENOTFOUND' }, 'warning: this host cannot reach U: ENOTFOUND'],
-])('a visit of the page: %j', (webApp, expected) => {
+])('a visit of the web app: %j', (webApp, expected) => {
   const hosts = [{ name: 'this host', isServer: false, checkup: WELL }];
   const findings = diagnose({
     hosts,

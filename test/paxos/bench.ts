@@ -30,7 +30,7 @@ export interface BenchOptions {
   readonly accepted?: readonly AcceptedValue[];
   /** The disk is empty. */
   readonly empty?: boolean;
-  /** No peer has answered its first questions. By default all have, so that a voter may vote. */
+  /** No peer has answered its first requests. By default all have, so that a voter may vote. */
   readonly unanswered?: boolean;
   readonly limits?: Partial<PaxosLimits>;
   readonly options?: Partial<ReplicaOptions>;
@@ -115,7 +115,7 @@ export class Bench {
     return this.carry(this.replica.step(from, message, this.nowMs));
   }
 
-  /** A question arrives. @returns the answer if it does not wait for a write */
+  /** A request arrives. @returns the answer if it does not wait for a write */
   sendRequest(from: number, message: PaxosMessage): PaxosMessage | undefined {
     this.requests += 1;
     const effects = this.carry(this.replica.step(from, message, this.nowMs, this.requests));

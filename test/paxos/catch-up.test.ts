@@ -52,7 +52,7 @@ describe('catch-up', () => {
     expect(order.slice(0, 4)).toEqual([2, 3, 4, 5]);
   });
 
-  test('asks one question at a time, and still uses the values of a late answer', () => {
+  test('asks one request at a time, and still uses the values of a late answer', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(3));
     expect(sent(bench.wait(140), 'RequestValue')).toHaveLength(1);
@@ -140,7 +140,7 @@ describe('a peer that has cut off the missing rounds', () => {
     expect(behind(answers(bench, 2, cutOff(2, 20)))).toEqual(['2 from 20']);
   });
 
-  test('is reported at most once within a question timeout', () => {
+  test('is reported at most once within a request timeout', () => {
     const bench = requesting();
     bench.step(2, cutOff(0, 20));
     bench.link(3, 'up');
@@ -163,7 +163,7 @@ describe('a peer that has cut off the missing rounds', () => {
     expect(behind(other.step(2, cutOff(0, 20)))).toEqual(['2 from 20']);
   });
 
-  test('does not delay the questions for rounds after an installed snapshot', () => {
+  test('does not delay the requests for rounds after an installed snapshot', () => {
     const bench = requesting();
     bench.step(2, cutOff(0, 20));
     bench.wait(60);

@@ -141,7 +141,7 @@ describe('a cluster', () => {
       const cluster = new Cluster(3, seed).startAll();
       const leader = cluster.elect();
       const [follower] = others(cluster, leader.id);
-      // Votes and heartbeats arrive, so that the leader stays. Only questions and answers get lost.
+      // Votes and heartbeats arrive, so that the leader stays. Only requests and answers get lost.
       cluster.faults = { ...CALM, slowMs: 40 };
       cluster.filter = (_from, _to, { type }) =>
         !(type === 'Forward' || type === 'Taken') || cluster.random.next() < 0.6;

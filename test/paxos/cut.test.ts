@@ -63,7 +63,7 @@ describe('a log that is cut', () => {
     expect(bench.replica.parts.memory.log.get(4)?.value).toEqual(bytes('v4'));
   });
 
-  test('answers a question for cut rounds with its first round, and still gives the others', () => {
+  test('answers a request for cut rounds with its first round, and still gives the others', () => {
     const bench = short();
     for (const from of [0, 2]) {
       const answer = bench.sendRequest(3, { type: 'RequestValue', from });
@@ -174,7 +174,7 @@ describe('a snapshot that is installed', () => {
     expect(bench.replica.learner.counting).toBe(0);
   });
 
-  test('is followed at once by a question for the rounds after it', () => {
+  test('is followed at once by a request for the rounds after it', () => {
     const bench = gapped();
     bench.step(2, beat(20));
     const effects = bench.install(10);

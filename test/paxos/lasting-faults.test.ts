@@ -137,7 +137,7 @@ describe('with slow disks', () => {
 });
 
 describe('with connections that are cut in one direction', () => {
-  /** Loses the broadcasts of `from` to `to`, or the questions. */
+  /** Loses the broadcasts of `from` to `to`, or the requests. */
   type Cut = `${'published' | 'requested'} ${number}>${number}`;
 
   const published: readonly PaxosMessage['type'][] = ['Accept', 'Accepted', 'Heartbeat', 'Alive'];

@@ -1,4 +1,4 @@
-/** How a server answers questions about how a line was agreed on, and about the state of all servers. */
+/** How a server answers queries about how a line was agreed on, and about the state of all servers. */
 import type { Agreement } from '../../src/protocol/wire/client';
 import { ServerHarness, say } from './harness';
 import { VirtualCluster } from './virtual';

@@ -162,7 +162,7 @@ test('a client gets no events until it has read up to the end, and misses none a
   ).toEqual(['and now']);
 });
 
-test('a live client stays live when it reads old pages, because a question may come twice or late', () => {
+test('a live client stays live when it reads old pages, because a query may come twice or late', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   for (let seq = 2; seq <= LIMITS.server.pageEvents + 2; seq += 1) server.submit(7, 1, seq, [say(`line ${seq}`)]);
@@ -402,7 +402,7 @@ test('a group with more commands than clients may send at once is refused', () =
   ]);
 });
 
-describe('many questions of one client', () => {
+describe('many queries of one client', () => {
   const history = (id: number) => ({ type: 'history', id, room: 'lobby', before: 0, limit: 100 }) as const;
 
   test('are answered in order, up to a limit; the others are refused by number', () => {

@@ -58,7 +58,7 @@ class Story {
     const told: string[] = [];
     for (;;) {
       const { notifications, pushes } = this.sendQuery();
-      for (const notification of notifications) this.does(GATEWAY, { type: 'add-call', ...notification });
+      for (const notification of notifications) this.does(GATEWAY, { type: 'add-notification', ...notification });
       for (const { subscription, line, ended } of pushes) {
         told.push(...line.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
         told.push(...ended.flatMap(({ why, index }) => (why === 'quietly' ? [] : `${why} ${index}`)));
@@ -129,7 +129,7 @@ describe('who may read', () => {
   const withBob = (story: Story) =>
     story.does(ANN, { type: 'ask-in', room: 'den', nick: 'bob' }).does(BOB, { type: 'join', room: 'den' });
 
-  test('a private room calls only those who are in it, and were when the line was written', () => {
+  test('a private room notifies only those who are in it, and were when the line was written', () => {
     const story = secret(new Story()).does(ANN, say('bob 1', 'den'));
     expect(withBob(story).does(ANN, say('bob 2', 'den')).pushes()).toEqual(['@ann: den', 'den: bob 2']);
     story.active().does(ANN, say('bob 3', 'den')).pushes();
@@ -152,21 +152,21 @@ describe('who may read', () => {
     const story = withBob(secret(new Story()));
     story.pushes();
     for (const notification of story.does(ANN, say('bob', 'den')).sendQuery().notifications)
-      story.does(GATEWAY, { type: 'add-call', ...notification });
+      story.does(GATEWAY, { type: 'add-notification', ...notification });
     const answer = jest.spyOn(PushRequests.prototype, 'answer');
     expect(story.sendQuery().pushes).toHaveLength(1);
-    const { contexts, notifications } = answer.mock;
+    const { contexts, calls } = answer.mock;
     answer.mockRestore();
     story.does(who, command);
-    expect(notifications.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
+    expect(calls.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
   });
 
-  test('a call that a gateway makes up gets it no line', () => {
+  test('a notification that a gateway makes up gets it no line', () => {
     const story = secret(new Story()).does(ANN, say('bob'), say('for nobody', 'den'));
     const { notifications } = story.sendQuery();
     const { position } = story.server.core.status();
     expect(notifications).toHaveLength(1);
-    for (const notification of notifications) story.does(GATEWAY, { type: 'add-call', ...notification, room: 'den', position });
+    for (const notification of notifications) story.does(GATEWAY, { type: 'add-notification', ...notification, room: 'den', position });
     expect(story.pushes()).toEqual([]);
   });
 
@@ -214,8 +214,8 @@ describe('a notification goes away', () => {
     expect([story.pushes(), story.active().pushes(), story.pushes()]).toEqual([[], ['read 1'], []]);
   });
 
-  test('without a push if that was in the page that shows it', () => {
-    expect(shown({ form: 'page' }).active().does(BOB, read(2)).pushes()).toEqual([]);
+  test('without a push if that was in the web app that shows it', () => {
+    expect(shown({ form: 'web' }).active().does(BOB, read(2)).pushes()).toEqual([]);
   });
 
   test('when its line is deleted', () => {

@@ -232,7 +232,7 @@ class Scene {
       server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
       await server.work();
       const { notifications = [], pushes = [] } = server.toldTo(GATEWAY, 'pushes').at(-1) ?? {};
-      for (const notification of notifications) this.sends(gateway, { type: 'add-call', ...notification });
+      for (const notification of notifications) this.sends(gateway, { type: 'add-notification', ...notification });
       for (const { subscription, nick, line, ended } of pushes) {
         const isOpen = (secret: string) =>
           model.rooms.some((room) => room.secrets.has(secret) && model.mayRead(nick, room));

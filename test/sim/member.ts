@@ -29,7 +29,7 @@ const EXPECTED_ERRORS = [
 ];
 /** The number of lines that a room had when this client came, if its person was in it already. */
 const SOMEWHERE = -1;
-/** What the ids begin with of questions for all lines of a conversation. */
+/** What the ids begin with of queries for all lines of a conversation. */
 const WHOLE = 'whole';
 /** What the ids of what operators do begin with. */
 const RULING = 'ruling';
@@ -121,7 +121,7 @@ export class Member {
     for (const room of [...this.home, SHORT_LIVED.room]) this.client.post({ type: 'join', room });
   }
 
-  /** Everything that it said has an outcome, and every question an answer. */
+  /** Everything that it said has an outcome, and every query an answer. */
   get isDone(): boolean {
     return this.client.unconfirmed === 0 && this.client.unanswered === 0;
   }

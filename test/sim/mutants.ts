@@ -15,8 +15,8 @@ export interface Mutant {
 export const mutants: readonly Mutant[] = [
   mutant('promise-not-durable', {
     path: 'src/paxos/acceptor.ts',
-    from: "outbox.afterDurable({ type: 'reply', to: from, question, message });",
-    to: "outbox.emit({ type: 'reply', to: from, question, message });",
+    from: "outbox.afterDurable({ type: 'reply', to: from, requestId, message });",
+    to: "outbox.emit({ type: 'reply', to: from, requestId, message });",
   }),
   mutant('a-balancer-without-servers-keeps-its-clients', {
     path: 'src/client/session/balancers.ts',
@@ -105,7 +105,7 @@ export const mutants: readonly Mutant[] = [
       from: 'if (!this.phaseOne || !sameBallot(promise.ballot, this.ballot))',
       to: 'if (!this.phaseOne)',
     },
-    { path: 'src/server/process.ts', from: 'if (envelope.question !== question)', to: 'if (question < 0)' },
+    { path: 'src/server/process.ts', from: 'if (envelope.requestId !== requestId)', to: 'if (requestId < 0)' },
   ),
   mutant('gaps-not-filled', {
     path: 'src/paxos/proposer.ts',
@@ -157,7 +157,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('counts-a-promise-after-its-first-page', {
     path: 'src/paxos/candidacy.ts',
-    from: 'if (promise.next > promise.from) return this.ask(from, promise.next);',
+    from: 'if (promise.next > promise.from) return this.sendRequest(from, promise.next);',
     to: '',
   }),
   mutant('a-page-skips-a-round', {

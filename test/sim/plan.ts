@@ -11,7 +11,7 @@ export const FAULT_KINDS = [
   'repeat',
   'reorder',
   'publish-runs',
-  'question-runs',
+  'request-runs',
   'partition',
   'reset',
   'crash',
@@ -110,7 +110,7 @@ export interface Plan {
   /** A leader takes no more of a follower's commands when so many bytes of them wait. */
   readonly roomBytes: number;
   readonly faults: readonly Fault[];
-  /** Whether a question that was given up leaves its answer to the next one, as a REQ does that only is relaxed. */
+  /** Whether a request that was given up leaves its answer to the next one, as a REQ does that only is relaxed. */
   readonly staleAnswers: boolean;
   readonly lasting: readonly Lasting[];
   /** At the end all servers are put back to copies that were made together. */

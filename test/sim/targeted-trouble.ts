@@ -26,7 +26,7 @@ const WORDS = 8;
 const WORD_MS = 2;
 /** The leader goes so long after the first Accept that arrived above a hole. Milliseconds. */
 const ACCEPTED_MS = 4;
-/** Questions are given up after 500 ms: an answer that is later comes to nobody. */
+/** Requests are given up after 500 ms: an answer that is later comes to nobody. */
 const LATE_MS = 450;
 const LOOK_MS = 5;
 /** A leader that is replaced is alone for so long, and still thinks that it leads when it is told of values. Milliseconds. */

@@ -118,7 +118,7 @@ export class Trouble implements Scene {
         return network.reorder(fault);
       case 'publish-runs':
         return network.loseRun(fault, 'publish');
-      case 'question-runs':
+      case 'request-runs':
         return network.loseRun(fault, fault.how < 0.5 ? 'request' : 'answer');
       case 'partition':
         return network.part(fault);

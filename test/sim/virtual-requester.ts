@@ -1,4 +1,4 @@
-/** A REQ socket on the virtual network: one question at a time, with a number that its answer carries. */
+/** A REQ socket on the virtual network: one request at a time, with a number that its answer carries. */
 import type { Frames, Requester } from '../../src/protocol/transport/transport';
 import type { Connection } from './connection';
 import type { VirtualProcess } from './process';

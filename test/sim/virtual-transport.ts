@@ -23,7 +23,7 @@ export class VirtualTransport implements Transport {
   constructor(
     private readonly network: Network,
     private readonly process: VirtualProcess,
-    /** Questions to one peer that may be under way or wait. */
+    /** Requests to one peer that may be under way or wait. */
     private readonly peerRequests: number,
   ) {}
 

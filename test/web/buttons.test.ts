@@ -1,4 +1,4 @@
-/** Nobody needs a slash command in the page. A new command fails here until it has a button, or a reason why it needs none. */
+/** Nobody needs a slash command in the web app. A new command fails here until it has a button, or a reason why it needs none. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import { relative } from '../../src/web/dialogs/format';
 const DIALOGS = path.join(__dirname, '../../src/web/dialogs');
 const textOf = (file: string) => readFileSync(path.join(DIALOGS, file), 'utf8');
 
-/** The sheet of each command, and what its buttons, switches or lists say there. */
+/** The dialog of each command, and what its buttons, switches or lists say there. */
 const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: string[]]>> = {
   join: ['rooms', 'Join', 'Open'],
   create: ['rooms', 'Create the room'],
@@ -64,19 +64,19 @@ const NOT_IN_DIALOGS: Readonly<Record<string, string>> = {
 
 const PUSHES = 'they follow from the switch for notifications';
 
-/** Commands of the log that no sheet sends. */
+/** Commands of the log that no dialog sends. */
 const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ lines: TALKING, direct: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },
   ...{ upload: TALKING, share: TALKING, 'cancel-upload': TALKING },
   ...{ once: PROGRAMS, advance: PROGRAMS, renew: PROGRAMS, 'add-consumer': PROGRAMS, 'remove-consumer': PROGRAMS },
-  ...{ subscribe: PUSHES, unsubscribe: PUSHES, 'send-pushes': PUSHES, 'add-call': PUSHES, pushed: PUSHES },
+  ...{ subscribe: PUSHES, unsubscribe: PUSHES, 'send-pushes': PUSHES, 'add-notification': PUSHES, pushed: PUSHES },
   slow: 'only clients of 0.2.0 send it',
   tags: 'only IRC clients have them',
   close: 'the session ends by itself',
-  depart: 'only guests send it, and the page has none',
+  depart: 'only guests send it, and the web app has none',
 };
 
-test('each slash command has a button in a sheet, or a reason', () => {
+test('each slash command has a button in a dialog, or a reason', () => {
   const listed = [...Object.keys(BUTTONS), ...Object.keys(NOT_IN_DIALOGS)];
   expect(listed.sort()).toEqual(COMMANDS.map(({ name }) => name).sort());
   const missing = Object.values(BUTTONS).flatMap(([dialog, ...labels]) => {
@@ -86,7 +86,7 @@ test('each slash command has a button in a sheet, or a reason', () => {
   expect(missing).toEqual([]);
 });
 
-test('each command of the log is sent by a sheet, or has a reason', () => {
+test('each command of the log is sent by a dialog, or has a reason', () => {
   const all = readdirSync(DIALOGS).map(textOf).join('\n');
   const isSent = (type: string) => new RegExp(`\\b(post|invite|join)\\([^{)]*\\{\\s*type: [^,}]*'${type}'`).test(all);
   const types = GroupCommand.members.map(({ type }) => type as string);

@@ -1,4 +1,4 @@
-/** What the page shows without a network. */
+/** What the web app shows without a network. */
 import { say } from '../../src/client/commands/actions';
 import type { ChatModel } from '../../src/client/model/model';
 import { onEvent } from '../../src/client/model/on-event';

@@ -25,7 +25,7 @@ test('somebody who types commands is told of them', () => {
   expect(sentence('you are not in ops; /join ops', true)).toBe('You are not in ops; /join ops');
 });
 
-test('no refusal of the chat names a command in a way that the page would show', () => {
+test('no refusal of the chat names a command in a way that the web app would show', () => {
   const folder = path.join(__dirname, '../../src/chat');
   const refusals = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))

@@ -267,7 +267,7 @@ const ofPerson = (): Result => ({ code: 'not-allowed', message: 'only a door sen
 
 /** The session is the sender from now on, unless another one is. All calls of the lines up to `position` were added. */
 const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, ofPerson);
-const addNotification = command('add-call', NEW_NOTIFICATION, ofPerson);
+const addNotification = command('add-notification', NEW_NOTIFICATION, ofPerson);
 /** What became of a push. `shown`: the position of its line, or 0. `ended`: the positions of the calls that it has ended. */
 const pushed = command(
   'pushed',
@@ -311,7 +311,7 @@ export const push = feature({
 type SenderCommand = Of<typeof sendPushes | typeof addNotification | typeof pushed>;
 
 export function isSenderCommand(command: { readonly type: string }): command is SenderCommand {
-  return command.type === 'send-pushes' || command.type === 'add-call' || command.type === 'pushed';
+  return command.type === 'send-pushes' || command.type === 'add-notification' || command.type === 'pushed';
 }
 
 /** Whether a session is that of a gateway which has proved that it may send. */
@@ -334,7 +334,7 @@ export function applySenderCommand(application: Application, session: SessionId,
   if (command.type === 'send-pushes') {
     const position = Math.max(pushes.sender.position, Math.min(command.position, state.position));
     pushes.setSender({ session, vapid: command.vapid, position });
-  } else if (command.type === 'add-call') {
+  } else if (command.type === 'add-notification') {
     work.addOutcomes(command.to.length);
     for (const number of command.to) pushes.change(number, (one) => withNotification(one, command));
   } else pushes.change(command.subscription, (one) => afterPush(one, command, time));

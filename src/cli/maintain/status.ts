@@ -30,7 +30,7 @@ export interface StatusFlags extends ConfigFlags, SecurityFlags {
 }
 
 /** A server's state. Only the id is known if it did not answer, or could not be asked because a key is missing. */
-export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-asked' };
+export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-queried' };
 
 /** The balancer of another cluster answers at the configured address. */
 export interface ForeignBalancer {
@@ -42,7 +42,7 @@ export type BalancerReport =
   | BalancerInfo
   | ForeignBalancer
   | { readonly phase: 'unreachable' }
-  | { readonly phase: 'not-asked' };
+  | { readonly phase: 'not-queried' };
 
 /** What `--json` prints, one object on each line. */
 export interface ClusterReport {
@@ -100,12 +100,12 @@ export async function look(
   const sendRequest = async ({ id, clients }: BalancerConfig) => {
     return {
       id,
-      ...(who.balancer ? await requestBalancerStatus(config, clients, transport) : ({ phase: 'not-asked' } as const)),
+      ...(who.balancer ? await requestBalancerStatus(config, clients, transport) : ({ phase: 'not-queried' } as const)),
     };
   };
   const [balancers, servers] = await Promise.all([
     Promise.all(config.balancers.map(sendRequest)),
-    who.servers ? requestStatuses(config, transport) : config.servers.map(({ id }) => ({ id, state: 'not-asked' }) as const),
+    who.servers ? requestStatuses(config, transport) : config.servers.map(({ id }) => ({ id, state: 'not-queried' }) as const),
   ]);
   const best = balancers.find(({ phase }) => phase === 'serving') ?? balancers.find((one) => 'pid' in one);
   const balancer = best ?? (balancers[0] as BalancerReport);
@@ -214,10 +214,10 @@ export function checkLine({ cluster, servers, leader }: ClusterReport, problems:
 /** The report as lines for people. */
 export function showReport(report: ClusterReport): string[] {
   const { balancers } = report;
-  const isRequested = report.servers.every(({ state }) => state !== 'not-asked');
+  const isRequested = report.servers.every(({ state }) => state !== 'not-queried');
   const health = isRequested
     ? formatHealth(votersOf(report).length, report.members.length, report.leader)
-    : 'the servers were not asked, because no server key is on this host';
+    : 'the servers were not queried, because no server key is on this host';
   const head = `cluster ${report.cluster}   leader ${report.leader === 0 ? 'none' : report.leader}   ${health}`;
   const most = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));
   const newest = report.servers.filter((server) => 'pid' in server).find(({ committed }) => committed === most);
@@ -248,7 +248,7 @@ export function showReport(report: ClusterReport): string[] {
 
 function showBalancer(balancer: BalancerReport): string {
   if (balancer.phase === 'unreachable') return 'unreachable';
-  if (balancer.phase === 'not-asked') return 'not asked, because no client key is on this host';
+  if (balancer.phase === 'not-queried') return 'not queried, because no client key is on this host';
   if (balancer.phase === 'other-cluster') {
     return `is that of another cluster, ${balancer.cluster}; check the configuration`;
   }
@@ -304,7 +304,7 @@ class Watch {
 /** What is wrong with a server in each state; '' if nothing is. */
 const PROBLEM_OF_STATE: Readonly<Record<ServerReport['state'], string>> = {
   unreachable: 'does not answer',
-  'not-asked': 'was not asked, because no server key is on this host',
+  'not-queried': 'was not queried, because no server key is on this host',
   new: 'waits for the other servers',
   starting: 'is starting',
   outdated: 'has an old copy of its data and is asking the others',
@@ -370,8 +370,8 @@ function problemsOfBalancer(
   switch (balancer.phase) {
     case 'unreachable':
       return [`${name} does not answer`];
-    case 'not-asked':
-      return [`${name} was not asked, because no client key is on this host`];
+    case 'not-queried':
+      return [`${name} was not queried, because no client key is on this host`];
     case 'other-cluster':
       return [`${name} of another cluster answers: ${balancer.cluster}`];
     default: {

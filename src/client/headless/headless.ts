@@ -333,7 +333,7 @@ class Headless {
     if (posts > 0) return `${counted(posts, 'post')} not confirmed`;
     if (commands > 0)
       return this.hasJoined ? `${counted(commands, 'command')} not confirmed` : `could not join #${this.options.room}`;
-    return queries > 0 ? `${counted(queries, 'question')} not answered` : '';
+    return queries > 0 ? `${queries} ${queries === 1 ? 'query' : 'queries'} not answered` : '';
   }
 
   private endWith(status: number, code: string, message: string): void {

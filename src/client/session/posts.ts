@@ -37,7 +37,7 @@ const GROUP_OVERHEAD_BYTES = 128;
 /** The share of the balancer's limit that commands get. The rest is for questions and pings. */
 const COMMANDS_SHARE = 0.9;
 /** Their size is not that of their names and texts, and their description bounds it. */
-const WITH_LISTS: readonly Command['type'][] = ['subscribe', 'add-call', 'pushed'];
+const WITH_LISTS: readonly Command['type'][] = ['subscribe', 'add-notification', 'pushed'];
 const DELETING: readonly Command['type'][] = ['delete', 'delete-room', 'erase-person'];
 
 export type PostCommand = Extract<Command, { readonly type: 'say' | 'direct' }>;

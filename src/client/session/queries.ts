@@ -8,6 +8,7 @@
 
 import { eventsOf } from '../../chat/events';
 import type { RowOf } from '../../chat/queries';
+import { WIRE_TOO_MANY_QUERIES } from '../../lib/legacy-names';
 import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
 import {
@@ -210,7 +211,7 @@ export class Queries {
 
   /** An error about a question, or (with the id 0) about something else. */
   onError({ id, code, message }: ErrorAnswer): void {
-    if (code === TOO_MANY_QUERIES) return; // It is asked again later.
+    if (code === WIRE_TOO_MANY_QUERIES) return; // It is asked again later.
     const entry = this.settle(id);
     if (entry?.onError) entry.onError(code, message);
     else if (entry || id === 0) this.out.emitError(code, message, entry?.origin);
@@ -269,7 +270,7 @@ export class Queries {
 
   private refusalOf(query: SingleQuery): { readonly code: string; readonly message: string } | undefined {
     if (this.pending.size >= MAX_QUERIES) {
-      return { code: TOO_MANY_QUERIES, message: `${MAX_QUERIES} questions have no answer yet` };
+      return { code: TOO_MANY_QUERIES, message: `${MAX_QUERIES} queries have no answer yet` };
     }
     const name = nameIn(query);
     if (name.length > MAX_NAME_UNITS || !name.isWellFormed()) {

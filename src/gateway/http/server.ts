@@ -32,7 +32,7 @@ const MAX_PIPELINED = 4;
 /** The limit for all responses that their clients have not read yet. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 const NO_UPGRADE =
-  'a proxy does not pass WebSockets on, so the page cannot connect; let it send the headers Upgrade and Connection';
+  'a proxy does not pass WebSockets on, so the web app cannot connect; let it send the headers Upgrade and Connection';
 /** Every response has these, unless its handler sets others. */
 const HEADERS = Object.entries({
   'content-security-policy': [

@@ -25,7 +25,7 @@ export interface Recipient {
 
 /** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each recipient. */
 const REPEATED_CHARS = 128;
-const LEFT_OUT = '[… too many lines: the window and the page show all of them]';
+const LEFT_OUT = '[… too many lines: the window and the web app show all of them]';
 /** How much of an edited text is told, in UTF-16 units. It fits into one line. */
 const EDIT_UNITS = 100;
 /** The tag with which the log has where a client has split a long line, as offsets. Clients do not see it. */

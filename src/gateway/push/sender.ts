@@ -161,7 +161,7 @@ export class PushSender {
     if (sender === 'another') return undefined;
     if (sender === 'nobody') return session.post({ type: 'send-pushes', vapid, position: 0 }).then(() => 0);
     for (const push of pushes) void this.push(session, push);
-    const posts = notifications.map((notification) => session.post({ type: 'add-call', ...notification }));
+    const posts = notifications.map((notification) => session.post({ type: 'add-notification', ...notification }));
     // The position must not pass a call that was refused, as when another gateway was the sender for a moment.
     if ((await Promise.all(posts)).some(({ type }) => type !== 'ack')) return 0;
     this.after = through;

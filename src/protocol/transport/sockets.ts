@@ -300,7 +300,7 @@ export class ZeroMqReplier implements Replier {
     return new Promise((resolve) => {
       let answered = false;
       onRequest(request, (payload) => {
-        invariant(!answered, 'a question is answered once');
+        invariant(!answered, 'a request is answered once');
         answered = true;
         resolve(payload);
       });

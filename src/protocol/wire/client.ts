@@ -193,7 +193,7 @@ const QueryAnswer = {
 };
 
 /** An error code: the session has too many questions without an answer, so this one was ignored. Ask again later. */
-export const TOO_MANY_QUERIES = 'too-many-questions';
+export const TOO_MANY_QUERIES = 'too-many-queries';
 
 /** New messages are added at the end. */
 export const ServerMessage = union(

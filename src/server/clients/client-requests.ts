@@ -16,6 +16,7 @@ import { withoutErased } from '../../chat/scrub';
 import { refuseQuery } from '../../chat/search-query';
 import { utf8Length } from '../../chat/text';
 import { mayRead, missedRanges } from '../../chat/visibility';
+import { WIRE_TOO_MANY_QUERIES } from '../../lib/legacy-names';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';
@@ -24,7 +25,6 @@ import {
   type ClientRequest,
   NO_TIMELINE,
   type ServerMessage,
-  TOO_MANY_QUERIES,
   type WireRun,
 } from '../../protocol/wire/client';
 import type { Attachment } from '../../protocol/wire/frames';
@@ -176,8 +176,8 @@ export class ClientRequests {
   }
 
   private tellTooMany(client: AttachedClient, id: number): void {
-    const message = `${this.parts.options.limits.server.queriesOfClient} questions have no answer yet`;
-    this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUERIES, message });
+    const message = `${this.parts.options.limits.server.queriesOfClient} queries have no answer yet`;
+    this.tell(client, { type: 'error', id, seq: 0, code: WIRE_TOO_MANY_QUERIES, message });
   }
 
   /** @param done call this exactly once, with the size of the answer in bytes, even if there is no answer */

@@ -47,7 +47,7 @@ export function Profile() {
           to={{ type: 'notifications' }}
           picture={<Tile icon="bell" />}
           title="Notifications"
-          detail="What calls for you, and what you do not want to see"
+          detail="What notifies you, and what you do not want to see"
         />
         <Way
           to={{ type: 'devices' }}

@@ -171,7 +171,7 @@ function Kicked({ chat }: { chat: Chat }) {
   if (!isKicked) return null;
   const join = { type: 'command', command: { type: 'join', room: name, create: false } } as const;
   return (
-    <div class="banner question">
+    <div class="banner prompt">
       <p>
         You are no longer in <bdi>{inert(roomLabel(name))}</bdi>.
       </p>
@@ -191,7 +191,7 @@ function MissingRoom({ chat }: { chat: Chat }) {
   const { name, rows } = chat.missingRoom;
   const label = (room: string) => <bdi>{inert(roomLabel(room))}</bdi>;
   return (
-    <div class="banner question" role="alert">
+    <div class="banner prompt" role="alert">
       <p>
         There is no {label(name)}.{rows.length > 0 && ' Did you mean:'}
       </p>

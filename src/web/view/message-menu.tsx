@@ -145,7 +145,7 @@ export function DeleteLine({ chat, line }: Props) {
     chat.act((model) => run(model, post({ type: 'delete', room: model.current.name, index: line.index })));
   };
   return (
-    <Modal chat={chat} class="question" title="Delete this message?">
+    <Modal chat={chat} class="prompt" title="Delete this message?">
       <blockquote>
         <bdi>{inertLine(quotation(line.index, line))}</bdi>
       </blockquote>

@@ -86,7 +86,7 @@ export function LineCard({ chat, line, onOpen }: CardProps) {
       >
         <small class="where">
           <RoomName name={line.room} isPrivate={room?.isPrivate} />
-          {line.unread && <b class="count calling">new</b>}
+          {line.unread && <b class="count notifying">new</b>}
           {dayOf(line.time, model.time, 'short')}, {clockOf(line.time)}
         </small>
         <Avatar nick={nick} bot={line.bot} />

@@ -173,7 +173,7 @@ class RoomItem extends Pure<ItemProps> {
 export function Count({ unread, mentions }: Pick<RoomModel, 'unread' | 'mentions'>) {
   if (unread === 0) return null;
   return (
-    <b class={mentions > 0 ? 'count calling' : 'count'}>
+    <b class={mentions > 0 ? 'count notifying' : 'count'}>
       {unread > 99 ? '99+' : unread}
       <span class="spoken"> unread</span>
     </b>

@@ -145,7 +145,7 @@ describe('with --url', () => {
     ]);
   });
 
-  test('links lead terminals to the name of the page, and browsers into its path', async () => {
+  test('links lead terminals to the name of the web app, and browsers into its path', async () => {
     const out = next();
     await init({ url: `${URL}/team`, basePort: 7400, out });
     expect(targetOf({ config: out }).wayIn).toContain(

@@ -230,7 +230,7 @@ describe('posting', () => {
     expect(eventsIn(script.cancel('c').look(), 'cancelled')).toEqual([{ type: 'cancelled', id: 'c' }]);
     expect(script.session.unconfirmedLines).toBe(3);
     expect(groupsIn(script.acks(1, 2, 1).look())).toEqual([{ session: SESSION, firstSeq: 3, texts: ['d', 'join'] }]);
-    // The question waits for the last change of who is where, which has one less now.
+    // The query waits for the last change of who is where, which has one less now.
     expect(requestsIn(script.acks(3, 1, 3).look(), 'query')).toEqual([]);
     expect(requestsIn(script.acks(4, 2, 4).look(), 'query')).toHaveLength(1);
   });

@@ -1,10 +1,10 @@
 import { eventsIn, requestsIn, Script } from './script';
 
-describe('questions', () => {
+describe('queries', () => {
   const names = (script: Script) =>
     script.did(script.session.sendQuery({ type: 'query', what: 'names', name: 'garden' }, script.nowMs));
 
-  test('a question waits for the outcome of the changes before it', () => {
+  test('a query waits for the outcome of the changes before it', () => {
     const script = new Script().online();
     script.command({ type: 'join', room: 'garden' }).flush();
     script.post('a line');
@@ -16,12 +16,12 @@ describe('questions', () => {
     expect(requestsIn(script.acks(2, 1, 2).look(), 'query')).toEqual([]);
   });
 
-  test('a question does not wait for posts', () => {
+  test('a query does not wait for posts', () => {
     const script = new Script().online().post('a line');
     expect(requestsIn(names(script).look(), 'query')).toHaveLength(1);
   });
 
-  test('a question is sent if the change before it is refused', () => {
+  test('a query is sent if the change before it is refused', () => {
     const script = new Script().online();
     script.command({ type: 'nick', nick: 'root' }).flush();
     names(script).look();
@@ -29,7 +29,7 @@ describe('questions', () => {
     expect(requestsIn(script.look(), 'query')).toHaveLength(1);
   });
 
-  test('in a new session, questions wait for the commands that are sent again', () => {
+  test('in a new session, queries wait for the commands that are sent again', () => {
     const script = new Script().online();
     script.command({ type: 'topic', room: 'garden', text: 'roses' }).flush();
     names(script);
@@ -38,14 +38,14 @@ describe('questions', () => {
     expect(requestsIn(script.acks(1, 1, 1).look(), 'query')).toHaveLength(1);
   });
 
-  test('questions are repeated after a move, and without an answer', () => {
+  test('queries are repeated after a move, and without an answer', () => {
     const script = new Script().online();
     expect(requestsIn(names(script).look(), 'query')).toHaveLength(1);
     expect(requestsIn(script.pass(4000).look(), 'query')).toHaveLength(1);
     expect(requestsIn(script.attached(2, 'moved').welcome({ server: 2 }).look(), 'query')).toHaveLength(1);
   });
 
-  test('only questions about the cluster are sent before the session is open', () => {
+  test('only queries about the cluster are sent before the session is open', () => {
     const script = new Script().attached(1);
     script.look();
     for (const what of ['rooms', 'devices', 'accounts', 'markers'] as const)
@@ -85,7 +85,7 @@ describe('questions', () => {
     ]);
   });
 
-  test('questions are sent in order, a few at a time', () => {
+  test('queries are sent in order, a few at a time', () => {
     const script = new Script().online();
     for (let room = 1; room <= 7; room += 1) names(script);
     const ids = () => requestsIn(script.look(), 'query').map(({ id }) => id);
@@ -98,7 +98,7 @@ describe('questions', () => {
     expect(ids()).toEqual([3, 4, 5, 6]);
   });
 
-  test('questions that the server had no room for are repeated silently', () => {
+  test('queries that the server had no room for are repeated silently', () => {
     const script = new Script().online();
     names(script).look();
     script.says({ type: 'error', id: 1, seq: 0, code: 'too-many-questions', message: 'no' });

@@ -59,7 +59,7 @@ test('markers wait for a server', () => {
   expect(readIn(script.welcome().pass(100).look())).toEqual(['lobby 1']);
 });
 
-test('a marker emits nothing, is no post, and no question waits for it', () => {
+test('a marker emits nothing, is no post, and no query waits for it', () => {
   const script = online();
   script.session.markRead('lobby', 1);
   script.pass(100);
@@ -128,7 +128,7 @@ test('markers of an earlier process are sent, and emit nothing', () => {
   const sent = script.attached(1).welcome().page({ after: 0, through: 0, live: true }).look();
   expect(readIn(sent)).toEqual(['lobby 3']);
   expect(requestsIn(script.sendQuery({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
-  // Only the question for them waits.
+  // Only the query for them waits.
   expect(requestsIn(script.sendQuery({ type: 'query', what: 'markers', name: '' }).look(), 'query')).toEqual([]);
   const acked = script.acks(1, 1, 0).look();
   expect(eventsIn(acked, 'ack')).toEqual([]);

@@ -156,7 +156,7 @@ describe('the past', () => {
     expect(eventsIn(failed, 'error')).toEqual([]);
   });
 
-  test('a question that fails gives an error', () => {
+  test('a query that fails gives an error', () => {
     const script = new Script().online();
     script.did(script.session.sendQuery({ type: 'query', what: 'whois', name: 'nobody' }, 0));
     script.look();
@@ -167,7 +167,7 @@ describe('the past', () => {
     expect(script.session.unanswered).toBe(0);
   });
 
-  test('a question about an invalid name is not sent', () => {
+  test('a query about an invalid name is not sent', () => {
     const script = new Script().online();
     script.look();
     const requested = script.did(script.session.sendQuery({ type: 'query', what: 'names', name: 'n'.repeat(300) }, 0)).look();

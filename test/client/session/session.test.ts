@@ -304,7 +304,7 @@ describe('resuming', () => {
     ]);
   });
 
-  test('a question waits for the commands before it, also if some of them turn out to be in the log', () => {
+  test('a query waits for the commands before it, also if some of them turn out to be in the log', () => {
     const script = new Script().online().post('a').command({ type: 'join', room: 'attic' }).flush();
     script.sendQuery({ type: 'query', what: 'names', name: 'attic' });
     script.refused('session-gone').welcome().look();

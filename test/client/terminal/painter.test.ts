@@ -206,7 +206,7 @@ test('without colours an alarm is in reverse', async () => {
   expect((await cells(coloured)).flat().every((cell) => colourless.test(cell))).toBe(false);
   for (const cell of (await cells(plain)).flat()) expect(cell).toMatch(colourless);
   expect((await plain.screen.cells(1))[1]).toMatch(/^N -1 -1 [1-9]\d* [1-9]/);
-  // Somebody calls in this room: what is bold and red is bold.
+  // Somebody is mentioned in this room: what is bold and red is bold.
   expect((await plain.screen.cells(3))[2]).toMatch(/^@ -1 -1 [1-9]\d* 0 0$/);
 });
 
@@ -358,7 +358,7 @@ test('the terminal is given back as it was', async () => {
   expect(shown.screen.terminal.modes.bracketedPasteMode).toBe(true);
 });
 
-describe('a call', () => {
+describe('a notification', () => {
   const notification = { type: 'notify', title: 'synod #a;b', text: 'bob: hi;' } as const;
 
   test.each([

@@ -137,7 +137,7 @@ describe('going from one window to another', () => {
     expect(leave()).toEqual([]);
   });
 
-  test('the other one asks a second time, because its first question may overtake that', () => {
+  test('the other one asks a second time, because its first query may overtake that', () => {
     const story = answer(Story.online())
       .happen({ type: 'focus', focused: false })
       .happen({ type: 'focus', focused: true });

@@ -26,7 +26,7 @@ function lastNotice(story: Story): string | undefined {
   return [...lines].flatMap((line) => (line.type === 'notice' ? [line.text] : [])).at(-1);
 }
 
-/** The calls among what it wanted done. */
+/** The notifications among what it wanted done. */
 function notifications(story: Story): readonly string[] {
   return story
     .effects()
@@ -82,7 +82,7 @@ test('without joins, nobody sees who comes and goes', () => {
   expect(said(preferring({ joins: 'off' }))).toEqual(rest.slice(0, -1));
 });
 
-test('a highlight calls and counts as the nick does', () => {
+test('a highlight notifies and counts as the nick does', () => {
   const story = preferring({ highlights: ['deploy'] }).happen({ type: 'focus', focused: false });
   story.hear(message({ index: 2, text: 'the deploy failed' }));
   expect(notifications(story)).toEqual(['bell synod #lobby: bob: the deploy failed']);

@@ -67,7 +67,7 @@ test('a command that needs a connection says that it waits; posts and commands o
 });
 
 describe('a paste', () => {
-  test('of four lines is inserted, of five lines raises a question', () => {
+  test('of four lines is inserted, of five lines raises a prompt', () => {
     expect(input(paste(Story.online(), 'a\nb\nc\nd\n'))).toEqual(['> a', '  b', '  c', '  d']);
     expect(input(paste(Story.online(), 'a\nb\nc\nd\ne'))[0]).toMatch(/^ 5 lines pasted/);
   });

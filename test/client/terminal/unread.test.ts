@@ -97,7 +97,7 @@ class Reader {
     }
   }
 
-  /** The question that waits longest is answered. */
+  /** The query that waits longest is answered. */
   answer(): void {
     const query = this.requested.shift();
     this.isGoing = query?.id.startsWith('goto') ?? false;

@@ -503,7 +503,7 @@ describe('earlier lines', () => {
 
   test('are fetched again after an error', () => {
     const story = late().press('pageup');
-    story.hear({ type: 'error', code: 'too-many-questions', message: 'no', id: 'earlier lobby' });
+    story.hear({ type: 'error', code: 'too-many-queries', message: 'no', id: 'earlier lobby' });
     expect(room(story).earlier).toBe('unrequested');
     expect(notices(story)).toEqual(['error: no']);
     story.effects();

@@ -79,7 +79,7 @@ describe('/why and /status', () => {
 });
 
 describe('the answer', () => {
-  test('comes once, as an event with the id of the question', () => {
+  test('comes once, as an event with the id of the query', () => {
     const script = new Script().online();
     script.did(
       script.session.sendQuery({ type: 'why', room: 'lobby', index: 0, position: 0 }, script.nowMs, { id: 'w', line: 3 }),

@@ -69,7 +69,7 @@ test.each([
   expect(body.equals(built(name))).toBe(true);
 });
 
-test.each(['/', '/?from=mail'])('%s is the page, which knows its version', async (address) => {
+test.each(['/', '/?from=mail'])('%s is the web app, which knows its version', async (address) => {
   const [{ status, headers, body }, version] = [await sendRequest(`GET ${address}`), await sendRequest('GET /version')];
   expect({ status, ...headers }).toMatchObject({ status: 200, ...GUARDED, 'content-type': 'text/html; charset=utf-8' });
   expect(String(version.body)).toMatch(/^[\w-]{43}$/);

@@ -95,13 +95,13 @@ test('a stranger has a limited number of tries, and a minute', () => {
   expect(link.isGone).toBe(true);
 });
 
-test('a payload that the balancer would not take ends only this page', () => {
+test('a payload that the balancer would not take ends only this browser', () => {
   const { link, send } = attached();
   send(Buffer.alloc(201));
   expect(link.isGone).toBe(true);
 });
 
-test('a page that was refused can neither ask nor try another key', () => {
+test('a browser that was refused can neither ask nor try another key', () => {
   const { send, receive, requests } = attached();
   send(codec.encodeRequest(OPEN));
   receive([
@@ -113,7 +113,7 @@ test('a page that was refused can neither ask nor try another key', () => {
   expect(requests()).toHaveLength(1);
 });
 
-test("the clients' key goes only to a page that was welcomed", () => {
+test("the clients' key goes only to a browser that was welcomed", () => {
   const linesAfter = (message: ServerMessage) => {
     const { link, send, receive } = attached();
     send(codec.encodeRequest(OPEN));
@@ -129,7 +129,7 @@ test("the clients' key goes only to a page that was welcomed", () => {
 
 const lineOf = (frame: ClientFrame) => `${Buffer.from(encodeClient(frame)).toString('base64')} `;
 
-test('a page that says hello again and again is closed', () => {
+test('a browser that says hello again and again is closed', () => {
   const { link } = attached();
   const gone = Array.from({ length: 9 }, () => {
     link.onLine(lineOf({ type: 'hello', version: 1, cluster: '', previous: 0 }));
@@ -150,7 +150,7 @@ test('the gateway answers pings itself, while it has a balancer', () => {
   expect([answerTo(7), answerTo(6), requests()]).toEqual([['pong'], ['unknown'], []]);
 });
 
-test('a silent page is pinged after 15 s, and closed if it does not answer within 20 s', () => {
+test('a silent browser is pinged after 15 s, and closed if it does not answer within 20 s', () => {
   const { link } = attached();
   link.isAdmitted = true;
   const linesIn = (seconds: number) => {

@@ -230,7 +230,7 @@ test('what a client has confirmed does not come again while its broken link is s
     await bob.does(...login, 'CAP END', ...enter('bob'));
     await ann.does(...enter('ann'), `PRIVMSG ${room} :first`);
     await bob.gets('first');
-    // Without waiting five seconds for the gateway's question.
+    // Without waiting five seconds for the gateway's PING.
     const { entries } = gateway.connections as unknown as { entries: Set<{ handler: Connection }> };
     const own = Array.from(entries, ({ handler }) => handler).find(({ account }) => account !== '');
     // The gateway asks only about lines that its socket has reported as written, which is a moment after Bob has them.

@@ -11,7 +11,7 @@ function receipts() {
   return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
 }
 
-test('a client is asked once, and its answer confirms the lines before the question; the log gets them a minute later', () => {
+test('a client is asked once, and its answer confirms the lines before the PING; the log gets them a minute later', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 2);
   write('lobby', 1);
@@ -26,7 +26,7 @@ test('a client is asked once, and its answer confirms the lines before the quest
   expect(got).toEqual(['lobby 2']);
 });
 
-test('while lines come, the question goes with one of them and never alone', () => {
+test('while lines come, the PING goes with one of them and never alone', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 1);
   ticks(0, 2400);

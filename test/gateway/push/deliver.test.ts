@@ -172,7 +172,7 @@ describe('what a device gets', () => {
     why,
   });
 
-  test('a page: the line with its link, or what to close', () => {
+  test('the web app: the line with its link, or what to close', () => {
     const said = (push: DuePush) => JSON.parse(webMessage(push).payload);
     expect(said(lineIn('@ann', '**a**\nb'))).toMatchObject({
       title: 'ann',

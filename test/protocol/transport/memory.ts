@@ -259,7 +259,7 @@ class MemoryTransport implements Transport {
   }
 }
 
-/** Asks one question at a time, once there is a connection. Each has a number, which its answer carries. */
+/** Asks one request at a time, once there is a connection. Each has a number, which its answer carries. */
 class MemoryRequester implements Requester {
   private readonly waiting: (() => void)[] = [];
   private readonly connection: Connection;

@@ -51,7 +51,7 @@ function create(options: Partial<ZeroMqOptions> = {}): Transport {
   return opened.at(-1) as Transport;
 }
 
-/** Answers each question with the host at which it listens. */
+/** Answers each request with the host at which it listens. */
 async function listenAt(host: string): Promise<Transport> {
   const transport = create();
   await transport.bindReplier(at(host), (_, answer) => answer(bytes(host)));

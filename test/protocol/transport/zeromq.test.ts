@@ -262,7 +262,7 @@ describe('the ZeroMQ transport', () => {
     expect(drops).toEqual([drop, drop]);
   });
 
-  it('neither asks questions nor sends answers that are too large', async () => {
+  it('neither asks requests nor sends answers that are too large', async () => {
     await create().bindReplier(address, (_, answer) => answer(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1)));
     const requester = create().connectRequester(address);
     expect(await requester.sendRequest(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1), PATIENCE_MS)).toBeUndefined();
@@ -360,7 +360,7 @@ describe('the ZeroMQ transport', () => {
     expect(heard).toHaveLength(2);
   });
 
-  it('keeps answering after questions without an envelope or with several frames', async () => {
+  it('keeps answering after requests without an envelope or with several frames', async () => {
     const requests: string[] = [];
     await create().bindReplier(address, (request, answer) => {
       requests.push(text(request));
@@ -376,12 +376,12 @@ describe('the ZeroMQ transport', () => {
     expect(requests).toEqual(['0', '1', '2']);
   });
 
-  it('refuses a question at once if too many are waiting', async () => {
+  it('refuses a request at once if too many are waiting', async () => {
     const answers: (() => void)[] = [];
     await create().bindReplier(address, (request, answer) => answers.push(() => answer(request)));
     const requester = create({ peerRequests: 3 }).connectRequester(address);
     const requested = Array.from({ length: 6 }, (_, n) => requester.sendRequest(bytes(`${n}`), PATIENCE_MS));
-    // One question is being asked and three wait. The last two are refused until there is an answer.
+    // One request is being asked and three wait. The last two are refused until there is an answer.
     expect(await Promise.all(requested.slice(4))).toEqual([undefined, undefined]);
     const answering = setInterval(() => answers.shift()?.(), 1);
     expect((await Promise.all(requested.slice(0, 4))).map(text)).toEqual(['0', '1', '2', '3']);
@@ -389,17 +389,17 @@ describe('the ZeroMQ transport', () => {
     expect(drops.map(({ reason }) => reason)).toEqual(['backlog', 'backlog']);
   });
 
-  it('does not ask a question that has waited too long', async () => {
+  it('does not ask a request that has waited too long', async () => {
     const requests: string[] = [];
     const silent = raw(new zmq.Router({ linger: 0 }));
     await silent.bind(address);
     const requester = create().connectRequester(address);
-    // One exchange comes first, so that no question times out while the connection is being made.
+    // One exchange comes first, so that no request times out while the connection is being made.
     const connected = requester.sendRequest(bytes('hello'), PATIENCE_MS);
     await silent.send(await silent.receive());
     await connected;
     void receiveAll(silent, (frames) => void requests.push(text(frames.at(-1))));
-    // All questions are asked at once, so the others time out long before the first one does.
+    // All requests are asked at once, so the others time out long before the first one does.
     const requested = Array.from({ length: 10 }, (_, n) => requester.sendRequest(bytes(`${n}`), n === 0 ? 500 : 1));
     expect(await Promise.all(requested)).toEqual(requested.map(() => undefined));
     const last = requester.sendRequest(bytes('last'), PATIENCE_MS);

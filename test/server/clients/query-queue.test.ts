@@ -1,5 +1,5 @@
 /**
- * One question of each session is answered at a time. The number of waiting questions and the bytes per second are
+ * One query of each session is answered at a time. The number of waiting queries and the bytes per second are
  * limited.
  */
 import { QueryQueue } from '../../../src/server/clients/query-queue';
@@ -20,7 +20,7 @@ function setUp() {
   return { queue, started, enqueue, end };
 }
 
-test('the questions of one session are answered one after the other, and do not delay other sessions', () => {
+test('the queries of one session are answered one after the other, and do not delay other sessions', () => {
   const { started, enqueue, end } = setUp();
   for (const name of ['a1', 'a2', 'a3']) enqueue('a', name);
   enqueue('b', 'b1');
@@ -29,7 +29,7 @@ test('the questions of one session are answered one after the other, and do not 
   expect(started).toEqual(['a1', 'b1', 'a2']);
 });
 
-test('a session with too many questions is refused one, until another is answered', () => {
+test('a session with too many queries is refused one, until another is answered', () => {
   const { enqueue, end } = setUp();
   expect([1, 2, 3, 4, 5].map((number) => enqueue('a', `a${number}`))).toEqual([true, true, true, true, false]);
   expect(enqueue('b', 'b1')).toBe(true);

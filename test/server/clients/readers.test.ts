@@ -72,7 +72,7 @@ test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no a
   expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
 });
 
-test('lines beyond a limit are gone for every question, also if other rooms had events between them', () => {
+test('lines beyond a limit are gone for every query, also if other rooms had events between them', () => {
   const server = withTwo();
   server.submit(BOB, BOB, 2, [{ type: 'join', room: 'garden' }]);
   for (let line = 1; line <= 100; line += 1) {

@@ -134,7 +134,7 @@ test('a large file arrives although a peer often does not answer in time', async
   expect(fetched).toEqual([large.name]);
 });
 
-test('a late answer to an earlier question changes nothing', async () => {
+test('a late answer to an earlier request changes nothing', async () => {
   const [file] = FILES as [PeerFile];
   let fetching: Fetching | undefined;
   const repeating: Peer = (requested, one) => {

@@ -40,7 +40,7 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   return { server, file, post, sendRequest, answered };
 }
 
-test('a peer gets an answer at once, even if it has to wait for the piece, because other questions wait behind this one', async () => {
+test('a peer gets an answer at once, even if it has to wait for the piece, because other requests wait behind this one', async () => {
   const { server, sendRequest, answered } = await setUp();
   const reading = sendRequest(1);
   expect(reading).toMatchObject([{ type: 'files' }]);
@@ -76,7 +76,7 @@ test('while people post, a peer gets smaller pieces and has to wait, but not if 
     server.pass(1000);
     return [bytes.length, waitMs];
   };
-  // Lines from before the first question count too.
+  // Lines from before the first request count too.
   await given();
   expect(await given()).toEqual([PIECE_BYTES, 0]);
   post(1);

@@ -36,7 +36,7 @@ function port() {
   };
 }
 
-test('an answer that is ready in time is sent once, with the number that the peer gave the question', () => {
+test('an answer that is ready in time is sent once, with the number that the peer gave the request', () => {
   const { timers, requests, heard, receive } = port();
   const id = receive(2, 70) as number;
   requests.answer(2, id, ready('yes'));
@@ -66,7 +66,7 @@ test('an answer that becomes ready while the peer asks again is sent at once', (
   expect(heard).toEqual(['-', 'yes to 70']);
 });
 
-test('a repeated question counts as new after its answer, and so does another one, or that of another peer', () => {
+test('a repeated request counts as new after its answer, and so does another one, or that of another peer', () => {
   const { requests, heard, receive } = port();
   requests.answer(2, receive(2, 70) as number, ready('first'));
   requests.answer(2, receive(2, 70) as number, ready('second'));

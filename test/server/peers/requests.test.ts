@@ -1,5 +1,5 @@
 /**
- * Which messages a server accepts from its peers and the balancer. Each answer carries the number of its question, so
+ * Which messages a server accepts from its peers and the balancer. Each answer carries the number of its request, so
  * that late ones can be ignored.
  */
 
@@ -32,7 +32,7 @@ const config: ClusterConfig = {
 };
 
 let server: RunningServer | undefined;
-// Time passes in steps of 5 ms, with a turn of the event loop for each. So no question times out because the machine stalls.
+// Time passes in steps of 5 ms, with a turn of the event loop for each. So no request times out because the machine stalls.
 beforeEach(() => jest.useFakeTimers({ advanceTimers: 5, doNotFake: ['setImmediate', 'nextTick'] }));
 afterEach(async () => {
   await server?.close();
@@ -40,10 +40,10 @@ afterEach(async () => {
 });
 
 /**
- * Server 1 with two peers that answer its questions.
+ * Server 1 with two peers that answer its requests.
  * @param as the server in whose name they answer
  * @param limits those of server 1
- * @returns the numbers of its questions, and its log
+ * @returns the numbers of its requests, and its log
  */
 async function withPeers(answerTo: (number: number) => number, as = (id: number) => id, limits = config.limits) {
   const network = new MemoryNetwork();
@@ -74,17 +74,17 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
   return { numbers, logged };
 }
 
-test('each question has its own number, and an answer with this number is accepted', async () => {
-  // A question that times out is repeated under its number, so the peers get enough time to answer.
+test('each request has its own number, and an answer with this number is accepted', async () => {
+  // A request that times out is repeated under its number, so the peers get enough time to answer.
   const { numbers, logged } = await withPeers((number) => number, undefined, LIMITS);
   expect(numbers.every((number) => number > 0)).toBe(true);
   expect(new Set(numbers).size).toBe(numbers.length);
   expect(logged).toEqual([]);
 });
 
-test('an answer to another question is dropped', async () => {
+test('an answer to another request is dropped', async () => {
   const { logged } = await withPeers((number) => number - 1);
-  expect(logged[0]).toMatch(/dropped a message from REP of server \d: it answers another question/);
+  expect(logged[0]).toMatch(/dropped a message from REP of server \d: it answers another request/);
 });
 
 test('peers that were not reached ten seconds after the start are named with their addresses', async () => {
@@ -167,20 +167,20 @@ async function alone() {
   return { logged, others: network.transport() };
 }
 
-test('an answer carries the number of its question, and a question from a stranger gets none', async () => {
+test('an answer carries the number of its request, and a request from a stranger gets none', async () => {
   const { logged, others } = await alone();
   const requester = others.connectRequester('tcp://r:1');
-  const sendQuery = (from: number, requestId: number) => {
-    // Not a question that `synod backup` may ask.
+  const sendRequest = (from: number, requestId: number) => {
+    // Not a request that `synod backup` may ask.
     const message = { type: 'PreVote', ballot: { counter: 1, server: from }, committed: 0 } as const;
     return requester.sendRequest(codec.encodePeer({ from, birth: '', requestId, wallMs: 0, message }), PATIENCE_MS);
   };
   for (const number of [7, 9_000_000]) {
-    expect(codec.decodePeer((await sendQuery(2, number)) as Uint8Array)).toMatchObject({ from: 1, requestId: number });
+    expect(codec.decodePeer((await sendRequest(2, number)) as Uint8Array)).toMatchObject({ from: 1, requestId: number });
   }
   expect(logged).toEqual([]);
-  for (const from of [0, 1, 4]) expect(await sendQuery(from, 7)).toHaveLength(0);
-  expect(logged).toEqual([expect.stringMatching(/dropped a message from a question: server 0 is not a peer/)]);
+  for (const from of [0, 1, 4]) expect(await sendRequest(from, 7)).toHaveLength(0);
+  expect(logged).toEqual([expect.stringMatching(/dropped a message from a request: server 0 is not a peer/)]);
   requester.close();
 });
 

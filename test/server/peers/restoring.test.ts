@@ -21,7 +21,7 @@ interface Peers {
   readonly isSilent?: (peer: number, name: string) => boolean;
 }
 
-/** Runs the restoring of server 1 for so many question timeouts. @returns its log */
+/** Runs the restoring of server 1 for so many request timeouts. @returns its log */
 async function logOf(
   peers: Peers,
   timeouts: number,

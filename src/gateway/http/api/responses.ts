@@ -39,7 +39,7 @@ const CODES: Readonly<Record<number, readonly string[]>> = {
   411: ['length-needed'],
   413: ['too-large', 'text-too-long', 'file-too-large'],
   415: ['unsupported-type'],
-  429: ['too-many-requests', 'too-many-questions', 'too-many-sessions', 'too-many-keys'],
+  429: ['too-many-requests', 'too-many-queries', 'too-many-sessions', 'too-many-keys'],
   500: ['gateway-fault', 'damaged'],
   503: ['unavailable', 'unconfirmed', 'ended', 'not-posted'],
   507: ['over-quota', 'disk-full'],

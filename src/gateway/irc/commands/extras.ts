@@ -15,7 +15,7 @@ export const EXTRA_COMMANDS: Commands = {
     run: devices,
   },
   INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },
-  LEVEL: { help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the window and the page', run: level },
+  LEVEL: { help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the window and the web app', run: level },
   LOCK: { help: 'LOCK [#room] name [why]: take a lock, such as staging, or wait in line for it', least: 1, run: lock },
   UNLOCK: {
     help: 'UNLOCK name [nick]: give up a lock or your place in line, or end that of nick',

@@ -42,7 +42,7 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
   const fail = (code: string, why: string, ...about: string[]) => reply.fail('CHATHISTORY', code, verb, ...about, why);
   if (verb === 'TARGETS') return listTargets(connection, params, reply);
   if (!['LATEST', 'BEFORE', 'AFTER', 'AROUND', 'BETWEEN'].includes(verb))
-    return fail('INVALID_PARAMS', 'Unknown kind of question');
+    return fail('INVALID_PARAMS', 'Unknown kind of query');
   const limitAt = verb === 'BETWEEN' ? 4 : 3;
   if (params.length <= limitAt) return fail('INVALID_PARAMS', 'Not enough parameters');
   const [, target = '', from] = params;

@@ -160,8 +160,8 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   await connection.logIn(session, login.name, () => {
     tellLoggedIn(connection, reply);
     reply.numeric(RPL.SASLSUCCESS, 'Login successful');
-    const { nick: called } = connection;
-    if (isIn && called !== before) reply.send({ source, command: 'NICK', params: [called] });
+    const { nick: name } = connection;
+    if (isIn && name !== before) reply.send({ source, command: 'NICK', params: [name] });
   });
 }
 

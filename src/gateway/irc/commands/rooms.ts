@@ -85,8 +85,8 @@ function sendTopic(connection: Connection, target: string, text: string, reply: 
 function sendNames(connection: Connection, target: string, rows: readonly PersonRow[], reply: Reply): void {
   const { capabilities, cache } = connection;
   const entries = rows.map((row) => {
-    const called = capabilities.has('userhost-in-names') ? cache.sourceOf(whoOf(row)) : row.name;
-    return prefixOf(row, capabilities.has('multi-prefix')) + called;
+    const name = capabilities.has('userhost-in-names') ? cache.sourceOf(whoOf(row)) : row.name;
+    return prefixOf(row, capabilities.has('multi-prefix')) + name;
   });
   reply.list(RPL.NAMREPLY, ['=', target], entries);
 }

@@ -72,7 +72,7 @@ function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'actio
   if (listOf(targets).length === 0) return reply.numeric(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
   if (text === '') return reply.numeric(ERR.NOTEXTTOSEND, 'There is no text');
   const read = readText(text, kind);
-  if (read === 'ctcp') return connection.notice('questions from client to client (CTCP) are not passed on');
+  if (read === 'ctcp') return connection.notice('requests from client to client (CTCP) are not passed on');
   post(connection, call, targetsIn(reply, targets, MAX_TARGETS), read);
 }
 
