@@ -132,7 +132,7 @@ export async function livedIn(cluster: Cluster, browser: Browser) {
   await talk(BEFORE_PICTURE);
   const chart = await browser.newPage({ deviceScaleFactor: 2 });
   await chart.setContent(CHART);
-  const page = await visit(SIZES.page);
+  const page = await visit(SIZES.web);
   const buffer = await chart.locator('svg').screenshot();
   await page.setInputFiles('[type=file]', { name: 'search.png', mimeType: 'image/png', buffer });
   await page.locator('.picture').waitFor();
