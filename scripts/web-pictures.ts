@@ -1,5 +1,5 @@
 /**
- * The pictures of the page in docs/screens: a team talks on a cluster of its own, and one of them looks at it in a browser. They have the
+ * The pictures of the web app in docs/screens: a team talks on a cluster of its own, and one of them looks at it in a browser. They have the
  * fonts of the machine. For those that are checked in, these were Inter and Noto Color Emoji.
  */
 import { writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { Cluster } from '../test/e2e/cluster';
 import type { JsonClient } from '../test/e2e/json-client';
 
 const SIZES = {
-  page: { viewport: { width: 1440, height: 900 } },
+  web: { viewport: { width: 1440, height: 900 } },
   phone: { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true, deviceScaleFactor: 2 },
 };
 const MINUTE_MS = 60_000;
@@ -61,13 +61,13 @@ const CHART = `<svg viewBox="0 0 440 170" width="440" style="display: block; bac
     .join('')}
 </svg>`;
 
-export async function shootPage(folder: string): Promise<void> {
+export async function shootWebApp(folder: string): Promise<void> {
   const [cluster, browser] = await Promise.all([Cluster.create({ servers: 1 }), launchBrowser()]);
   try {
     const visit = await livedIn(cluster, browser);
     for (const [name, size] of Object.entries(SIZES)) {
       const page = await visit(size);
-      if (name === 'page') await page.locator('.replies').dispatchEvent('click');
+      if (name === 'web') await page.locator('.replies').dispatchEvent('click');
       await page.locator('.hljs-keyword').first().waitFor();
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme });
@@ -132,7 +132,7 @@ export async function livedIn(cluster: Cluster, browser: Browser) {
   await talk(BEFORE_PICTURE);
   const chart = await browser.newPage({ deviceScaleFactor: 2 });
   await chart.setContent(CHART);
-  const page = await visit(SIZES.page);
+  const page = await visit(SIZES.web);
   const buffer = await chart.locator('svg').screenshot();
   await page.setInputFiles('[type=file]', { name: 'search.png', mimeType: 'image/png', buffer });
   await page.locator('.picture').waitFor();

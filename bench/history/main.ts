@@ -19,7 +19,7 @@ import { HEAD, type HistoryRow, showRow } from './row';
 
 const ROOMS = 10;
 const PAGES = 1000;
-/** Between an answer and the next question. */
+/** Between an answer and the next query. */
 const PAGE_PAUSE_MS = 5;
 /** A process that has just started is slow until its code is compiled: these are not counted. */
 const FIRST_PAGES = 300;
@@ -143,7 +143,7 @@ async function readPages(cluster: BenchCluster, messages: number): Promise<reado
       onHistory = (event) => {
         if (event.type === 'history') resolve();
       };
-      client.ask({ type: 'history', room, before, limit: PAGE_LINES });
+      client.sendQuery({ type: 'history', room, before, limit: PAGE_LINES });
     });
     if (page >= FIRST_PAGES) times.push(performance.now() - startedAt);
     // As one who turns pages: who asks for more than its share a second waits for it.

@@ -1,4 +1,4 @@
-/** `npm run bench:web`: how large the page is, how fast it starts on a slow phone, and what a flood and a long history cost it. */
+/** `npm run bench:web`: how large the web app is, how fast it starts on a slow phone, and what a flood and a long history cost it. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -12,7 +12,7 @@ import { BenchCluster } from '../lib/cluster';
 import { endWith } from '../lib/command';
 import { quantile } from '../lib/figures';
 import { freePorts } from '../lib/ports';
-import { firstLoadBytes, PAGE } from './first-load';
+import { firstLoadBytes, WEB_APP } from './first-load';
 
 const SLOWER = 6;
 const STARTS = 5;
@@ -40,10 +40,10 @@ const rounded = (all: readonly number[], share: number) =>
 endWith(run());
 
 async function run(): Promise<void> {
-  const all = readdirSync(PAGE).filter((name) => name.endsWith('.br'));
+  const all = readdirSync(WEB_APP).filter((name) => name.endsWith('.br'));
   print(`first load: ${firstLoadBytes('br')} bytes with Brotli, ${firstLoadBytes('gzip')} with gzip`);
   print(
-    `with all that is loaded later: ${all.reduce((sum, name) => sum + statSync(path.join(PAGE, name)).size, 0)} with Brotli`,
+    `with all that is loaded later: ${all.reduce((sum, name) => sum + statSync(path.join(WEB_APP, name)).size, 0)} with Brotli`,
   );
   const browser = await launchBrowser();
   const cluster = await BenchCluster.create({ servers: 3, storage: 'disk' });
@@ -78,7 +78,7 @@ async function run(): Promise<void> {
   }
 }
 
-/** A browser that has never seen the page. */
+/** A browser that has never seen the web app. */
 async function open(browser: Browser, link: () => string, slower: number, viewport = { width: 390, height: 844 }) {
   const address = link();
   const page = await browser.newPage({ viewport });

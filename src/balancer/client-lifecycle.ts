@@ -121,8 +121,8 @@ export class ClientLifecycle {
     this.slowClients.add(client, nowMs);
     const { peer, account } = client;
     // The clients behind a gateway share one connection, so one outstanding `check` covers them all.
-    const isAsked = isChannel(peer) && account.checked === account.sent;
-    if (!isAsked && !this.flow.hasCaughtUp(account)) this.out.token(peer, 'check');
+    const isRequested = isChannel(peer) && account.checked === account.sent;
+    if (!isRequested && !this.flow.hasCaughtUp(account)) this.out.token(peer, 'check');
   }
 
   private refusalOf(hello: Hello, known: Client | undefined): string | undefined {

@@ -74,10 +74,10 @@ export function safeName(wanted: string): string {
 }
 
 /** @param page the URL of the web app; a fragment is ignored */
-export function urlOfFile(page: string, { id, name }: Pick<Attachment, 'id' | 'name'>): string {
+export function urlOfFile(webUrl: string, { id, name }: Pick<Attachment, 'id' | 'name'>): string {
   // Also escape `!'()*`, which link detectors would treat as punctuation after the URL.
   const escaped = encodeURIComponent(name).replace(/[!'()*]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);
-  return `${page.replace(/\/?(#.*)?$/, '/')}files/${id}/${escaped}`;
+  return `${webUrl.replace(/\/?(#.*)?$/, '/')}files/${id}/${escaped}`;
 }
 
 /** The history stores a file's chunks like the messages of a room with this key. No real room key begins with `/`. */

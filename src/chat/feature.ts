@@ -105,7 +105,7 @@ export interface EventDescription<Kind extends string, Details extends Fields, M
   /** Whether the payload is arbitrary bytes instead of text. */
   readonly isBinary?: true;
   /** Formats the event as one sentence, for displays that have no special rendering for this kind. */
-  words(event: Happened & ValuesOf<Details>): string;
+  format(event: Happened & ValuesOf<Details>): string;
   /** Returns the changes that the event makes to its target message. Such an event is shown on that message, not separately. */
   onTarget?(line: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
   /** Whether the event is kept when its target message is erased. If so, it must contain no user-written text. */
@@ -149,12 +149,12 @@ export function line<const Kind extends string, const Details extends Fields>(
   how: 'posted' | 'written',
   details: Details,
 ): EventDescription<Kind, Details, None> & { readonly line: typeof how } {
-  return { kind, details, line: how, words: ({ text }: Happened) => text };
+  return { kind, details, line: how, format: ({ text }: Happened) => text };
 }
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
-export interface Asking {
+export interface QueryContext {
   readonly state: ChatState;
   readonly person: PersonKey;
   /** The key of the device that sent the query. */
@@ -172,11 +172,11 @@ export interface QueryDescription<What extends string, Row extends Fields> {
   readonly what: What;
   readonly row: Row;
   /** @returns the result rows, or an error message */
-  answer(asking: Asking): readonly ValuesOf<Row>[] | string;
+  answer(context: QueryContext): readonly ValuesOf<Row>[] | string;
   /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */
-  scans?(asking: Asking): number;
+  scans?(context: QueryContext): number;
   /** Formats the result as human-readable lines of text. */
-  words(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
+  format(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
 }
 
 export function query<const What extends string, const Row extends Fields>(

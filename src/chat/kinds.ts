@@ -99,8 +99,8 @@ export function decodeDetails(kind: EventKind, json = '{}'): object | undefined 
 // ---- For those who show events ------------------------------------------------------------------------------------
 
 /** Formats an event as one sentence. @param event with its details decoded */
-export function wordsOf(kind: EventKind, event: Happened): string {
-  return KINDS.get(kind)?.words(event as never) ?? '';
+export function formatEvent(kind: EventKind, event: Happened): string {
+  return KINDS.get(kind)?.format(event as never) ?? '';
 }
 
 /** Whether events of this kind modify an earlier message, and are shown on that message. */

@@ -1,7 +1,7 @@
 /** The I/O that a replica requests, since it performs none itself. Carry out each call's effects in order, before the next call. */
 import type { Ballot, Round, ServerId } from './ballot';
 import type { Ticket } from './members';
-import type { AcceptedValue, Answer, BroadcastMessage, CrashVector, Question, Spoken, Standing } from './messages';
+import type { AcceptedValue, PaxosReply, BroadcastMessage, CrashVector, PaxosRequest, Spoken, Standing } from './messages';
 
 /** What must survive a crash, besides the accepted values. */
 export interface HardState {
@@ -39,7 +39,7 @@ export interface StoredState {
 }
 
 /** Identifies a peer's request, so that you can route the reply. Opaque to the replica. */
-export type QuestionId = number;
+export type RequestId = number;
 
 export type Role = 'follower' | 'candidate' | 'leader';
 
@@ -74,9 +74,9 @@ export type Effect =
   /** Pass the message to `step` of this same replica, from its own id. This is how a server counts its own vote. */
   | { readonly type: 'loopback'; readonly message: BroadcastMessage }
   /** Send a request to one peer, and pass its reply to `step`. The replica retries if no reply arrives. */
-  | { readonly type: 'ask'; readonly to: ServerId; readonly message: Question }
+  | { readonly type: 'request'; readonly to: ServerId; readonly message: PaxosRequest }
   /** Send the reply to a request that was passed to `step`. */
-  | { readonly type: 'reply'; readonly to: ServerId; readonly question: QuestionId; readonly message: Answer }
+  | { readonly type: 'reply'; readonly to: ServerId; readonly requestId: RequestId; readonly message: PaxosReply }
   /** Call `tick` after this delay, ahead of the regular interval if necessary, because commands are waiting to be proposed. */
   | { readonly type: 'wake'; readonly afterMs: number }
   /**

@@ -37,7 +37,7 @@ export class Forwarder {
     const { nowMs, limits } = this.parts;
     if (this.out) {
       if (nowMs >= this.out.dueMs) this.send(leader, this.out.commands);
-    } else if (this.backlog.first || nowMs - this.answeredMs >= limits.questionTimeoutMs) {
+    } else if (this.backlog.first || nowMs - this.answeredMs >= limits.requestTimeoutMs) {
       this.serial += 1;
       this.answeredMs = nowMs;
       this.send(leader, takeBatch([this.backlog], limits.batchBytes));
@@ -59,7 +59,7 @@ export class Forwarder {
   /** Whether the leader answers what this server forwards. */
   get reachesLeader(): boolean {
     const { nowMs, limits } = this.parts;
-    return !this.out || nowMs - this.answeredMs < MAX_TIMEOUTS * limits.questionTimeoutMs;
+    return !this.out || nowMs - this.answeredMs < MAX_TIMEOUTS * limits.requestTimeoutMs;
   }
 
   /** Whether a reply is for the batch in flight, and comes from the server to which that batch was sent. */
@@ -75,7 +75,7 @@ export class Forwarder {
 
   private send(to: ServerId, commands: readonly Uint8Array[]): void {
     const { nowMs, limits } = this.parts;
-    this.out = { commands, to, dueMs: nowMs + limits.questionTimeoutMs };
-    this.parts.outbox.ask(to, { type: 'Forward', serial: this.serial, commands });
+    this.out = { commands, to, dueMs: nowMs + limits.requestTimeoutMs };
+    this.parts.outbox.sendRequest(to, { type: 'Forward', serial: this.serial, commands });
   }
 }

@@ -127,7 +127,7 @@ export const Recover = typed('Recover', {
 });
 export type Recover = Of<typeof Recover>;
 
-export type Question = PreVote | Prepare | RequestValue | Forward | Recover;
+export type PaxosRequest = PreVote | Prepare | RequestValue | Forward | Recover;
 
 // ---- replies --------------------------------------------------------------------------------------------------------
 
@@ -217,7 +217,7 @@ export const RecoverReply = typed('RecoverReply', {
 });
 export type RecoverReply = Of<typeof RecoverReply>;
 
-export type Answer = PreVoteReply | PromiseMessage | Values | Taken | NotLeader | RecoverReply;
+export type PaxosReply = PreVoteReply | PromiseMessage | Values | Taken | NotLeader | RecoverReply;
 
 /**
  * All messages between replicas. A message's index in this list is its tag on the wire. Adding one shifts the tags of the
@@ -240,4 +240,4 @@ export const PaxosMessage = union(
   NotLeader,
   RecoverReply,
 );
-export type PaxosMessage = BroadcastMessage | Question | Answer;
+export type PaxosMessage = BroadcastMessage | PaxosRequest | PaxosReply;

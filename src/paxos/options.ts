@@ -13,7 +13,7 @@ export interface PaxosLimits {
   /** An Accept that no majority answered is repeated after this time at the earliest. */
   readonly retransmitMs: number;
   /** An unanswered request to a peer is retried after this time. */
-  readonly questionTimeoutMs: number;
+  readonly requestTimeoutMs: number;
   /** The maximum number of rounds that a leader has proposed and not yet committed. */
   readonly windowRounds: number;
   /** With fewer rounds than this in flight, commands are proposed soon. Otherwise they wait and form larger batches. */
@@ -39,7 +39,7 @@ export const DEFAULT_PAXOS_LIMITS: PaxosLimits = {
   heartbeatMs: 50,
   electionTimeoutMs: 400,
   retransmitMs: 100,
-  questionTimeoutMs: 500,
+  requestTimeoutMs: 500,
   windowRounds: 8,
   pipelineRounds: 2,
   batchBytes: 256 * KIB,

@@ -36,7 +36,7 @@ interface Told {
 }
 
 export class Recovery {
-  readonly questions: RecoveryQuestions;
+  readonly requests: RecoveryRequests;
   private readonly told = new Map<ServerId, Told>();
   /** The highest ballot that a peer has promised. */
   private promised: Ballot = NO_BALLOT;
@@ -52,8 +52,8 @@ export class Recovery {
     /** How many rounds this server is known to be behind. */
     private readonly behind: () => number,
   ) {
-    this.questions = new RecoveryQuestions(parts, parts.memory.incarnation);
-    this.questions.askAll();
+    this.requests = new RecoveryRequests(parts, parts.memory.incarnation);
+    this.requests.requestAll();
   }
 
   onReply(from: ServerId, reply: RecoverReply): void {
@@ -74,14 +74,14 @@ export class Recovery {
     if (tooFar) return this.parts.ignore('too far ahead');
     this.collect(reply);
     // If this server is far behind, delay the next page until catch-up has run, which fetches each committed round only once.
-    if (!isLast) this.questions.turnPage(from, reply.next, this.behind() <= limits.pageRounds);
+    if (!isLast) this.requests.turnPage(from, reply.next, this.behind() <= limits.pageRounds);
   }
 
   /** Called when a peer turns out to be reachable. Sends it a request soon, unless its report is already complete. */
   onSign(peer: ServerId): void {
     const told = this.told.get(peer);
     const isDone = told?.noted && (told.complete || this.parts.memory.standing === 'new');
-    if (!isDone) this.questions.askSoon(peer);
+    if (!isDone) this.requests.requestSoon(peer);
   }
 
   /** Discards the reports of peers that have lost their state since, and requests them again from the start. */
@@ -89,7 +89,7 @@ export class Recovery {
     for (const [peer, { incarnation }] of this.told) {
       if (incarnation >= this.parts.incarnationOf(peer)) continue;
       this.told.delete(peer);
-      this.questions.askAnew(peer);
+      this.requests.requestAnew(peer);
     }
   }
 
@@ -156,8 +156,8 @@ export class Recovery {
 }
 
 /** Tracks the `Recover` requests of one incarnation: which page is requested from each peer, and when to retry. */
-export class RecoveryQuestions {
-  private readonly asked = new Map<ServerId, { from: Round; sentMs: number; isOpen: boolean }>();
+export class RecoveryRequests {
+  private readonly requested = new Map<ServerId, { from: Round; sentMs: number; isOpen: boolean }>();
 
   /** @param incarnation 0 to request only what the peers have recorded about this server */
   constructor(
@@ -165,58 +165,58 @@ export class RecoveryQuestions {
     private readonly incarnation: number,
   ) {}
 
-  askAll(): void {
-    for (const peer of this.parts.membership.peers) this.ask(peer);
+  requestAll(): void {
+    for (const peer of this.parts.membership.peers) this.sendRequest(peer);
   }
 
   /** Sends a request once this server's incarnation is durable. It skips the rounds that are committed here. */
-  ask(to: ServerId): void {
+  sendRequest(to: ServerId): void {
     const { memory, outbox, nowMs } = this.parts;
-    const asked = this.asked.get(to);
+    const requested = this.requested.get(to);
     // A retry requests the same page, so that a late reply to the first attempt (from a slow disk) still matches.
-    const isSame = asked?.isOpen && memory.committed < asked.from + ROUNDS_AHEAD;
-    const from = isSame ? asked.from : Math.max(asked?.from ?? 0, memory.committed);
-    this.asked.set(to, { from, sentMs: nowMs, isOpen: true });
+    const isSame = requested?.isOpen && memory.committed < requested.from + ROUNDS_AHEAD;
+    const from = isSame ? requested.from : Math.max(requested?.from ?? 0, memory.committed);
+    this.requested.set(to, { from, sentMs: nowMs, isOpen: true });
     const message: Recover = { type: 'Recover', incarnation: this.incarnation, from };
-    outbox.afterDurable({ type: 'ask', to, message });
+    outbox.afterDurable({ type: 'request', to, message });
   }
 
   /** Sends a request unless one was sent within a heartbeat interval. Two recovering servers would otherwise ping-pong requests. */
-  askSoon(peer: ServerId): void {
-    if (this.sinceAskedMs(peer) >= this.parts.limits.heartbeatMs) this.ask(peer);
+  requestSoon(peer: ServerId): void {
+    if (this.sinceRequestMs(peer) >= this.parts.limits.heartbeatMs) this.sendRequest(peer);
   }
 
   /** Restarts the requests to a peer from the first page. */
-  askAnew(peer: ServerId): void {
-    this.asked.delete(peer);
-    this.ask(peer);
+  requestAnew(peer: ServerId): void {
+    this.requested.delete(peer);
+    this.sendRequest(peer);
   }
 
   /** Advances to the peer's page that starts at `next`. @param isNow false to leave the request to the next retry */
   turnPage(peer: ServerId, next: Round, isNow: boolean): void {
-    this.asked.set(peer, { from: next, sentMs: this.parts.nowMs, isOpen: false });
-    if (isNow) this.ask(peer);
+    this.requested.set(peer, { from: next, sentMs: this.parts.nowMs, isOpen: false });
+    if (isNow) this.sendRequest(peer);
   }
 
   /** Retries the requests that have timed out. */
   tick(): void {
     for (const peer of this.parts.membership.peers) {
-      if (this.sinceAskedMs(peer) >= this.parts.limits.questionTimeoutMs) this.ask(peer);
+      if (this.sinceRequestMs(peer) >= this.parts.limits.requestTimeoutMs) this.sendRequest(peer);
     }
   }
 
   isAnswer(from: ServerId, reply: RecoverReply): boolean {
-    return reply.incarnation === this.incarnation && reply.from === this.asked.get(from)?.from;
+    return reply.incarnation === this.incarnation && reply.from === this.requested.get(from)?.from;
   }
 
   /** Marks the request to this peer as answered. */
   close(peer: ServerId): void {
-    const asked = this.asked.get(peer);
-    if (asked) asked.isOpen = false;
+    const requested = this.requested.get(peer);
+    if (requested) requested.isOpen = false;
   }
 
-  private sinceAskedMs(peer: ServerId): number {
-    return this.parts.nowMs - (this.asked.get(peer)?.sentMs ?? Number.NEGATIVE_INFINITY);
+  private sinceRequestMs(peer: ServerId): number {
+    return this.parts.nowMs - (this.requested.get(peer)?.sentMs ?? Number.NEGATIVE_INFINITY);
   }
 }
 

@@ -19,7 +19,7 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   /** The maximum number of concurrent reads. Each keeps a page or more in memory. */
   readonly readingsAtOnce: number;
   /** The maximum number of running or queued queries per session. More are refused. Regular clients never reach it. */
-  readonly questionsOfClient: number;
+  readonly queriesOfClient: number;
   /**
    * One person's rate limit for queries, as a rate and a burst, in bytes of responses plus bytes read to produce them. Queries
    * over the limit are delayed.

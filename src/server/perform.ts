@@ -15,11 +15,11 @@ import { balancerOf, onWire } from './clients/assigned';
 import type { ServerCore } from './core';
 import type { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
-import type { PeerQuestions } from './peers/peer-requests';
+import type { PeerRequests } from './peers/peer-requests';
 
 const NO_PAYLOAD = new Uint8Array(0);
 /** The highest request number. After it the numbers wrap around to 1. */
-export const MAX_QUESTION = 2 ** 31;
+export const MAX_REQUEST_ID = 2 ** 31;
 
 /** The sockets that effects need. */
 export interface ServerSockets {
@@ -37,13 +37,13 @@ export interface PerformOptions {
   readonly dataDir: string;
   readonly peerCodec: PeerCodec;
   readonly clientCodec: ClientCodec;
-  readonly questionTimeoutMs: number;
+  readonly requestTimeoutMs: number;
   readonly log: Logger;
   /** Called with each peer's encoded response and the number of the request that it answers. */
-  readonly onAnswer: (from: number, payload: Uint8Array, question: number) => void;
-  readonly questions: PeerQuestions;
+  readonly onAnswer: (from: number, payload: Uint8Array, requestId: number) => void;
+  readonly requests: PeerRequests;
   /** The first request number. It is random, because responses to the previous process may still arrive. */
-  readonly firstQuestion: number;
+  readonly firstRequestId: number;
   readonly onFiles: (id: number, result: unknown) => void;
   readonly onIndexTask: (id: number, task: IndexTask) => void;
   readonly onDamagedFile: (id: number, error: StorageError) => void;
@@ -54,15 +54,15 @@ export interface PerformOptions {
 
 export class Performer {
   /** The number of the last request sent. */
-  private question: number;
+  private requestId: number;
   /** The latest unanswered request of each kind to each peer. */
-  private readonly latest = new Map<string, { readonly message: PeerEnvelope['message']; readonly question: number }>();
+  private readonly latest = new Map<string, { readonly message: PeerEnvelope['message']; readonly requestId: number }>();
 
   /** The messages for each balancer from the current list of effects. They are sent as one batch. */
   private readonly toBalancers = new Map<number, Message[]>();
 
   constructor(private readonly options: PerformOptions) {
-    this.question = options.firstQuestion;
+    this.requestId = options.firstRequestId;
   }
 
   perform(effects: readonly ServerEffect[]): void {
@@ -95,11 +95,11 @@ export class Performer {
       case 'broadcast':
         sockets.publisher.publish(this.encode(effect.message, this.options.core.members.speaks));
         break;
-      case 'ask':
-        void this.ask(effect.to, effect.message);
+      case 'request':
+        void this.sendRequest(effect.to, effect.message);
         break;
       case 'reply':
-        this.options.questions.answer(effect.to, effect.question, (number) => this.encode(effect.message, number));
+        this.options.requests.answer(effect.to, effect.requestId, (number) => this.encode(effect.message, number));
         break;
       case 'toClients':
         this.toClients(effect.to, clientCodec.encodeMessage(effect.message));
@@ -149,35 +149,35 @@ export class Performer {
     }
   }
 
-  private encode(message: PeerEnvelope['message'], question: number): Uint8Array {
+  private encode(message: PeerEnvelope['message'], requestId: number): Uint8Array {
     const { id: from, core, peerCodec } = this.options;
-    const envelope = { from, logId: core.logId, question, wallMs: core.logClock.wallMs, message, tip: core.tip };
+    const envelope = { from, logId: core.logId, requestId, wallMs: core.logClock.wallMs, message, tip: core.tip };
     return peerCodec.encodePeer(envelope, core.members.version);
   }
 
   /** Sends a request to a peer. A timeout is ignored here: the core retries if it needs to. */
-  private async ask(to: number, message: PeerEnvelope['message']): Promise<void> {
-    const question = this.numberOf(to, message);
+  private async sendRequest(to: number, message: PeerEnvelope['message']): Promise<void> {
+    const requestId = this.numberOf(to, message);
     const requester = this.options.sockets.requesters.get(to);
-    const { questionTimeoutMs } = this.options;
-    const payload = this.encode(message, question);
-    let answer = await requester?.ask(payload, questionTimeoutMs);
+    const { requestTimeoutMs } = this.options;
+    const payload = this.encode(message, requestId);
+    let answer = await requester?.sendRequest(payload, requestTimeoutMs);
     // An empty response means that the peer needs more time and has freed its socket for others. Retry once.
-    if (answer?.length === 0) answer = await requester?.ask(payload, questionTimeoutMs);
+    if (answer?.length === 0) answer = await requester?.sendRequest(payload, requestTimeoutMs);
     if (!answer?.length) return;
     const kind = kindOf(to, message);
-    if (this.latest.get(kind)?.question === question) this.latest.delete(kind);
-    this.options.onAnswer(to, answer, question);
+    if (this.latest.get(kind)?.requestId === requestId) this.latest.delete(kind);
+    this.options.onAnswer(to, answer, requestId);
   }
 
   /** A retried request keeps its number, because the peer may have the response ready by now (peer-requests.ts). */
   private numberOf(to: number, message: PeerEnvelope['message']): number {
     const kind = kindOf(to, message);
     const latest = this.latest.get(kind);
-    if (latest && isDeepStrictEqual(latest.message, message)) return latest.question;
-    this.question = (this.question % MAX_QUESTION) + 1;
-    this.latest.set(kind, { message, question: this.question });
-    return this.question;
+    if (latest && isDeepStrictEqual(latest.message, message)) return latest.requestId;
+    this.requestId = (this.requestId % MAX_REQUEST_ID) + 1;
+    this.latest.set(kind, { message, requestId: this.requestId });
+    return this.requestId;
   }
 }
 

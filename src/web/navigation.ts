@@ -4,7 +4,7 @@
  */
 
 import type { MessageEvent } from '../client/session/events';
-import type { Sheet } from './dialogs/dialog';
+import type { Dialog } from './dialogs/dialog';
 import { screenSize } from './screen';
 
 /** A panel appears beside the room on a wide screen, and replaces it on smaller ones. At most one is open. */
@@ -13,7 +13,7 @@ export type Panel = { readonly type: 'thread' | 'search' | 'inbox' | 'members' }
 /** An overlay covers everything else, and only the topmost one is shown. `near` is the rectangle of the element that opened it. */
 export type Overlay =
   | { readonly type: 'sidebar' | 'switcher' | 'new-conversation' | 'keys' }
-  | { readonly type: 'sheet'; readonly sheet: Sheet }
+  | { readonly type: 'dialog'; readonly dialog: Dialog }
   | { readonly type: 'picture' | 'delete'; readonly line: MessageEvent }
   | { readonly type: 'line-menu'; readonly line: MessageEvent; readonly near: DOMRect }
   | { readonly type: 'levels' | 'settings'; readonly near: DOMRect }
@@ -62,8 +62,8 @@ export class Navigation {
   }
 
   /** Whether the top layer is a dialog that was opened from another dialog. */
-  get isSheetOnSheet(): boolean {
-    return this.layers.at(-1)?.type === 'sheet' && this.layers.at(-2)?.type === 'sheet';
+  get isDialogOnDialog(): boolean {
+    return this.layers.at(-1)?.type === 'dialog' && this.layers.at(-2)?.type === 'dialog';
   }
 
   get coversRoom(): boolean {
@@ -86,7 +86,7 @@ export class Navigation {
 
   /** Closes the layers that hide the room, except dialogs, which close themselves when they are done. */
   uncover(): void {
-    this.closeAll((layer) => (isPanel(layer) ? screenSize() !== 'wide' : layer.type !== 'sheet'));
+    this.closeAll((layer) => (isPanel(layer) ? screenSize() !== 'wide' : layer.type !== 'dialog'));
   }
 
   /** Call before jumping to a message. If a panel such as the search results covers the room, hides it so that Back returns to it. */
@@ -142,14 +142,14 @@ export class Navigation {
   }
 
   private onPopState(): void {
-    const [wasAsked, state] = [this.isRewinding, history.state as Navigation['entry'] | null];
+    const [wasRequested, state] = [this.isRewinding, history.state as Navigation['entry'] | null];
     this.isRewinding = false;
     // An entry without a state was created by a click on a link, or by a typed URL.
     this.depth = !state ? this.depth + 1 : state.load === this.load ? state.depth : 0;
     history.replaceState(this.entry, '');
     if (state && state.load !== this.load) return history.back();
     this.isSteppingBack = true;
-    while (!wasAsked && this.steps.length > this.depth) this.stepBack();
+    while (!wasRequested && this.steps.length > this.depth) this.stepBack();
     this.isSteppingBack = false;
     this.change(this.layers);
   }

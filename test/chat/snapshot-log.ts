@@ -9,7 +9,7 @@ import {
   type Batch,
   type Command,
   type Entry,
-  linesAskedBy,
+  linesNeededBy,
   type Open,
   toGroupCommands,
 } from '../../src/chat/commands';
@@ -74,7 +74,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       type: fc.constant('read' as const),
       room: fc.oneof(
         room,
-        nick.map((called) => `@${called}`),
+        nick.map((name) => `@${name}`),
       ),
       index: fc.nat(4),
     }),
@@ -169,14 +169,14 @@ export const logs: fc.Arbitrary<readonly Round[]> = fc.array(
   { minLength: 10, maxLength: 60, size: 'max' },
 );
 
-function open(number: number, called: string, hash = ''): Open {
+function open(number: number, name: string, hash = ''): Open {
   return {
     type: 'open',
     session: id(number),
     key: keyFor(id(number)),
     device: 'laptop',
     code: hash,
-    nick: called,
+    nick: name,
     named: false,
     anonymous: false,
     server: 1,
@@ -255,7 +255,7 @@ function nextOf(
   );
   // As if the person had written each line that a command is about.
   const person = state.people.get(state.sessions.get(who)?.person ?? '');
-  const lines = linesAskedBy(group).map(({ room, index }) => {
+  const lines = linesNeededBy(group).map(({ room, index }) => {
     const found = { room: state.resolveRoom(person?.key ?? '', room) ?? '', index, position: 1 };
     return { ...found, author: person?.number ?? 0, isText: true, isDeleted: false };
   });
@@ -337,7 +337,7 @@ export function lookedUp(state: ChatMachine) {
       bots: [...state.botsOf(key)].sort(),
     })),
     codes: CODES.map((hash) => [state.hasCode(hash), state.invitedBy(hash, 0)?.key]),
-    nicks: NICKS.map((called) => [state.nicks.holderOf(called), state.nicks.conflictFor(called, '')]),
+    nicks: NICKS.map((name) => [state.nicks.holderOf(name), state.nicks.conflictFor(name, '')]),
     authors: [...state.people.values()].map(({ number }) => state.nickNow({ nick: '', author: number })),
     names: ROOMS.map((name) => state.roomNamed(name)?.key),
     members: [...state.roomsByKey.values()].map(({ members }) => members),

@@ -188,18 +188,18 @@ testWith(['caddy'], 'all gets through Caddy, and a guesser slows down only himse
   await expectAllGetsThrough(`https://localhost:${ports.caddy}/chat/`, ca, '127.0.0.2');
   const { stdout } = await synod(['doctor', '--config', config]);
   expect(stdout).toMatch(
-    /^ok +page .* WebSockets get through\n\w+ +tls +the certificate of https.* runs out in 1\d h/m,
+    /^ok +web .* WebSockets get through\n\w+ +tls +the certificate of https.* runs out in 1\d h/m,
   );
 });
 
 function certify(name: string, days: number): void {
   const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', `${name}.key`];
-  const asked = execFileSync('openssl', ['req', '-new', ...key, '-subj', '/CN=localhost'], {
+  const requested = execFileSync('openssl', ['req', '-new', ...key, '-subj', '/CN=localhost'], {
     cwd: folder,
     stdio: 'pipe',
   });
   const sign = ['x509', '-req', '-signkey', `${name}.key`, '-days', String(days), '-out', `${name}.pem`];
-  execFileSync('openssl', sign, { cwd: folder, input: asked, stdio: 'pipe' });
+  execFileSync('openssl', sign, { cwd: folder, input: requested, stdio: 'pipe' });
 }
 
 /** Logs in over IRC with TLS. @returns all that has come so far */
@@ -212,7 +212,7 @@ function ircAt(options: ConnectionOptions, password = token) {
 
 testWith(['nginx', 'openssl'], 'the same through nginx, which also takes IRC', async () => {
   certify('nginx', 30);
-  for (const name of ['page.conf', 'irc.conf']) {
+  for (const name of ['web.conf', 'irc.conf']) {
     const text = readFileSync(path.join(__dirname, '../../ops/nginx', name), 'utf8')
       .replace(/listen \[::\].*/, '')
       .replace(/\b(?:443|6697|6680|6667)\b/g, (port) =>
@@ -229,7 +229,7 @@ testWith(['nginx', 'openssl'], 'the same through nginx, which also takes IRC', a
   const top = `${existsSync(streams) ? `load_module ${streams};` : ''} daemon off; pid ${at('nginx.pid')}; events {}`;
   writeFileSync(
     at('nginx.conf'),
-    `${top} include irc.conf; http { access_log off; ${temporary.join(' ')} include page.conf; }`,
+    `${top} include irc.conf; http { access_log off; ${temporary.join(' ')} include web.conf; }`,
   );
   new Program('nginx', '-e', 'stderr', '-c', at('nginx.conf'));
   await expectAllGetsThrough(`https://localhost:${ports.nginx}/`, () => readFileSync(at('nginx.pem')), '127.0.0.3');

@@ -26,7 +26,7 @@ const WORDS = 8;
 const WORD_MS = 2;
 /** The leader goes so long after the first Accept that arrived above a hole. Milliseconds. */
 const ACCEPTED_MS = 4;
-/** Questions are given up after 500 ms: an answer that is later comes to nobody. */
+/** Requests are given up after 500 ms: an answer that is later comes to nobody. */
 const LATE_MS = 450;
 const LOOK_MS = 5;
 /** A leader that is replaced is alone for so long, and still thinks that it leads when it is told of values. Milliseconds. */
@@ -139,12 +139,12 @@ export class TargetedTrouble {
     for (const follower of followers) this.miss(leader, follower, STAND_MS.alone);
     weather.cut(names[0], names[1], nowMs + STAND_MS.both);
     weather.cut(names[1], names[0], nowMs + STAND_MS.both);
-    const asking = new Set<string>();
+    const requesting = new Set<string>();
     const end = this.network.sift({
       fate: 'late',
       catches: ({ type }, from) => {
         if (type !== 'Prepare') return false;
-        if (asking.add(from).size === 2) this.scene.later(1, end);
+        if (requesting.add(from).size === 2) this.scene.later(1, end);
         return true;
       },
     });

@@ -118,8 +118,8 @@ export class Trouble implements Scene {
         return network.reorder(fault);
       case 'publish-runs':
         return network.loseRun(fault, 'publish');
-      case 'question-runs':
-        return network.loseRun(fault, fault.how < 0.5 ? 'question' : 'answer');
+      case 'request-runs':
+        return network.loseRun(fault, fault.how < 0.5 ? 'request' : 'answer');
       case 'partition':
         return network.part(fault);
       case 'reset':

@@ -17,15 +17,15 @@ test.each([
   ['the name is not valid; use a-z and _.:/-', 'The name is not valid; use a-z and _.:/-'],
   ['there is no #anm. Did you mean ann?', 'There is no #anm. Did you mean ann?'],
   ['the topic is now https://example.org/plan', 'The topic is now https://example.org/plan'],
-])('a notice names no command: %s', (notice, words) => {
-  expect(sentence(notice)).toBe(words);
+])('a notice names no command: %s', (notice, expected) => {
+  expect(sentence(notice)).toBe(expected);
 });
 
 test('somebody who types commands is told of them', () => {
   expect(sentence('you are not in ops; /join ops', true)).toBe('You are not in ops; /join ops');
 });
 
-test('no refusal of the chat names a command in a way that the page would show', () => {
+test('no refusal of the chat names a command in a way that the web app would show', () => {
   const folder = path.join(__dirname, '../../src/chat');
   const refusals = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))

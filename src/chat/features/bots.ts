@@ -15,7 +15,7 @@ import {
   requireModerator,
   roomOf,
 } from '../checks';
-import { type Asking, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
+import { type QueryContext, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
 import { HOST_ADMIN, madeUpKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { formatRooms, kindOfBot, nickName } from '../names';
@@ -186,7 +186,7 @@ const BOT_ROW = {
 
 type BotRow = ValuesOf<typeof BOT_ROW>;
 
-function botRow({ state, person }: Asking, { key, nick: name, inviter, rooms, devices: [token] }: Person): BotRow {
+function botRow({ state, person }: QueryContext, { key, nick: name, inviter, rooms, devices: [token] }: Person): BotRow {
   const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => mayRead(state, person, room));
   return {
     name,
@@ -209,16 +209,16 @@ const byAge = (a: Person, b: Person) => a.number - b.number;
 /** Declares a query that lists the sender's own bots or webhooks. Admins get everybody's. */
 function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
   return query(what, BOT_ROW, {
-    answer: (asking) => {
-      const { state, person, limit } = asking;
+    answer: (context) => {
+      const { state, person, limit } = context;
       return (state.isAdmin(person) ? [...state.people.values()] : ownedBy(state, person))
         .filter((one) => one.role === role && one.state !== 'removed')
         .sort(byAge)
         .slice(0, limit)
-        .map((bot) => botRow(asking, bot));
+        .map((bot) => botRow(context, bot));
     },
     scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
-    words: (rows, _, dateOf) =>
+    format: (rows, _, dateOf) =>
       listed(
         what,
         rows.map(
@@ -234,8 +234,8 @@ const owned = query(
   'owned-bots',
   { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
   {
-    answer: (asking) => {
-      const { state, person, name, limit } = asking;
+    answer: (context) => {
+      const { state, person, name, limit } = context;
       const owner = name === '' ? state.people.get(person) : findPerson(state, name);
       if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
       if (!owner) return noSuchPerson(name).message;
@@ -243,12 +243,12 @@ const owned = query(
         .toSorted(byAge)
         .slice(0, limit)
         .map((bot) => ({
-          ...botRow(asking, bot),
+          ...botRow(context, bot),
           role: bot.role as 'bot' | 'webhook',
           ownBudget: state.table(OwnBudgets).has(bot.key),
         }));
     },
-    words: (rows, name, dateOf) =>
+    format: (rows, name, dateOf) =>
       listed(
         name === '' ? 'your webhooks and bots' : `webhooks and bots of ${name}`,
         rows.map(

@@ -88,7 +88,7 @@ const openLinks = query(
       );
     },
     scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
-    words: (rows, _, dateOf) =>
+    format: (rows, _, dateOf) =>
       listed(
         'open invitations',
         rows.map(({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),

@@ -16,7 +16,7 @@ import {
   refuseTakeover,
   roomOf,
 } from '../checks';
-import { type Asking, command, event, feature, type Happened, internal, listed, query, type Result } from '../feature';
+import { type QueryContext, command, event, feature, type Happened, internal, listed, query, type Result } from '../feature';
 import { forget } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
@@ -35,10 +35,10 @@ const MAX_MEMBER_ROWS = 7000;
  * Joins a room. `create`: whether to create the room if it does not exist. If omitted, the room is created unless the name is a
  * former name of another room, or belongs to a deleted private room.
  */
-const join = command('join', { room: text, create: optional(flag) }, (request, { room: asked, create }): Result => {
+const join = command('join', { room: text, create: optional(flag) }, (request, { room: requested, create }): Result => {
   const { application, state, person, author } = request;
-  const name = roomName(asked, state.limits);
-  if (name === undefined) return badRoom(asked, state.limits);
+  const name = roomName(requested, state.limits);
+  if (name === undefined) return badRoom(requested, state.limits);
   const holder = state.roomNamed(name);
   const known = holder && fold(holder.name) === fold(name) ? holder : undefined;
   if (known && create) return nameTaken(known.name);
@@ -139,7 +139,7 @@ function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_
   };
 }
 
-export function personWords(row: PersonRow | MemberRow): string {
+export function formatPerson(row: PersonRow | MemberRow): string {
   const { name, online, away, anonymous, bot } = row;
   const who = `${('admin' in row ? row.admin : row.moderator) ? '@' : ''}${name}${anonymous ? ' (anonymous)' : bot ? ' (bot)' : ''}`;
   return online ? withReason(who, away) : `${who} (offline)`;
@@ -147,21 +147,21 @@ export function personWords(row: PersonRow | MemberRow): string {
 
 /** The members of a room, in the order of joining; or the people of a conversation. */
 const names = query('names', MEMBER_ROW, {
-  answer: (asking) => {
-    const room = readableRoom(asking);
-    if (!room) return noSuchRoom(asking.name);
+  answer: (context) => {
+    const room = readableRoom(context);
+    if (!room) return noSuchRoom(context.name);
     return listenersOf(room)
-      .filter((key) => asking.state.people.has(key))
+      .filter((key) => context.state.people.has(key))
       .slice(0, MAX_MEMBER_ROWS)
-      .map((key) => memberRow(asking.state, key, room.moderators.includes(key), room.speakers.includes(key)));
+      .map((key) => memberRow(context.state, key, room.moderators.includes(key), room.speakers.includes(key)));
   },
-  words: (rows, name) => listed(`in ${roomLabel(name)}`, rows.map(personWords)),
+  format: (rows, name) => listed(`in ${roomLabel(name)}`, rows.map(formatPerson)),
 });
 
 const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
 
 /** Query rows for those of the given rooms that the sender may read. */
-function roomRows({ state, person, limit }: Asking, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
+function roomRows({ state, person, limit }: QueryContext, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
   return all
     .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && mayRead(state, person, key))
     .slice(0, limit)
@@ -172,33 +172,33 @@ function roomRow({ name, topic, members, options }: Room): ValuesOf<typeof ROOM_
   return { name, topic, members: members.length, private: options.includes('invite-only') };
 }
 
-const roomWords = (row: ValuesOf<typeof ROOM_ROW>) =>
+const formatRoom = (row: ValuesOf<typeof ROOM_ROW>) =>
   withReason(`${row.name} (${row.members}${row.private ? ', private' : ''})`, row.topic);
 const isArchived = ({ options }: Room) => options.includes('archived');
 
 const archived = query('archived', ROOM_ROW, {
-  answer: (asking) => roomRows(asking, [...asking.state.roomsByKey.values()].filter(isArchived)),
+  answer: (context) => roomRows(context, [...context.state.roomsByKey.values()].filter(isArchived)),
   scans: ({ state }) => state.roomsByKey.size,
-  words: (rows) => listed('archived rooms', rows.map(roomWords)),
+  format: (rows) => listed('archived rooms', rows.map(formatRoom)),
 });
 
 /** The rooms that are not archived, in the order of creation; or the one with that name. */
 const rooms = query('rooms', ROOM_ROW, {
-  answer: (asking) => {
-    const { state, name } = asking;
+  answer: (context) => {
+    const { state, name } = context;
     if (name === '')
       return roomRows(
-        asking,
+        context,
         [...state.roomsByKey.values()].filter((room) => !isArchived(room)),
       );
     const named = state.roomNamed(name);
-    return roomRows(asking, named ? [named] : []);
+    return roomRows(context, named ? [named] : []);
   },
   scans: ({ state, name }) => (name === '' ? state.roomsByKey.size : 0),
-  words: (rows, name) => {
+  format: (rows, name) => {
     const [label, topic] = [roomLabel(name), rows[0]?.topic];
     if (name !== '') return [topic ? `the topic of ${label}: ${topic}` : `${label} has no topic`];
-    return listed('rooms', rows.map(roomWords));
+    return listed('rooms', rows.map(formatRoom));
   },
 });
 
@@ -219,7 +219,7 @@ const roomDirectory = query(
       return found.map((room) => ({ ...roomRow(room), archived: isArchived(room) }));
     },
     scans: ({ state }) => state.roomsByKey.size,
-    words: (rows) => listed('rooms', rows.map(roomWords)),
+    format: (rows) => listed('rooms', rows.map(formatRoom)),
   },
 );
 
@@ -230,11 +230,11 @@ export const membership = feature({
   events: [
     event('join', {
       details: { anonymous: optional(flag), bot: optional(flag) },
-      words: ({ nick, anonymous, bot }) => `${nick} has joined${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : ''}`,
+      format: ({ nick, anonymous, bot }) => `${nick} has joined${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : ''}`,
     }),
-    event('leave', { words: hasLeft }),
+    event('leave', { format: hasLeft }),
     // `quit` is emitted in each room of a person who left the chat: an anonymous user who is gone, or a person who was removed.
-    event('quit', { words: hasLeft }),
+    event('quit', { format: hasLeft }),
   ],
   queries: [names, rooms, archived, roomDirectory],
 });

@@ -102,7 +102,7 @@ const legacySlow = internal(
 
 /** Declares an event whose sentence ends with who acted and their reason. */
 function doneBy<const Kind extends string>(kind: Kind, what: (nick: string) => string) {
-  return event(kind, { details: BY, words: ({ nick, by, text }) => withReason(`${what(nick)} by ${by}`, text) });
+  return event(kind, { details: BY, format: ({ nick, by, text }) => withReason(`${what(nick)} by ${by}`, text) });
 }
 
 export const moderation = feature({

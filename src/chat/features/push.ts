@@ -31,9 +31,9 @@ const MAX_ENDPOINT_UNITS = 1024;
 export const MAX_IGNORED = 64;
 export const MAX_IGNORED_UNITS = 64;
 /** How many notifications a subscription keeps that are waiting to be pushed, or to be dismissed from the device's screen. */
-export const MAX_CALLS = 32;
+export const MAX_NOTIFICATIONS = 32;
 /** The maximum number of subscriptions that one command may add a notification to. This bounds the command's work. */
-export const MAX_CALLED = 256;
+export const MAX_NOTIFIED = 256;
 
 /** A subscription's endpoint, encryption keys and payload format. */
 export const DESTINATION = {
@@ -42,15 +42,15 @@ export const DESTINATION = {
   p256dh: textTo(87),
   auth: textTo(22),
   /** `irc-redact`: for an IRC client that understands REDACT. */
-  form: oneOf(['page', 'irc', 'irc-redact']),
+  form: oneOf(['web', 'irc', 'irc-redact']),
 };
 /** Nicks whose messages are not pushed. */
 export const Ignored = listOf(textTo(MAX_IGNORED_UNITS), MAX_IGNORED);
 
 /** Identifies a message that notifies somebody. `room`: the room's key. */
-export const CALLED_LINE = { room: textTo(1024), index: count, position: count, time: count };
+export const NOTIFIED_LINE = { room: textTo(1024), index: count, position: count, time: count };
 /** A notification to add, or with `isDeleted` to withdraw because its message was deleted. `to`: the numbers of the subscriptions. */
-export const NEW_CALL = { ...CALLED_LINE, isDeleted: flag, to: listOf(count, MAX_CALLED) };
+export const NEW_NOTIFICATION = { ...NOTIFIED_LINE, isDeleted: flag, to: listOf(count, MAX_NOTIFIED) };
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
@@ -59,7 +59,7 @@ export const MAX_SUBSCRIPTIONS_OF_ONE = 8;
 /** The maximum number of subscriptions in the cluster. Admins may exceed it. */
 export const MAX_SUBSCRIPTIONS = 10_000;
 /** How many notifications from one room a subscription keeps, the newest ones. */
-export const MAX_CALLS_OF_ROOM = 8;
+export const MAX_NOTIFICATIONS_OF_ROOM = 8;
 /** A person counts as active for this long after interacting with a device. */
 export const ACTIVE_MS = 2 * 60_000;
 /** The initial backoff after a failed push. It doubles with each further failure. */
@@ -72,8 +72,8 @@ const ENDPOINT = /^https:\/\/[!-~]+$/;
 const P256DH = /^B[\w-]{86}$/;
 const AUTH = /^[\w-]{22}$/;
 
-const Call = record({ ...CALLED_LINE, isShown: flag, isDeleted: flag });
-export type Call = Of<typeof Call>;
+const PushNotification = record({ ...NOTIFIED_LINE, isShown: flag, isDeleted: flag });
+export type PushNotification = Of<typeof PushNotification>;
 
 const Subscription = record({
   number: count,
@@ -87,7 +87,7 @@ const Subscription = record({
   /** When to retry a failed push, by the log's wall-clock time. */
   retryAt: count,
   /** The pending notifications, in log order. */
-  calls: listOf(Call, MAX_CALLS),
+  notifications: listOf(PushNotification, MAX_NOTIFICATIONS),
 });
 export type Subscription = Of<typeof Subscription>;
 
@@ -193,12 +193,12 @@ export class Pushes implements Table<Subscriber> {
     const { device } = state.sessions.get(author.session) as Session;
     const { active = NEVER_ACTIVE, subscriptions: before = [] } = this.of(person.key) ?? {};
     const same = before.find((one) => one.endpoint === endpoint);
-    const isReplaced = (one: Subscription) => form === 'page' && one.form === 'page' && one.device === device;
+    const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
     const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
     if (others.length === before.length && this.size >= MAX_SUBSCRIPTIONS && person.role !== 'admin')
       return { code: 'list-full', message: `the chat has ${MAX_SUBSCRIPTIONS} subscriptions, the most allowed` };
     if (this.size === 0) this.setSender({ ...this.sender, position: state.position });
-    const kept = same ?? { number: state.newNumber(), through: state.position, failures: 0, retryAt: 0, calls: [] };
+    const kept = same ?? { number: state.newNumber(), through: state.position, failures: 0, retryAt: 0, notifications: [] };
     const subscription = { ...kept, device, endpoint, p256dh, auth, form, ignored };
     this.set({ person: person.key, active, subscriptions: [...others, subscription] });
   }
@@ -233,7 +233,7 @@ export class Pushes implements Table<Subscriber> {
 
   private set(subscriber: Subscriber): void {
     const { person, active, subscriptions } = subscriber;
-    const facts = subscriptions.map((one) => [one.number, one.through, one.retryAt, one.calls.length]);
+    const facts = subscriptions.map((one) => [one.number, one.through, one.retryAt, one.notifications.length]);
     this.put(subscriber);
     this.touch(person);
     this.state.note(`pushes ${person} ${active.at} ${facts}`);
@@ -268,11 +268,11 @@ const ofPerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway 
 
 /** Makes this session the push sender, unless another one is. It reports that notifications were added up to `position`. */
 const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, ofPerson);
-const addCall = command('add-call', NEW_CALL, ofPerson);
+const addNotification = command('add-notification', NEW_NOTIFICATION, ofPerson);
 /** Reports a push's result. `shown`: the position of the message shown, or 0. `ended`: the positions of notifications now finished. */
 const pushed = command(
   'pushed',
-  { subscription: count, result: oneOf(['done', 'failed', 'gone']), shown: count, ended: listOf(count, MAX_CALLS) },
+  { subscription: count, result: oneOf(['done', 'failed', 'gone']), shown: count, ended: listOf(count, MAX_NOTIFICATIONS) },
   ofPerson,
 );
 
@@ -297,22 +297,22 @@ const ownPush = query(
       const subscribed = pushes.of(person)?.subscriptions.some((one) => one.device === device) ?? false;
       return vapid === '' ? [] : [{ vapid, subscribed }];
     },
-    words: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}pushes`],
+    format: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}pushes`],
   },
 );
 
 export const push = feature({
-  commands: [internal(subscribe), internal(unsubscribe), internal(sendPushes), internal(addCall), internal(pushed)],
+  commands: [internal(subscribe), internal(unsubscribe), internal(sendPushes), internal(addNotification), internal(pushed)],
   queries: [ownPush],
   tables: [Pushes],
 });
 
 // ---- The sender ---------------------------------------------------------------------------------------------------
 
-type SenderCommand = Of<typeof sendPushes | typeof addCall | typeof pushed>;
+type SenderCommand = Of<typeof sendPushes | typeof addNotification | typeof pushed>;
 
 export function isSenderCommand(command: { readonly type: string }): command is SenderCommand {
-  return command.type === 'send-pushes' || command.type === 'add-call' || command.type === 'pushed';
+  return command.type === 'send-pushes' || command.type === 'add-notification' || command.type === 'pushed';
 }
 
 /** Whether the session belongs to a gateway that has proved that it may send pushes. */
@@ -335,25 +335,25 @@ export function applySenderCommand(application: Application, session: SessionId,
   if (command.type === 'send-pushes') {
     const position = Math.max(pushes.sender.position, Math.min(command.position, state.position));
     pushes.setSender({ session, vapid: command.vapid, position });
-  } else if (command.type === 'add-call') {
+  } else if (command.type === 'add-notification') {
     work.addOutcomes(command.to.length);
-    for (const number of command.to) pushes.change(number, (one) => withCall(one, command));
+    for (const number of command.to) pushes.change(number, (one) => withNotification(one, command));
   } else pushes.change(command.subscription, (one) => afterPush(one, command, time));
   return undefined;
 }
 
-function withCall(subscription: Subscription, added: Of<typeof addCall>): Subscription {
+function withNotification(subscription: Subscription, added: Of<typeof addNotification>): Subscription {
   const { room, index, position, time, isDeleted } = added;
-  const { calls: before, through } = subscription;
+  const { notifications: before, through } = subscription;
   if (isDeleted)
-    return { ...subscription, calls: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)) };
+    return { ...subscription, notifications: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)) };
   if (position <= through) return subscription;
   // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
   const ofRoom = before.filter((one) => one.room === room);
-  const crowd = ofRoom.length >= MAX_CALLS_OF_ROOM ? ofRoom : before.length >= MAX_CALLS ? before : [];
+  const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : before.length >= MAX_NOTIFICATIONS ? before : [];
   const dropped = crowd.find(({ isShown }) => isShown) ?? crowd[0];
-  const call = { room, index, position, time, isShown: false, isDeleted };
-  return { ...subscription, through: position, calls: [...before.filter((one) => one !== dropped), call] };
+  const notification = { room, index, position, time, isShown: false, isDeleted };
+  return { ...subscription, through: position, notifications: [...before.filter((one) => one !== dropped), notification] };
 }
 
 function afterPush(subscription: Subscription, report: Of<typeof pushed>, time: number): Subscription | undefined {
@@ -364,7 +364,7 @@ function afterPush(subscription: Subscription, report: Of<typeof pushed>, time: 
     const retryAt = time + Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** failures);
     return { ...subscription, failures: failures + 1, retryAt };
   }
-  const left = result === 'failed' ? [] : subscription.calls.filter(({ position }) => !ended.includes(position));
-  const calls = left.map((one) => (one.position === shown ? { ...one, isShown: true } : one));
-  return { ...subscription, failures: 0, retryAt: 0, calls };
+  const left = result === 'failed' ? [] : subscription.notifications.filter(({ position }) => !ended.includes(position));
+  const notifications = left.map((one) => (one.position === shown ? { ...one, isShown: true } : one));
+  return { ...subscription, failures: 0, retryAt: 0, notifications };
 }

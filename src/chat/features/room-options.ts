@@ -33,7 +33,7 @@ import type { Refusal } from '../refusals';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
 import type { ChatState } from '../state';
-import { MEMBER_ROW, memberRow, personWords } from './membership';
+import { MEMBER_ROW, memberRow, formatPerson } from './membership';
 
 /** The maximum length of each of a room's lists: moderators, muted people and speakers. */
 const MAX_LISTED = 64;
@@ -180,8 +180,8 @@ const options = query(
   'options',
   { name: RoomOption },
   {
-    answer: (asking) => readableRoom(asking)?.options.map((name) => ({ name })) ?? noSuchRoom(asking.name),
-    words: (rows, room) =>
+    answer: (context) => readableRoom(context)?.options.map((name) => ({ name })) ?? noSuchRoom(context.name),
+    format: (rows, room) =>
       listed(
         `options of ${roomLabel(room)}`,
         rows.map(({ name }) => name),
@@ -191,12 +191,12 @@ const options = query(
 
 /** Lists the people who may join an invite-only room and are not in it yet. */
 const invited = query('invited', MEMBER_ROW, {
-  answer: (asking) => {
-    const [{ state }, room] = [asking, readableRoom(asking)];
-    if (!room) return noSuchRoom(asking.name);
+  answer: (context) => {
+    const [{ state }, room] = [context, readableRoom(context)];
+    if (!room) return noSuchRoom(context.name);
     return invitedTo(state, room).map((key) => memberRow(state, key, room.moderators.includes(key)));
   },
-  words: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows.map(personWords)),
+  format: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows.map(formatPerson)),
 });
 
 /**
@@ -218,9 +218,9 @@ const settings = query(
     mayDelete: flag,
   },
   {
-    answer: (asking) => {
-      const [{ state, person }, room] = [asking, readableRoom(asking)];
-      if (!room || isConversation(room.key)) return noSuchRoom(asking.name);
+    answer: (context) => {
+      const [{ state, person }, room] = [context, readableRoom(context)];
+      if (!room || isConversation(room.key)) return noSuchRoom(context.name);
       const { name, options, pauseMs, retention } = room;
       const may = (check: typeof requireModerator) =>
         state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
@@ -232,7 +232,7 @@ const settings = query(
         },
       ];
     },
-    words: (rows) =>
+    format: (rows) =>
       rows.flatMap(({ name, options, retention, muted }) =>
         listed(`settings of #${name}`, [
           `options: ${options.join(', ') || 'none'}`,
@@ -244,7 +244,7 @@ const settings = query(
 );
 
 /** For each room option, the text of the event for turning it on and for turning it off. */
-const OPTION_WORDS: Readonly<Record<RoomOption, readonly [on: string, off: string]>> = {
+const OPTION_TEXTS: Readonly<Record<RoomOption, readonly [on: string, off: string]>> = {
   'invite-only': [
     'made this room private: only people who are invited can join and see it',
     'opened this room to everybody',
@@ -261,12 +261,12 @@ const OPTION_WORDS: Readonly<Record<RoomOption, readonly [on: string, off: strin
 export const roomOptions = feature({
   commands: [changeList('set-moderator'), changeList('silence'), changeList('let-speak'), setRoomOption, inviteToRoom],
   events: [
-    event('moderator', { details: BY, words: ({ nick, by }) => `${nick} was made a moderator here by ${by}` }),
-    event('no-moderator', { details: BY, words: ({ nick, by }) => `${by} took back that ${nick} is a moderator here` }),
-    event('speaker', { details: BY, words: ({ nick, by }) => `${by} gave ${nick} voice` }),
-    event('no-speaker', { details: BY, words: ({ nick, by }) => `${by} took voice from ${nick}` }),
-    event('option', { details: { option: RoomOption }, words: ({ nick, option }) => `${nick} ${OPTION_WORDS[option][0]}` }),
-    event('no-option', { details: { option: RoomOption }, words: ({ nick, option }) => `${nick} ${OPTION_WORDS[option][1]}` }),
+    event('moderator', { details: BY, format: ({ nick, by }) => `${nick} was made a moderator here by ${by}` }),
+    event('no-moderator', { details: BY, format: ({ nick, by }) => `${by} took back that ${nick} is a moderator here` }),
+    event('speaker', { details: BY, format: ({ nick, by }) => `${by} gave ${nick} voice` }),
+    event('no-speaker', { details: BY, format: ({ nick, by }) => `${by} took voice from ${nick}` }),
+    event('option', { details: { option: RoomOption }, format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][0]}` }),
+    event('no-option', { details: { option: RoomOption }, format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][1]}` }),
     // The text of an `invitation` is the name of the room.
     line('invitation', 'posted', {}),
   ],

@@ -27,7 +27,7 @@ export interface OwnSession {
   /** Adds a listener for all further events, except the outcomes of this session's own commands and queries. */
   listen(listener: (event: ClientEvent) => void): void;
   /** Awaits `answer` with a timeout of `ANSWER_S`. @throws ExitError on timeout */
-  inTime<Answer>(answer: Promise<Answer>): Promise<Answer>;
+  inTime<Result>(answer: Promise<Result>): Promise<Result>;
   /** Like `inTime`, but also rejects an error outcome. @throws ExitError */
   done<Event extends ClientEvent>(outcome: Promise<Event>): Promise<Exclude<Event, ErrorEvent>>;
 }

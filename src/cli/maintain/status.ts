@@ -1,7 +1,7 @@
 /** `synod status`: requests the state of all servers and balancers, and prints it with a list of problems. */
 
 import { areOtherLogs, hasLogId } from '../../chat/log-id';
-import { healthInWords, table, votes } from '../../client/text/cluster';
+import { formatHealth, table, votes } from '../../client/text/cluster';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../config/schema';
@@ -17,7 +17,7 @@ import { type ConfigFlags, configOf, tell, transportOf } from '../context';
 import { refuseOtherMembers } from '../folders';
 import { idsOf } from '../run/follow-servers';
 import { type SecurityFlags, type StatusKeys, statusKeys } from '../security';
-import { ANSWER_TIMEOUT_MS, askingServer, askMembers } from './server-requests';
+import { ANSWER_TIMEOUT_MS, withServer, requestMembers } from './server-requests';
 
 /** The polling interval of --watch. */
 const WATCH_MS = 1000;
@@ -30,7 +30,7 @@ export interface StatusFlags extends ConfigFlags, SecurityFlags {
 }
 
 /** A server's state. Only the ID is known if it did not answer, or if no request was sent because a key is missing. */
-export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-asked' };
+export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-queried' };
 
 /** The balancer of another cluster answers at the configured address. */
 export interface ForeignBalancer {
@@ -42,7 +42,7 @@ export type BalancerReport =
   | BalancerInfo
   | ForeignBalancer
   | { readonly phase: 'unreachable' }
-  | { readonly phase: 'not-asked' };
+  | { readonly phase: 'not-queried' };
 
 /** What `--json` prints, one object on each line. */
 export interface ClusterReport {
@@ -97,15 +97,15 @@ export async function look(
   transport: Transport,
   who: Pick<StatusKeys, 'servers' | 'balancer'> = { servers: true, balancer: true },
 ): Promise<ClusterReport> {
-  const ask = async ({ id, clients }: BalancerConfig) => {
+  const sendRequest = async ({ id, clients }: BalancerConfig) => {
     return {
       id,
-      ...(who.balancer ? await askBalancer(config, clients, transport) : ({ phase: 'not-asked' } as const)),
+      ...(who.balancer ? await requestBalancerStatus(config, clients, transport) : ({ phase: 'not-queried' } as const)),
     };
   };
   const [balancers, servers] = await Promise.all([
-    Promise.all(config.balancers.map(ask)),
-    who.servers ? askServers(config, transport) : config.servers.map(({ id }) => ({ id, state: 'not-asked' }) as const),
+    Promise.all(config.balancers.map(sendRequest)),
+    who.servers ? requestStatuses(config, transport) : config.servers.map(({ id }) => ({ id, state: 'not-queried' }) as const),
   ]);
   const best = balancers.find(({ phase }) => phase === 'serving') ?? balancers.find((one) => 'pid' in one);
   const balancer = best ?? (balancers[0] as BalancerReport);
@@ -117,7 +117,7 @@ export async function look(
 async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Transport) {
   const answered = servers.filter((server) => 'pid' in server);
   const mayDiffer = config.generation !== undefined || answered.some(({ ballot }) => ballot.includes(':'));
-  const latest = latestOf(await askMembers(config, mayDiffer ? answered.map(({ id }) => id) : [], transport));
+  const latest = latestOf(await requestMembers(config, mayDiffer ? answered.map(({ id }) => id) : [], transport));
   return latest && latest.generation >= (config.generation ?? 0) ? latest.members : servers.map(({ id }) => id);
 }
 
@@ -138,18 +138,18 @@ function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] 
   return answered.filter(({ logId }) => !areOtherLogs(logId, common));
 }
 
-function askServers(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
-  return Promise.all(config.servers.map((server) => askServer(config, server, transport)));
+function requestStatuses(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
+  return Promise.all(config.servers.map((server) => requestStatus(config, server, transport)));
 }
 
-async function askServer(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<ServerReport> {
-  const answer = await askingServer(config, server, transport, (ask) => ask({ type: 'StatusRequest' }));
+async function requestStatus(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<ServerReport> {
+  const answer = await withServer(config, server, transport, (sendRequest) => sendRequest({ type: 'StatusRequest' }));
   if (typeof answer === 'string' || answer.message.type !== 'StatusReply')
     return { id: server.id, state: 'unreachable' };
   return answer.message.status;
 }
 
-function askBalancer(config: ClusterConfig, address: string, transport: Transport): Promise<BalancerReport> {
+function requestBalancerStatus(config: ClusterConfig, address: string, transport: Transport): Promise<BalancerReport> {
   return new Promise((resolve) => {
     const dealer = transport.connectDealer(
       address,
@@ -214,10 +214,10 @@ export function checkLine({ cluster, servers, leader }: ClusterReport, problems:
 /** The report as lines for people. */
 export function showReport(report: ClusterReport): string[] {
   const { balancers } = report;
-  const isAsked = report.servers.every(({ state }) => state !== 'not-asked');
-  const health = isAsked
-    ? healthInWords(votersOf(report).length, report.members.length, report.leader)
-    : 'the servers were not asked, because no server key is on this host';
+  const isRequested = report.servers.every(({ state }) => state !== 'not-queried');
+  const health = isRequested
+    ? formatHealth(votersOf(report).length, report.members.length, report.leader)
+    : 'the servers were not queried, because no server key is on this host';
   const head = `cluster ${report.cluster}   leader ${report.leader === 0 ? 'none' : report.leader}   ${health}`;
   const max = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));
   const newest = report.servers.filter((server) => 'pid' in server).find(({ committed }) => committed === max);
@@ -248,7 +248,7 @@ export function showReport(report: ClusterReport): string[] {
 
 function showBalancer(balancer: BalancerReport): string {
   if (balancer.phase === 'unreachable') return 'unreachable';
-  if (balancer.phase === 'not-asked') return 'not asked, because no client key is on this host';
+  if (balancer.phase === 'not-queried') return 'not queried, because no client key is on this host';
   if (balancer.phase === 'other-cluster') {
     return `is that of another cluster, ${balancer.cluster}; check the configuration`;
   }
@@ -293,7 +293,7 @@ class Watch {
   private async trafficOf({ id }: ServerStatus): Promise<Look['traffic']> {
     const server = this.config.servers.find((one) => one.id === id);
     if (!server) return undefined;
-    const answer = await askingServer(this.config, server, this.transport, (ask) => ask({ type: 'TrafficRequest' }));
+    const answer = await withServer(this.config, server, this.transport, (sendRequest) => sendRequest({ type: 'TrafficRequest' }));
     if (typeof answer === 'string' || answer.message.type !== 'TrafficReply') return undefined;
     return { server: id, ...answer.message.traffic };
   }
@@ -304,7 +304,7 @@ class Watch {
 /** What is wrong with a server in each state; '' if nothing is. */
 const PROBLEM_OF_STATE: Readonly<Record<ServerReport['state'], string>> = {
   unreachable: 'does not answer',
-  'not-asked': 'was not asked, because no server key is on this host',
+  'not-queried': 'was not queried, because no server key is on this host',
   new: 'waits for the other servers',
   starting: 'is starting',
   outdated: 'has an old copy of its data and is asking the others',
@@ -331,12 +331,12 @@ export function problemsOf(
   }, undefined);
   const ofServers = servers.flatMap((server) => {
     const isMember = members.includes(server.id);
-    const words = [
+    const text = [
       isMember ? '' : 'is not a member: finish the change with synod members, or remove it',
       isMember || server.state !== 'new' ? PROBLEM_OF_STATE[server.state] : '',
       ...('pid' in server && newestServer ? differences(server, newestServer, leader, lagRounds) : []),
     ];
-    return words.filter((each) => each !== '').map((each) => `server ${server.id} ${each}`);
+    return text.filter((each) => each !== '').map((each) => `server ${server.id} ${each}`);
   });
   const noLeader = leader === 0 && answered.length > 0 ? ['no leader has a majority'] : [];
   const ofBalancers = balancers.flatMap((one) =>
@@ -370,8 +370,8 @@ function problemsOfBalancer(
   switch (balancer.phase) {
     case 'unreachable':
       return [`${name} does not answer`];
-    case 'not-asked':
-      return [`${name} was not asked, because no client key is on this host`];
+    case 'not-queried':
+      return [`${name} was not queried, because no client key is on this host`];
     case 'other-cluster':
       return [`${name} of another cluster answers: ${balancer.cluster}`];
     default: {

@@ -23,8 +23,8 @@ export async function inviteFirstAdmin(
     const refusal = await rescue(config, {}, { nick, code, isFirst: true });
     if (refusal === HAS_ADMIN || refusal === LEGACY_HAS_ADMIN) return;
     if (refusal !== undefined) return onFailure(refusal);
-    const words = `open this link to be ${nick}, the first admin. It works once, within a week; until then each start replaces it`;
-    printLink(nick, linkOf(targetOf({ config: config.file }).wayIn, { join: code, nick }), words, { json });
+    const text = `open this link to be ${nick}, the first admin. It works once, within a week; until then each start replaces it`;
+    printLink(nick, linkOf(targetOf({ config: config.file }).wayIn, { join: code, nick }), text, { json });
   } catch (error) {
     onFailure((error as Error).message);
   }

@@ -8,7 +8,7 @@ import { BALANCER, serverHolder } from '../../config/keys/holders';
 import { makeKeys } from '../../config/keys/make';
 import { loadConfig } from '../../config/load';
 import { showPath } from '../../config/problems';
-import { A_URL, CLUSTER_SIZES, clusterSchema, hostOf, isAddress, isPageUrl, isThisHost } from '../../config/schema';
+import { A_URL, CLUSTER_SIZES, clusterSchema, hostOf, isAddress, isWebAppUrl, isThisHost } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
@@ -58,10 +58,10 @@ const MAX_PORT = 65_535;
  */
 export async function init(flags: InitFlags): Promise<string> {
   const { url, nick } = flags;
-  if (url !== undefined && !isPageUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
+  if (url !== undefined && !isWebAppUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
   const isHere = flags.hosts === undefined;
-  const page = isHere ? url : undefined;
-  if (nick !== undefined && !page)
+  const webUrl = isHere ? url : undefined;
+  if (nick !== undefined && !webUrl)
     throw new ExitError(EXIT.usage, `--nick ${nick}: only with --url, and without --hosts`);
   const hosts = hostsOf(flags);
   const out = flags.out ?? (url && folderOf(hostOf(url)));
@@ -69,17 +69,17 @@ export async function init(flags: InitFlags): Promise<string> {
   const balancers = balancersOf(flags, hosts.length);
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
   // With --url on one host, init runs as root or in a container, so by default its local key does not become the admin's.
-  const admin = flags.admin ?? (page && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
+  const admin = flags.admin ?? (webUrl && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
   const secret = newGatewaySecret();
   const people = {
     ...(admin !== undefined && { firstAdmin: admin }),
-    ...(page && { firstNick: firstNickOf(nick) }),
+    ...(webUrl && { firstNick: firstNickOf(nick) }),
     gatewayKey: gatewayKeyOf(secret),
   };
-  const config = configurationOf(flags, hosts, balancers, people, page);
+  const config = configurationOf(flags, hosts, balancers, people, webUrl);
   const file = path.join(out, FILE);
   const folders = isHere ? config.servers.map(({ dataDir }) => dataDir) : hosts.map(folderOf);
-  const others = page && config.gateway ? oneHostFiles(page, config.gateway.webPort) : {};
+  const others = webUrl && config.gateway ? oneHostFiles(webUrl, config.gateway.webPort) : {};
   await refuseExisting(out, [FILE, ...Object.keys(others)], [KEYS, ...folders]);
   try {
     for (const folder of folders) makeFolder(path.join(out, folder), BY_UMASK);
@@ -94,7 +94,7 @@ export async function init(flags: InitFlags): Promise<string> {
   } catch (cause) {
     throw cannotWrite(file, cause);
   }
-  if (page) return oneHostSteps(out, page, flags.basePort);
+  if (webUrl) return oneHostSteps(out, webUrl, flags.basePort);
   return isHere ? nextSteps(file, config, ports) : nextStepsOnHosts(file, config, hosts, ports);
 }
 
@@ -151,24 +151,24 @@ function configurationOf(
   hosts: readonly string[],
   count: number,
   people: { readonly firstAdmin?: string },
-  page: string | undefined,
+  webUrl: string | undefined,
 ) {
   const address = (host = THIS_HOST, offset = 0) => `tcp://${host}:${basePort + offset}`;
   const balancerAt = (index: number) => {
     const offset = index === 0 ? 0 : PORTS_EACH * (hosts.length + index);
     // Local processes connect over loopback, without DNS. The client port listens on all interfaces, for remote terminal clients.
-    const listen = page && !isThisHost(hostOf(page)) && { listen: { clients: address('*', offset) } };
+    const listen = webUrl && !isThisHost(hostOf(webUrl)) && { listen: { clients: address('*', offset) } };
     return { clients: address(hosts[index], offset), servers: address(hosts[index], offset + 1), ...listen };
   };
   const config = {
-    cluster: cluster ?? (page ? folderOf(hostOf(page)).slice(0, 64) : `synod-${hosts.length}`),
+    cluster: cluster ?? (webUrl ? folderOf(hostOf(webUrl)).slice(0, 64) : `synod-${hosts.length}`),
     ...(count === 1 && { balancer: balancerAt(0) }),
     ...(count !== 1 && { balancers: Array.from({ length: count }, (_, at) => ({ id: at + 1, ...balancerAt(at) })) }),
     storage: storage ?? 'disk',
     keys: KEYS,
     access: open ? 'open' : 'closed',
     ...(url !== undefined && { url }),
-    ...(page && { gateway: gatewayFor(page, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
+    ...(webUrl && { gateway: gatewayFor(webUrl, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
     people,
     servers: hosts.map((host, index) => ({
       id: index + 1,

@@ -1,13 +1,13 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
 import { optional, text } from '../../lib/schema';
-import type { Question } from '../session/queries';
-import { type Action, ask, bareNick, invite, needs, post } from './actions';
+import type { Query } from '../session/queries';
+import { type Action, sendQuery, bareNick, invite, needs, post } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
-const here = (mask: string) => ask({ type: 'query', what: 'people', name: mask });
-const list = (after: string) => ask({ type: 'query', what: 'accounts', name: after });
-const show = (nick: string) => ask({ type: 'query', what: 'account', name: nick });
+const here = (mask: string) => sendQuery({ type: 'query', what: 'people', name: mask });
+const list = (after: string) => sendQuery({ type: 'query', what: 'accounts', name: after });
+const show = (nick: string) => sendQuery({ type: 'query', what: 'account', name: nick });
 
 export const PEOPLE: CommandEntry = {
   name: 'people',
@@ -37,13 +37,13 @@ export const PEOPLE_FOR_ADMINS = [
  * then enter the action again.
  * @returns undefined if the action revokes none
  */
-export function reviewBefore(action: Action): { readonly question: Question; readonly advice: string } | undefined {
+export function reviewBefore(action: Action): { readonly query: Query; readonly advice: string } | undefined {
   const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;
   const nick = sent?.type === 'remove-person' ? sent.who : sent?.type === 'recover' ? sent.nick : undefined;
   if (nick === undefined) return undefined;
   const keep = '/webhook take-over NAME keeps one with the same URL, /webhook renew NAME with a new one; /bot does the same';
   return {
-    question: { type: 'query', what: 'owned-bots', name: nick },
+    query: { type: 'query', what: 'owned-bots', name: nick },
     advice: `Nothing was changed yet: enter it again to confirm. The webhooks and bots of ${nick} then stop working. ${keep}`,
   };
 }

@@ -3,7 +3,7 @@
 import { isConversation } from '../../chat/names';
 import type { RoomOption } from '../../chat/rooms';
 import { text } from '../../lib/schema';
-import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem } from './actions';
+import { type Action, sendQuery, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
 /** Maps the room option names that users type to their internal names. */
@@ -21,7 +21,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[NICK]',
     help: 'invite somebody into this room; without a nick: list who may join this private room and is not in it',
     action: (nick, _, room) => {
-      if (nick === '') return ofRoom('invitations', room, (name) => ask({ type: 'query', what: 'invited', name }));
+      if (nick === '') return ofRoom('invitations', room, (name) => sendQuery({ type: 'query', what: 'invited', name }));
       if (isConversation(room))
         return problem('a conversation takes nobody else in; /msg with all their nicks begins another one');
       return inRoom(room, (name) => post({ type: 'invite-to-room', room: name, nick: bareNick(nick) }));
@@ -33,7 +33,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[OPTION on|off]',
     help: `show the options of this room, or change one: ${[...OPTIONS.keys()].join(', ')}`,
     action: (typed, _, room) => {
-      if (typed === '') return ofRoom('options', room, (name) => ask({ type: 'query', what: 'options', name }));
+      if (typed === '') return ofRoom('options', room, (name) => sendQuery({ type: 'query', what: 'options', name }));
       const [word = '', on, more] = typed.split(/\s+/);
       const option = OPTIONS.get(word) ?? [...OPTIONS.values()].find((one) => one === word);
       if (!option) return needs('options', `one of ${[...OPTIONS.keys()].join(', ')}, and on or off`);

@@ -5,7 +5,7 @@ import type { Command } from '../../chat/commands';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';
-import type { Question } from '../session/queries';
+import type { Query } from '../session/queries';
 import type { ChatModel } from './model';
 
 export type Effect = SessionEffect | ViewEffect;
@@ -14,7 +14,7 @@ export type Effect = SessionEffect | ViewEffect;
 type SessionEffect =
   | { readonly type: 'post'; readonly command: Command; readonly id: string }
   /** Send a query. `id` is echoed in the answer or error. */
-  | { readonly type: 'ask'; readonly question: Question; readonly id: string }
+  | { readonly type: 'query'; readonly query: Query; readonly id: string }
   /** Mark a room as read up to an index. */
   | { readonly type: 'read'; readonly room: string; readonly index: number }
   /** Start or stop the user's typing indicator in a room. */
@@ -74,11 +74,11 @@ export function joinId(room: string): string {
 }
 
 /** The effect that sends a query. @param id echoed in the answer or error */
-export function ask(question: Question, id = ''): Extract<Effect, { readonly type: 'ask' }> {
-  return { type: 'ask', question, id };
+export function sendQuery(query: Query, id = ''): Extract<Effect, { readonly type: 'query' }> {
+  return { type: 'query', query, id };
 }
 
-export type SessionOfView = Pick<Client, 'post' | 'cancel' | 'markRead' | 'typing' | 'ask' | 'invite' | 'close'>;
+export type SessionOfView = Pick<Client, 'post' | 'cancel' | 'markRead' | 'typing' | 'sendQuery' | 'invite' | 'close'>;
 
 /** Performs an effect on the session. Effects meant for the view are ignored. */
 export function passToSession(session: SessionOfView, effect: Effect): void {
@@ -91,8 +91,8 @@ export function passToSession(session: SessionOfView, effect: Effect): void {
       return session.markRead(effect.room, effect.index);
     case 'typing':
       return session.typing(effect.room, effect.on);
-    case 'ask':
-      return session.ask(effect.question, { id: effect.id, line: 0 });
+    case 'query':
+      return session.sendQuery(effect.query, { id: effect.id, line: 0 });
     case 'invite':
       return session.invite(effect.invitation);
     case 'close':

@@ -54,20 +54,20 @@ export interface RoomModel {
   /** Messages up to this index are known to be deleted. */
   readonly deletedThrough: number;
   /** While a request to fill a gap is pending: the index before which messages were requested. */
-  readonly gapAsked: number | undefined;
+  readonly gapRequested: number | undefined;
   /** The index of the message that the user selected, or that the last `/goto` found. */
   readonly highlighted: number | undefined;
   /** Cache of the parents of replies that are not in the timeline, by index. `asked`: being fetched. `gone`: unavailable. */
-  readonly quoted: ReadonlyMap<number, MessageEvent | 'asked' | 'gone'>;
+  readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
   /** Whether the timeline has ever held a reply, and a thread listing. If not, scans for these are skipped. */
   readonly hasReplies: boolean;
   readonly hasListing: boolean;
   /** undefined if the end of the room is shown. */
   readonly scrolled: Scrolled | undefined;
   /** Whether older messages can be fetched. `unasked`: nothing was fetched yet, so the latest page is fetched automatically. */
-  readonly earlier: 'unasked' | 'maybe' | 'asked' | 'none';
+  readonly earlier: 'unrequested' | 'maybe' | 'requested' | 'none';
   /** Whether the user requested the member list. If so, the answer is printed; otherwise it only updates `people`. */
-  readonly namesAsked: boolean;
+  readonly namesRequested: boolean;
   /** The text that the user has typed in this room and not sent. */
   readonly draft: string;
   /** The cursor's offset in the draft, in UTF-16 units. */
@@ -115,9 +115,9 @@ const NOTHING_HEARD = {
   readThrough: undefined,
   divider: undefined,
   deletedThrough: 0,
-  gapAsked: undefined,
+  gapRequested: undefined,
   highlighted: undefined,
-  earlier: 'unasked',
+  earlier: 'unrequested',
   quoted: new Map(),
   hasReplies: false,
   hasListing: false,
@@ -137,7 +137,7 @@ export function newRoom(name: string, draftId: number): RoomModel {
     level: usualLevel(name),
     people: [],
     scrolled: undefined,
-    namesAsked: false,
+    namesRequested: false,
     draft: '',
     cursor: 0,
     draftId,
@@ -209,7 +209,7 @@ export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
   const people = event.rows.map(({ name: nick, online, away, moderator, bot }) => {
     return { nick, away: online && away !== '', offline: !online, moderator, bot };
   });
-  return { ...room, people, namesAsked: false };
+  return { ...room, people, namesRequested: false };
 }
 
 /** Merges two room models that turn out to be the same conversation. */
@@ -241,10 +241,10 @@ export function earlierId(room: string): string {
 }
 
 /** Whether older messages can be fetched. Always `none` once the room's first message is loaded. */
-export function earlierLines({ lines, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unasked'> {
+export function earlierLines({ lines, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unrequested'> {
   const oldest = firstLogLine(lines);
   if (oldest && linesBefore(oldest) === 0) return 'none';
-  return earlier === 'unasked' ? 'maybe' : earlier;
+  return earlier === 'unrequested' ? 'maybe' : earlier;
 }
 
 /** Moves the "new messages" divider, which the user has seen, to the first unread message, or removes it if there is none. */

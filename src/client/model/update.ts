@@ -18,8 +18,8 @@ import { fetchFirstLines } from './fetch-messages';
 import { countAfterArrival, goToPlace } from './goto';
 import type { ChatModel } from './model';
 import {
-  askMarkersAgain,
-  askMarkersTwice,
+  queryMarkersAgain,
+  queryMarkersTwice,
   markVisibleRead,
   NO_MARKERS,
   tellRead,
@@ -126,7 +126,7 @@ export function afterChange(
 
 /** Called once a second. @param nextTryMs time until the client's next attempt to reconnect, if one is scheduled */
 export function onTick(model: ChatModel, nextTryMs: number | undefined): Updated {
-  return askMarkersAgain({ ...model, nextTry: nextTryMs === undefined ? undefined : model.time + nextTryMs });
+  return queryMarkersAgain({ ...model, nextTry: nextTryMs === undefined ? undefined : model.time + nextTryMs });
 }
 
 /** Syncs read markers when the view gains or loses the focus, because the user may also read on another device. */
@@ -134,5 +134,5 @@ export function onFocus(model: ChatModel, focused: boolean): Updated {
   const next = { ...model, focused };
   if (!focused) return tellReadNow(next);
   const isBack = !model.focused && model.current.key !== NO_ROOM;
-  return askMarkersTwice(isBack ? changeCurrent(next, withoutOldDivider) : next);
+  return queryMarkersTwice(isBack ? changeCurrent(next, withoutOldDivider) : next);
 }

@@ -12,13 +12,13 @@ import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/
 /** Silence is measured in ticks, so that a pause of this process does not count. The timer stops while no reply is expected. */
 const TICK_MS = 250;
 /** Ticks of silence before the current balancer is probed. It answers a probe itself, which rules out slow servers as the cause. */
-const ASK_AFTER_TICKS = 2;
+const PROBE_AFTER_TICKS = 2;
 /** Ticks of silence before the other balancers are probed. Doubles with each failover, as the client's own network may be slow. */
 const PATIENCE_TICKS = 4;
 const MAX_PATIENCE_TICKS = 16;
 /** After this long on one balancer, the silence timeout is reset to its initial value. */
 const SETTLED_MS = 60_000;
-const ASK_EVERY_TICKS = 4;
+const PROBE_EVERY_TICKS = 4;
 
 const NO_PAYLOAD = new Uint8Array(0);
 const INFO_REQUEST = [encodeClient({ type: 'info-request' }), NO_PAYLOAD];
@@ -121,9 +121,9 @@ class Failover implements Dealer {
     this.ticks += 1;
     if (this.balancers.machine.clock.monotonicMs() - this.movedMs >= SETTLED_MS) this.patienceTicks = PATIENCE_TICKS;
     if (this.silentTicks !== undefined) this.silentTicks += 1;
-    const asksAll = this.others.length > 0 && this.ticks % ASK_EVERY_TICKS === 0;
-    if (asksAll || this.silentTicks === ASK_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
-    if (asksAll) for (const other of this.others) sendIfUp(other, INFO_REQUEST);
+    const probesAll = this.others.length > 0 && this.ticks % PROBE_EVERY_TICKS === 0;
+    if (probesAll || this.silentTicks === PROBE_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
+    if (probesAll) for (const other of this.others) sendIfUp(other, INFO_REQUEST);
     if (this.standing !== 'serves' || this.isSilent) this.look();
   }
 

@@ -146,7 +146,7 @@ export class Identity {
   }
 
   /** Switches to another nick for the next open request, because the previous one is taken. */
-  askFor(nick: string): void {
+  useNick(nick: string): void {
     this.nickThen = nick;
     this.nickNow = nick;
   }

@@ -14,7 +14,7 @@ export interface ClientLimits {
   /** The longest message that the servers allow, in bytes of UTF-8. */
   readonly textBytes: number;
   /** Max queries in flight; the rest are queued. */
-  readonly questionsAtOnce: number;
+  readonly queriesAtOnce: number;
   /** The time between two pings of the balancer. */
   readonly pingMs: number;
   /** A balancer that is silent for this long counts as gone. */
@@ -27,7 +27,7 @@ export interface ClientLimits {
 /** Max length of a room name or nick that the client sends, in UTF-16 units. No server would accept a longer one. */
 export const MAX_NAME_UNITS = 256;
 /** Max unanswered queries, whether in flight or still queued. */
-export const MAX_QUESTIONS = 256;
+export const MAX_QUERIES = 256;
 /** Max events buffered while the history of a just-joined room loads. On overflow the room is shown without its history. */
 export const MAX_DELAYED_EVENTS = 10_000;
 /** Max messages in one page of history. The servers enforce the same limit. */

@@ -37,7 +37,7 @@ const GROUP_OVERHEAD_BYTES = 128;
 /** The fraction of the balancer's rate limit that commands may use. The rest is reserved for queries and pings. */
 const COMMANDS_SHARE = 0.9;
 /** Commands with nested data. Their size cannot be estimated from their top-level strings, and their schema bounds it. */
-const WITH_LISTS: readonly Command['type'][] = ['subscribe', 'add-call', 'pushed'];
+const WITH_LISTS: readonly Command['type'][] = ['subscribe', 'add-notification', 'pushed'];
 const DELETING: readonly Command['type'][] = ['delete', 'delete-room', 'erase-person'];
 
 export type PostCommand = Extract<Command, { readonly type: 'say' | 'direct' }>;
@@ -442,8 +442,8 @@ function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
 
 /** The error text for a dropped command of an earlier process. It quotes the command, which the user can no longer see. */
 function notDone(command: Command): string {
-  const words = Object.values(command).join(' ').trimEnd();
-  const quoted = words.length > MAX_QUOTED_UNITS ? `${words.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : words;
+  const text = Object.values(command).join(' ').trimEnd();
+  const quoted = text.length > MAX_QUOTED_UNITS ? `${text.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : text;
   return `not done, as ${FOR_OTHER_LOG}: ${quoted}`;
 }
 

@@ -8,7 +8,7 @@ import { idOfSecret } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { hexOf } from '../../lib/format';
 import type { AckEvent, ClientEvent, ErrorEvent, UploadEvent } from './events';
-import type { Answer, QuietQuestion } from './queries';
+import type { QueryReply, QuietQuery } from './queries';
 
 export interface FileToSend {
   /** A room, or people such as `@bob`. With '', no message is posted, and the file is kept for an hour for a `share` command. */
@@ -29,12 +29,12 @@ export interface FileToSend {
   readonly preview?: Uint8Array | undefined;
 }
 
-export type Content = Extract<Answer, { readonly type: 'content' }>;
+export type Content = Extract<QueryReply, { readonly type: 'content' }>;
 
 /** The operations that transfers need from the client. */
 export interface Carrier {
   post(command: Command, id: string): void;
-  ask(question: QuietQuestion, then: (answer: Answer | ErrorEvent) => void): void;
+  sendQuery(query: QuietQuery, then: (answer: QueryReply | ErrorEvent) => void): void;
   emit(event: ClientEvent): void;
   randomBytes(count: number): Uint8Array;
 }
@@ -68,7 +68,7 @@ export class Transfers {
   private uploads: readonly Upload[] = [];
   private turn = Promise.resolve();
   /** Callbacks of the pending commands and queries, by request ID. */
-  private readonly waiting = new Map<string, (event: Answer | AckEvent | ErrorEvent) => void>();
+  private readonly waiting = new Map<string, (event: QueryReply | AckEvent | ErrorEvent) => void>();
   private lastId = 0;
   private hasEnded = false;
   private interrupt = () => {};
@@ -100,7 +100,7 @@ export class Transfers {
 
   /** Reads part of a file, starting at `offset`. May return fewer than `length` bytes. @throws TransferError */
   read(file: string, offset: number, length: number, isPreview = false): Promise<Content> {
-    return this.ask({ type: 'content', file, offset, length, isPreview });
+    return this.sendQuery({ type: 'content', file, offset, length, isPreview });
   }
 
   /** Streams the bytes in [from, to), fetching each chunk on demand. @throws TransferError */
@@ -152,7 +152,7 @@ export class Transfers {
   /** Uploads the chunks. A server accepts them only in order, so after a lost chunk all later ones are resent. */
   private async sendChunks(upload: Upload, id: string): Promise<void> {
     const { file } = upload;
-    const send = (index: number, bytes: Uint8Array) => this.ask<'stored'>({ type: 'chunk', file: id, index, bytes });
+    const send = (index: number, bytes: Uint8Array) => this.sendQuery<'stored'>({ type: 'chunk', file: id, index, bytes });
     const { chunkBytes, previewBytes } = await send(0, new Uint8Array(0));
     const whole = Math.ceil(file.bytes / chunkBytes);
     const all = whole + (previewBytes > 0 ? 1 : 0);
@@ -192,8 +192,8 @@ export class Transfers {
     return this.await((id) => this.carrier.post(command, id));
   }
 
-  private ask<Type>(question: QuietQuestion): Promise<Extract<Answer, { readonly type: Type }>> {
-    return this.await((id) => this.carrier.ask(question, (answer) => this.waiting.get(id)?.(answer)));
+  private sendQuery<Type>(query: QuietQuery): Promise<Extract<QueryReply, { readonly type: Type }>> {
+    return this.await((id) => this.carrier.sendQuery(query, (answer) => this.waiting.get(id)?.(answer)));
   }
 
   private await<Result>(send: (id: string) => void): Promise<Result> {

@@ -391,8 +391,8 @@ export function notificationSequence({ how, title, text }: Notification, environ
   const { TERM = '', TMUX, VTE_VERSION } = environment;
   const knows777Only = TERM.startsWith('rxvt') || VTE_VERSION !== undefined;
   // In OSC 777 a semicolon ends the title, so replace those inside it.
-  const words = knows777Only ? `777;notify;${title.replaceAll(';', ',')};${text}` : `9;${title}: ${text}`;
-  const sequence = `\u001b]${words}${BELL}`;
+  const description = knows777Only ? `777;notify;${title.replaceAll(';', ',')};${text}` : `9;${title}: ${text}`;
+  const sequence = `\u001b]${description}${BELL}`;
   // tmux forwards sequences that it does not support only if they are wrapped in its passthrough sequence.
   return TMUX ? `\u001bPtmux;${sequence.replaceAll('\u001b', '\u001b\u001b')}\u001b\\` : sequence;
 }

@@ -76,7 +76,7 @@ class Downloads {
   private readonly unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
 
   constructor(private readonly connection: ClusterConnection) {
-    this.queue = new FairQueue(connection.limits.questionsAtOnce);
+    this.queue = new FairQueue(connection.limits.queriesAtOnce);
   }
 
   async send(request: PendingRequest, file: Wanted): Promise<Response | undefined> {

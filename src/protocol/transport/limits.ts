@@ -14,7 +14,7 @@ export interface TransportLimits {
   /** The maximum number of ZeroMQ sockets in a process. Each socket counts twice, because its monitor is a socket too. */
   readonly maxSockets: number;
   /** The maximum number of requests queued for one peer. */
-  readonly peerQuestions: number;
+  readonly peerRequests: number;
   /**
    * The reconnect backoff, which doubles from `reconnectMs` up to `reconnectMaxMs`, with jitter per process. For connections to a
    * server it doubles only once.

@@ -38,7 +38,7 @@ export interface Requester extends Closable {
    * Sends a request and waits for the response. Requests to one peer are sent one at a time. Resolves to undefined if no response
    * comes within `timeoutMs`, or if the queue of requests for this peer is full.
    */
-  ask(question: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined>;
+  sendRequest(request: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined>;
 }
 
 export interface Replier extends Closable {}
@@ -80,7 +80,7 @@ export interface Transport {
   /** The callback must send exactly one response to each request. The next request is read only after that. */
   bindReplier(
     address: string,
-    onQuestion: (question: Uint8Array, answer: (payload: Uint8Array) => void) => void,
+    onRequest: (request: Uint8Array, answer: (payload: Uint8Array) => void) => void,
   ): Promise<Replier>;
   connectRequester(address: string): Requester;
   /** @param intake stricter limits, for a port that is open to less trusted peers */

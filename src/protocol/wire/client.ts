@@ -19,7 +19,7 @@ import { FileId } from '../../chat/attachments';
 import { Visit } from '../../chat/commands';
 import { Name, SessionId } from '../../chat/ids';
 import { LogId } from '../../chat/log-id';
-import { Answer, QueryKind } from '../../chat/queries';
+import { QueryResult, QueryKind } from '../../chat/queries';
 import { QUERY_FIELDS } from '../../chat/search-query';
 import { sessionCodeFromWire, sessionCodeToWire } from '../../lib/legacy-names';
 import {
@@ -187,14 +187,14 @@ export type Presence = Of<typeof Presence>;
 const QueryAnswer = {
   type: 'answer',
   ...converted(
-    record({ id: count, answer: Answer }),
+    record({ id: count, answer: QueryResult }),
     ({ id, answer }) => ({ type: 'answer' as const, id, ...answer }),
     (answer) => ({ id: answer.id, answer }),
   ),
 };
 
 /** An error code: the session has too many outstanding queries, so this one was ignored. Retry later. */
-export const TOO_MANY_QUESTIONS = 'too-many-questions';
+export const TOO_MANY_QUERIES = 'too-many-queries';
 
 /** Add new messages at the end, because a message's type is encoded as its index. */
 export const ServerMessage = union(

@@ -268,7 +268,7 @@ export const PeerEnvelope = record({
   /** The id of the sender; 0 if the sender is not a server. */
   from: ServerId,
   /** On REQ/REP: the request number, which the response echoes. On PUB/SUB: the sender's newest protocol version. */
-  question: count,
+  requestId: count,
   /** The time on the sender's clock, milliseconds since the epoch; 0 if the sender is not a server. */
   wallMs: count,
   message: PeerMessage,

@@ -1,5 +1,5 @@
 /** The messages between a server and the gateway that sends push notifications, the *sender* (ADR 46). */
-import { CALLED_LINE, DESTINATION, MAX_CALLS, NEW_CALL } from '../../chat/features/push';
+import { NOTIFIED_LINE, DESTINATION, MAX_NOTIFICATIONS, NEW_NOTIFICATION } from '../../chat/features/push';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 
@@ -29,13 +29,13 @@ export function unpackBusy(packed: Uint8Array): Busy {
 }
 
 /** A notification that no longer applies. `room` is the name that the person sees. 'quietly' needs no push to the device. */
-const EndedCall = record({
-  ...CALLED_LINE,
+const EndedNotification = record({
+  ...NOTIFIED_LINE,
   room: text,
   conversation: optional(count),
   why: oneOf(['read', 'deleted', 'other', 'quietly']),
 });
-export type EndedCall = Of<typeof EndedCall>;
+export type EndedNotification = Of<typeof EndedNotification>;
 
 /** The next push for a subscription: either one message or a list of ended notifications. `person` is the owner's number. */
 const DuePush = record({
@@ -44,7 +44,7 @@ const DuePush = record({
   person: count,
   nick: text,
   line: WireRuns,
-  ended: listOf(EndedCall, MAX_CALLS),
+  ended: listOf(EndedNotification, MAX_NOTIFICATIONS),
 });
 export type DuePush = Of<typeof DuePush>;
 
@@ -55,7 +55,7 @@ export const PushesAnswer = typed('pushes', {
   /** Whether any push subscription exists. */
   isInUse: flag,
   /** The notifications for messages up to `through`, which the sender must add. The log has recorded those up to `saved`. */
-  calls: listOf(record(NEW_CALL)),
+  notifications: listOf(record(NEW_NOTIFICATION)),
   through: count,
   saved: count,
   pushes: listOf(DuePush),

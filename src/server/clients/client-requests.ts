@@ -16,6 +16,7 @@ import { withoutErased } from '../../chat/scrub';
 import { refuseQuery } from '../../chat/search-query';
 import { utf8Length } from '../../chat/text';
 import { mayRead, missedRanges } from '../../chat/visibility';
+import { WIRE_TOO_MANY_QUERIES } from '../../lib/legacy-names';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';
@@ -24,7 +25,6 @@ import {
   type ClientRequest,
   NO_TIMELINE,
   type ServerMessage,
-  TOO_MANY_QUESTIONS,
   type WireRun,
 } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
@@ -57,7 +57,7 @@ import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'chunk' | 'pushes'>;
+type Query = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'chunk' | 'pushes'>;
 type Done = (bytes: number) => void;
 
 /** Upper bound on the encoded size of a run of events, excluding its texts. */
@@ -111,7 +111,7 @@ export class ClientRequests {
     }
     if (request.type === 'greet') this.openings.onGreet(client);
     else if (request.type === 'open') this.openings.onOpen(client, request);
-    else if (request.type === 'cluster') this.onClusterAsked(client, request);
+    else if (request.type === 'cluster') this.onClusterQuery(client, request);
     else if (request.type === 'content') this.onContent(client, request);
     else if (client.session === '' || client.opening) this.tellNotOpen(client, request);
     else this.onOpened(client, request);
@@ -142,8 +142,8 @@ export class ClientRequests {
   }
 
   /** The cluster status query needs no session, because no session can be opened while there is no majority. */
-  private onClusterAsked(client: AssignedClient, request: RequestOf<'cluster'>): void {
-    const isTaken = this.parts.questions.ask(`assignment ${client.assignment}`, (done) => {
+  private onClusterQuery(client: AssignedClient, request: RequestOf<'cluster'>): void {
+    const isTaken = this.parts.queries.enqueue(`assignment ${client.assignment}`, (done) => {
       if (this.parts.clients.get(client.assignment) === client) this.onCluster(client, request);
       done(0);
     });
@@ -166,20 +166,20 @@ export class ClientRequests {
     if (request.type === 'typing') return this.typing.onClient(client, request.room, request.on);
     if (request.type === 'active') return this.pushes.onActive(client, request.on);
     const { session, person } = client;
-    const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
+    const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
     // Uploads and searches may wait for the log or the index, so they get their own queues and do not block the session's reads.
     const line = request.type === 'chunk' || request.type === 'search' ? `${request.type} ${session}` : session;
-    const isTaken = this.parts.questions.ask(line, start, payerFor(this.parts.chat, person));
+    const isTaken = this.parts.queries.enqueue(line, start, payerFor(this.parts.chat, person));
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
   }
 
   private tellTooMany(client: AssignedClient, id: number): void {
-    const message = `${this.parts.options.limits.server.questionsOfClient} questions have no answer yet`;
-    this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUESTIONS, message });
+    const message = `${this.parts.options.limits.server.queriesOfClient} queries have no answer yet`;
+    this.tell(client, { type: 'error', id, seq: 0, code: WIRE_TOO_MANY_QUERIES, message });
   }
 
   /** @param done must be called exactly once, with the size of the response in bytes, even if no response is sent */
-  private onQuestion(client: AssignedClient, request: Question, done: Done): void {
+  private startQuery(client: AssignedClient, request: Query, done: Done): void {
     switch (request.type) {
       case 'read':
         return this.onRead(client, request, done);
@@ -353,17 +353,17 @@ export class ClientRequests {
     const room = name === '' || problem ? '' : this.readable(client, id, name);
     if (room === undefined || problem) return done(0);
     const { position, roomsByKey } = this.parts.chat;
-    let askedAtMs = 0;
+    let requestedAtMs = 0;
     const task = (): Find => {
       const { chat } = this.parts;
-      askedAtMs = this.nowMs();
+      requestedAtMs = this.nowMs();
       const rooms = room === '' ? searchedRooms(chat, person, onlyJoined) : [room];
       const author = chat.people.get(chat.nicks.holderOf(query.from) ?? '')?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
       return { ...query, type: 'find', rooms, author, before: query.before || position + 1, limit };
     };
     this.indexer.find(task, (result) => {
-      const cost = SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.nowMs() - askedAtMs, MAX_PAID_MS);
+      const cost = SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.nowMs() - requestedAtMs, MAX_PAID_MS);
       if (!this.isOpen(client, session)) return done(cost);
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);
@@ -403,7 +403,7 @@ export class ClientRequests {
    */
   private onContent(client: AssignedClient, request: RequestOf<'content'>): void {
     const { id, isPreview } = request;
-    const { questions, options } = this.parts;
+    const { queries, options } = this.parts;
     const error = (code: string, message: string): ServerMessage => ({ type: 'error', id, seq: 0, code, message });
     const fileNow = () => {
       const { chat } = this.parts;
@@ -421,7 +421,7 @@ export class ClientRequests {
     };
     const start = (done: Done) => this.read(client, id, done, reading, answer);
     const payer = payerFor(this.parts.chat, client.person || 'links');
-    if (!questions.ask(`content ${client.assignment}`, start, payer)) this.tellTooMany(client, id);
+    if (!queries.enqueue(`content ${client.assignment}`, start, payer)) this.tellTooMany(client, id);
   }
 
   private onPlace(client: AssignedClient, request: RequestOf<'place'>, done: Done): void {
@@ -438,7 +438,7 @@ export class ClientRequests {
 
   private onPushes(client: AssignedClient, request: RequestOf<'pushes'>, done: Done): void {
     const { id } = request;
-    this.pushes.onAsked(client);
+    this.pushes.onQuery(client);
     const reading = () => this.pushes.read(client, request);
     this.read(client, id, done, reading, (work) => {
       const { answer, lookedAt } = this.pushes.answer(client, id, work, (runs) => this.shown(runs));
@@ -501,8 +501,8 @@ export class ClientRequests {
   private onQuery(client: AssignedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
     const { chat: state, options } = this.parts;
     const device = state.sessions.get(client.session)?.device ?? '';
-    const asking = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
-    const { answer, scanned } = answerQuery(what, asking);
+    const context = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
+    const { answer, scanned } = answerQuery(what, context);
     if (typeof answer === 'string')
       this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message: answer });
     else this.tell(client, { type: 'answer', id, ...answer });

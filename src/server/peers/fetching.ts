@@ -24,7 +24,7 @@ interface Transfer {
   /** When the last chunk arrived, on the monotonic clock. */
   progressAtMs: number;
   /** When the outstanding request was sent, on the monotonic clock; undefined if there is none. */
-  askedAtMs: number | undefined;
+  requestedAtMs: number | undefined;
   /** The number of chunk writes or hash checks in progress. */
   writing: number;
   /** Peers that do not have the file, or have a wrong copy. */
@@ -86,8 +86,8 @@ export class Fetching {
   onChunk(from: number, { name, offset, bytes, waitMs }: FileChunk): void {
     // Ignore late responses to earlier requests.
     const transfer = this.transfers.find(({ peer, file }) => peer === from && file.name === name);
-    if (transfer?.askedAtMs === undefined || transfer.offset !== offset) return;
-    transfer.askedAtMs = undefined;
+    if (transfer?.requestedAtMs === undefined || transfer.offset !== offset) return;
+    transfer.requestedAtMs = undefined;
     transfer.silent.delete(from);
     this.sources.rest(from, this.nowMs(), waitMs);
     const isTooLong = offset + bytes.length > transfer.file.bytes;
@@ -99,7 +99,7 @@ export class Fetching {
       transfer.writing += 1;
       // Request the next chunks while this one is written.
       this.start();
-      this.ask();
+      this.sendRequests();
       this.parts.files.run(
         () => call('receive', name, offset, bytes),
         () => {
@@ -108,22 +108,22 @@ export class Fetching {
         },
       );
     }
-    this.ask();
+    this.sendRequests();
   }
 
   tick(): void {
     const lateMs = this.nowMs() - this.timeouts(2);
     for (const transfer of this.transfers) {
-      const { peer, askedAtMs } = transfer;
-      if (askedAtMs === undefined || askedAtMs > lateMs) continue;
-      transfer.askedAtMs = undefined;
+      const { peer, requestedAtMs } = transfer;
+      if (requestedAtMs === undefined || requestedAtMs > lateMs) continue;
+      transfer.requestedAtMs = undefined;
       this.onNothing(transfer);
       if (transfer.peer !== 0) continue;
       this.sources.rest(peer, this.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
       transfer.silent.add(peer);
       this.endIfGone(transfer);
     }
-    this.ask();
+    this.sendRequests();
   }
 
   /** Starts queued transfers, up to one per peer. Each first checks whether its file is already on disk. */
@@ -136,14 +136,14 @@ export class Fetching {
         peer: 0,
         offset: 0,
         progressAtMs: 0,
-        askedAtMs: undefined,
+        requestedAtMs: undefined,
         writing: 1,
         without: new Set(),
         wrong: [],
         silent: new Set(),
       };
       this.transfers = [...this.transfers, transfer];
-      this.check(transfer, () => this.ask());
+      this.check(transfer, () => this.sendRequests());
     }
   }
 
@@ -171,7 +171,7 @@ export class Fetching {
       transfer.wrong.push(transfer.peer);
       if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MAX_WRONG_COPIES) this.restart(transfer);
       else this.leave(transfer);
-      this.ask();
+      this.sendRequests();
     });
   }
 
@@ -207,11 +207,11 @@ export class Fetching {
   }
 
   /** Requests the next chunk of each file whose peer is not in backoff. */
-  private ask(): void {
+  private sendRequests(): void {
     const nowMs = this.nowMs();
     for (const transfer of this.transfers) {
-      const { file, offset, askedAtMs, writing, without, wrong, silent } = transfer;
-      if (askedAtMs !== undefined || !isOnItsWay(transfer)) continue;
+      const { file, offset, requestedAtMs, writing, without, wrong, silent } = transfer;
+      if (requestedAtMs !== undefined || !isOnItsWay(transfer)) continue;
       if (transfer.peer === 0) {
         // Wait for the previous peer's chunks to be written, or they could overwrite those of the next peer.
         if (writing > 0) continue;
@@ -220,9 +220,9 @@ export class Fetching {
         transfer.peer = this.sources.next(nowMs, [...without, ...others, ...(hasUntried ? wrong : [])]) ?? 0;
       }
       if (transfer.peer === 0 || !this.sources.isFree(transfer.peer, nowMs)) continue;
-      transfer.askedAtMs = nowMs;
+      transfer.requestedAtMs = nowMs;
       const message = { type: 'FetchChunk', name: file.name, offset } as const;
-      this.parts.send({ type: 'ask', to: transfer.peer, message });
+      this.parts.send({ type: 'request', to: transfer.peer, message });
     }
   }
 
@@ -232,7 +232,7 @@ export class Fetching {
 
   /** The duration of `count` request timeouts, in milliseconds. */
   private timeouts(count: number): number {
-    return count * this.parts.options.limits.paxos.questionTimeoutMs;
+    return count * this.parts.options.limits.paxos.requestTimeoutMs;
   }
 }
 

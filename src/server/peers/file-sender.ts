@@ -4,7 +4,7 @@
  * These peers get only a fixed share of this server's time, however much they request. While people are posting, chunks are
  * smaller and there are pauses between them.
  */
-import type { QuestionId } from '../../paxos/effects';
+import type { RequestId } from '../../paxos/effects';
 import type { FetchChunk } from '../../protocol/wire/peer';
 import { call } from '../../store/journal/work';
 import type { Checkpoints } from '../disk/checkpoints';
@@ -29,17 +29,17 @@ export class FileSender {
     private readonly restoring: Pick<Restoring, 'find' | 'repair'>,
   ) {}
 
-  onFindSnapshot(from: number, question: QuestionId): void {
+  onFindSnapshot(from: number, requestId: RequestId): void {
     const { latest } = this.checkpoints;
     const message = { round: latest?.round ?? 0, logFrom: this.parts.view().first, file: latest?.file };
-    this.parts.send({ type: 'reply', to: from, question, message: { type: 'LatestSnapshot', ...message } });
+    this.parts.send({ type: 'reply', to: from, requestId, message: { type: 'LatestSnapshot', ...message } });
   }
 
   /** Replies without waiting, if need be with only a retry delay, because the peer's other requests queue behind this one. */
-  onFetchChunk(from: number, { name, offset }: FetchChunk, question: QuestionId): void {
+  onFetchChunk(from: number, { name, offset }: FetchChunk, requestId: RequestId): void {
     const tell = (bytes: Uint8Array, waitMs: number) => {
       const message = { type: 'FileChunk', name, offset, bytes, waitMs } as const;
-      this.parts.send({ type: 'reply', to: from, question, message });
+      this.parts.send({ type: 'reply', to: from, requestId, message });
     };
     const file = this.checkpoints.find(name) ?? this.restoring.find(name);
     if (!file) return tell(NOTHING, 0);

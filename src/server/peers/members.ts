@@ -18,7 +18,7 @@ export class Members {
   /** The newest protocol version of each peer that has sent a message on its current connection. */
   private readonly spokenBy = new Map<number, number>();
   private readonly connected = new Set<number>();
-  private hasAskedForTicket = false;
+  private hasRequestedTicket = false;
   /** The protocol version that the data folder's format is known to be marked with. */
   private folderVersion = OLDEST_VERSION;
   private proposeDueMs = 0;
@@ -62,8 +62,8 @@ export class Members {
       this.folderVersion = this.version;
       this.parts.send({ type: 'raiseFormat' });
     }
-    if (this.hasAskedForTicket) return;
-    this.hasAskedForTicket = true;
+    if (this.hasRequestedTicket) return;
+    this.hasRequestedTicket = true;
     this.issueTicket();
   }
 

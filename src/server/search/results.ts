@@ -10,7 +10,7 @@ import { mayRead } from '../../chat/visibility';
 import type { History } from '../../store/history/history';
 import { editedLine } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
-import type { Place } from '../../store/search/tasks';
+import type { SearchHit } from '../../store/search/tasks';
 
 /** The keys of the rooms and conversations that a person may read. The audit room is left out: it is searched only when named. */
 export function searchedRooms(chat: ChatState, person: PersonKey, onlyJoined: boolean): readonly string[] {
@@ -27,7 +27,7 @@ export interface Found {
 }
 
 /** Reads the index's hits, and keeps the messages whose current text still matches. Stops after about `mostBytes` of text. */
-export function* readFound(history: History, places: readonly Place[], text: string, maxBytes: number): Work<Found> {
+export function* readFound(history: History, places: readonly SearchHit[], text: string, maxBytes: number): Work<Found> {
   const terms = termsOf(text);
   const runs: EventRun[] = [];
   let bytes = 0;

@@ -1,6 +1,6 @@
 /** The requests from a server to its search index, and their results (ADR 40). All can be posted to another thread. */
 import type { StoredErasure } from '../../chat/erasure';
-import type { Query } from '../../chat/search-query';
+import type { ParsedQuery } from '../../chat/search-query';
 
 /** How much of the log the search index covers. */
 export interface Progress {
@@ -16,7 +16,7 @@ export interface Progress {
 export const NO_PROGRESS: Progress = { logId: '', position: 0, epoch: '', erased: 0 };
 
 /** A search for the latest matching messages below the position `before`. */
-export interface Find extends Omit<Query, 'room' | 'onlyJoined'> {
+export interface Find extends Omit<ParsedQuery, 'room' | 'onlyJoined'> {
   readonly type: 'find';
   /** The keys of the rooms to search. */
   readonly rooms: readonly string[];
@@ -44,7 +44,7 @@ export type IndexTask =
   | { readonly type: 'erase'; readonly erasure: StoredErasure; readonly round: number }
   | Find;
 
-export interface Place {
+export interface SearchHit {
   readonly position: number;
   /** The room's key. */
   readonly room: string;
@@ -56,7 +56,7 @@ export interface IndexResult {
   /** Whether the whole index has been checked for damage since it was opened. */
   readonly isChecked: boolean;
   /** For `find`: the matches, newest first. Positions below `before` were not searched; it is 0 if the search is complete. */
-  readonly found?: { readonly places: readonly Place[]; readonly before: number };
+  readonly found?: { readonly places: readonly SearchHit[]; readonly before: number };
   /** The reason why the task failed. The index is empty after a failure. */
   readonly failure?: string;
 }

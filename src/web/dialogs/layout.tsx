@@ -6,7 +6,7 @@ import { fold } from '../../chat/names';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { isTouch } from '../screen';
 import { Icon, type IconName } from '../view/icon';
-import type { Sheet } from './dialog';
+import type { Dialog } from './dialog';
 import { type Rows, useScene } from './queries';
 
 /** How many rows of a list are rendered at first, and added by each click on "Show more". */
@@ -84,7 +84,7 @@ export function Entry({ children, ...what }: WhatProps & { children?: ComponentC
 }
 
 /** An entry that opens another dialog. */
-export function Way({ to, ...what }: WhatProps & { to: Sheet }) {
+export function Way({ to, ...what }: WhatProps & { to: Dialog }) {
   const { chat } = useScene();
   return (
     <button type="button" class="entry way" onClick={() => chat.show(to)}>

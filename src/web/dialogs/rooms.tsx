@@ -70,7 +70,7 @@ export function NewRoom() {
   const { chat } = useScene();
   const { requests } = chat;
   const create = async (room: string, text: string, isPrivate: boolean) => {
-    const { rows } = rowsOf<'rooms'>(await requests.ask({ type: 'query', what: 'rooms', name: room }));
+    const { rows } = rowsOf<'rooms'>(await requests.sendQuery({ type: 'query', what: 'rooms', name: room }));
     const made = join(chat, { type: 'join', room, create: true });
     // Send the commands together, so that nobody can join before the room is private. But if a room with this name may exist,
     // wait for the creation to succeed first, so that the existing room is not changed.

@@ -2,7 +2,7 @@
 
 import { Component, createRef } from 'preact';
 import { roomLabel } from '../../chat/names';
-import { countsOf, typingWords } from '../../client/model/attention';
+import { countsOf, formatTyping } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
 import { nicksOf } from '../../client/model/room';
@@ -97,7 +97,7 @@ export class App extends Component<{ chat: Chat }> {
               <Header chat={chat} />
               <Conversation key={name} chat={chat} />
               <p class="typing" aria-hidden="true">
-                {sanitize(typingWords(model))}
+                {sanitize(formatTyping(model))}
               </p>
               <MissingRoom chat={chat} />
               <Kicked chat={chat} />
@@ -171,7 +171,7 @@ function Kicked({ chat }: { chat: Chat }) {
   if (!isKicked) return null;
   const join = { type: 'command', command: { type: 'join', room: name, create: false } } as const;
   return (
-    <div class="banner question">
+    <div class="banner prompt">
       <p>
         You are no longer in <bdi>{sanitize(roomLabel(name))}</bdi>.
       </p>
@@ -191,7 +191,7 @@ function MissingRoom({ chat }: { chat: Chat }) {
   const { name, rows } = chat.missingRoom;
   const label = (room: string) => <bdi>{sanitize(roomLabel(room))}</bdi>;
   return (
-    <div class="banner question" role="alert">
+    <div class="banner prompt" role="alert">
       <p>
         There is no {label(name)}.{rows.length > 0 && ' Did you mean:'}
       </p>

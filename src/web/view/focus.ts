@@ -1,7 +1,7 @@
 /** Focus management, including for elements that only become focusable with the next render, such as those under a closing dialog. */
 
 import { isTouch } from '../screen';
-import type { Place } from '../writing';
+import type { ComposerKind } from '../writing';
 
 let wanted = '';
 
@@ -11,7 +11,7 @@ export function focusSoon(selector: string): void {
   document.querySelector<HTMLElement>(selector)?.focus();
 }
 
-export function focusInput(place: Place): void {
+export function focusInput(place: ComposerKind): void {
   focusSoon(`.${place} textarea`);
 }
 

@@ -225,12 +225,12 @@ describe('posting', () => {
       .post('a', 'b', 'c', 'd')
       .command({ type: 'join', room: 'attic' })
       .command({ type: 'topic', room: 'x', text: 'e' });
-    script.ask({ type: 'query', what: 'names', name: 'attic' });
+    script.sendQuery({ type: 'query', what: 'names', name: 'attic' });
     script.look();
     expect(eventsIn(script.cancel('c').look(), 'cancelled')).toEqual([{ type: 'cancelled', id: 'c' }]);
     expect(script.session.unconfirmedLines).toBe(3);
     expect(groupsIn(script.acks(1, 2, 1).look())).toEqual([{ session: SESSION, firstSeq: 3, texts: ['d', 'join'] }]);
-    // The question waits for the last change of who is where, which has one less now.
+    // The query waits for the last change of who is where, which has one less now.
     expect(requestsIn(script.acks(3, 1, 3).look(), 'query')).toEqual([]);
     expect(requestsIn(script.acks(4, 2, 4).look(), 'query')).toHaveLength(1);
   });

@@ -7,8 +7,8 @@ async function outcomeOf(onChunk: (index: number) => number): Promise<ClientEven
   return new Promise((resolve) => {
     const transfers: Transfers = new Transfers({
       post: (_, id) => transfers.take({ type: 'ack', id } as ClientEvent),
-      ask: (question, then) => {
-        const chunks = question.type === 'chunk' ? onChunk(question.index) : 0;
+      sendQuery: (query, then) => {
+        const chunks = query.type === 'chunk' ? onChunk(query.index) : 0;
         then({ type: 'stored', id: 1, chunks, chunkBytes: 1, previewBytes: 0 });
       },
       emit: (event) => event.type !== 'upload' && resolve(event),
@@ -19,11 +19,11 @@ async function outcomeOf(onChunk: (index: number) => number): Promise<ClientEven
 }
 
 test('answers to chunks that overtook an earlier one do not end the upload', async () => {
-  let [chunks, asked] = [0, 0];
+  let [chunks, requested] = [0, 0];
   const outcome = await outcomeOf((index) => {
-    asked += 1;
+    requested += 1;
     // The first chunk is not taken at first, so the next ones are not taken.
-    if (index === chunks + 1 && asked !== 2) chunks += 1;
+    if (index === chunks + 1 && requested !== 2) chunks += 1;
     return chunks;
   });
   expect([outcome.type, chunks]).toEqual(['ack', 6]);

@@ -1,7 +1,7 @@
 /** What the gateway passes on for a page. */
 
 import { defaultLimits } from '../../../src/config/limits';
-import { PageConnection } from '../../../src/gateway/http/web-connection';
+import { WebConnection } from '../../../src/gateway/http/web-connection';
 import { LoginThrottle } from '../../../src/gateway/login-throttle';
 import { Output } from '../../../src/gateway/output';
 import { thisMachine } from '../../../src/lib/machine';
@@ -52,7 +52,7 @@ function assigned() {
     machine: { ...thisMachine, clock },
     throttle: new LoginThrottle(),
   };
-  const connection = new PageConnection(gateway, '192.0.2.1', new Output(() => {}));
+  const connection = new WebConnection(gateway, '192.0.2.1', new Output(() => {}));
   receive([
     encodeToClient({ type: 'assigned', assignment: 7, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' }),
     Buffer.alloc(0),
@@ -95,13 +95,13 @@ test('a stranger has a limited number of tries, and a minute', () => {
   expect(connection.isGone).toBe(true);
 });
 
-test('a payload that the balancer would not take ends only this page', () => {
+test('a payload that the balancer would not take ends only this browser', () => {
   const { connection, send } = assigned();
   send(Buffer.alloc(201));
   expect(connection.isGone).toBe(true);
 });
 
-test('a page that was refused can neither ask nor try another key', () => {
+test('a browser that was refused can neither ask nor try another key', () => {
   const { send, receive, requests } = assigned();
   send(codec.encodeRequest(OPEN));
   receive([
@@ -113,7 +113,7 @@ test('a page that was refused can neither ask nor try another key', () => {
   expect(requests()).toHaveLength(1);
 });
 
-test("the clients' key goes only to a page that was welcomed", () => {
+test("the clients' key goes only to a browser that was welcomed", () => {
   const linesAfter = (message: ServerMessage) => {
     const { connection, send, receive } = assigned();
     send(codec.encodeRequest(OPEN));
@@ -129,7 +129,7 @@ test("the clients' key goes only to a page that was welcomed", () => {
 
 const lineOf = (frame: ClientFrame) => `${Buffer.from(encodeClient(frame)).toString('base64')} `;
 
-test('a page that says hello again and again is closed', () => {
+test('a browser that says hello again and again is closed', () => {
   const { connection } = assigned();
   const gone = Array.from({ length: 9 }, () => {
     connection.onLine(lineOf({ type: 'hello', version: 1, cluster: '', previous: 0 }));
@@ -150,7 +150,7 @@ test('the gateway answers pings itself, while it has a balancer', () => {
   expect([answerTo(7), answerTo(6), requests()]).toEqual([['pong'], ['unknown'], []]);
 });
 
-test('a silent page is pinged after 15 s, and closed if it does not answer within 20 s', () => {
+test('a silent browser is pinged after 15 s, and closed if it does not answer within 20 s', () => {
   const { connection } = assigned();
   connection.isAdmitted = true;
   const linesIn = (seconds: number) => {

@@ -11,7 +11,7 @@ function receipts() {
   return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
 }
 
-test('a client is asked once, and its answer confirms the lines before the question; the log gets them a minute later', () => {
+test('a client is asked once, and its answer confirms the lines before the PING; the log gets them a minute later', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 2);
   write('lobby', 1);
@@ -26,7 +26,7 @@ test('a client is asked once, and its answer confirms the lines before the quest
   expect(got).toEqual(['lobby 2']);
 });
 
-test('while lines come, the question goes with one of them and never alone', () => {
+test('while lines come, the PING goes with one of them and never alone', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 1);
   ticks(0, 2400);
@@ -52,12 +52,12 @@ test('whoever leaves in order has got all that was written', () => {
 });
 
 test('a crowded gateway asks later, and not everybody at once', () => {
-  const firstAsked = (lot: number) => {
+  const firstPinged = (lot: number) => {
     const these = new Receipts(() => {}, lot);
     these.onWritten('lobby', 1);
     return [0, 39_000, 40_000, 59_000, 60_000].find((now) => these.tick(now, () => 't', false, 10_000));
   };
-  expect([0, 1].map(firstAsked)).toEqual([40_000, 60_000]);
+  expect([0, 1].map(firstPinged)).toEqual([40_000, 60_000]);
 });
 
 test('a client that fetches what it missed is asked only after a minute', () => {

@@ -131,7 +131,7 @@ export interface TextRow {
 }
 
 /** A screen position: the row, and the column in terminal cells, both from 0. */
-export interface Place {
+export interface ScreenPosition {
   readonly row: number;
   readonly column: number;
 }
@@ -160,13 +160,13 @@ export function rowsOfText(text: readonly string[], width: number): readonly Tex
 }
 
 /** The screen position of a cursor after `position` graphemes. At a wrap point, it is at the start of the later row. */
-export function placeOf(text: readonly string[], rows: readonly TextRow[], position: number): Place {
+export function placeOf(text: readonly string[], rows: readonly TextRow[], position: number): ScreenPosition {
   const row = rows.findLastIndex(({ start }) => start <= position);
   return { row, column: cellsOf(printedRow(text, { start: rows[row]?.start ?? 0, end: position })) };
 }
 
 /** The position in a row that is closest to a column, in graphemes from the start of the text. */
-export function positionAt(text: readonly string[], rows: readonly TextRow[], { row, column }: Place): number {
+export function positionAt(text: readonly string[], rows: readonly TextRow[], { row, column }: ScreenPosition): number {
   const { start, end } = rows[row] as TextRow;
   // In a wrapped row, stop before the last grapheme: the position after it is displayed at the start of the next row.
   const last = rows[row + 1]?.start === end ? end - 1 : end;

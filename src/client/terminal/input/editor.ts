@@ -35,7 +35,7 @@ export interface Editor extends Draft {
   /** The draft, while a line of the history is shown instead. */
   readonly unsent: string;
   /** The open prompt (history search or paste confirmation), if any. While it is open, keys go to it instead of the draft. */
-  readonly question: HistorySearch | PasteQuestion | undefined;
+  readonly prompt: HistorySearch | PastePrompt | undefined;
 }
 
 /** An undo step: a draft, and the index of the history entry that was shown with it. */
@@ -75,7 +75,7 @@ export const EMPTY_EDITOR: Editor = {
   history: [],
   historyAt: 0,
   unsent: '',
-  question: undefined,
+  prompt: undefined,
 };
 
 /** Creates an editor with this draft, and without history or undo steps. */
@@ -96,8 +96,8 @@ export function cursorIn({ before }: Editor): number {
 /** Syncs the editor to the chat model's draft, as one undo step. Closes a paste prompt, as that draft already includes the paste. */
 export function followDraft(editor: Editor, draft: string, cursor: number): Editor {
   if (draft === draftIn(editor) && cursor === cursorIn(editor)) return editor;
-  const question = editor.question?.type === 'paste' ? undefined : editor.question;
-  return changeDraft({ ...editor, question }, draftOf(draft, cursor));
+  const prompt = editor.prompt?.type === 'paste' ? undefined : editor.prompt;
+  return changeDraft({ ...editor, prompt }, draftOf(draft, cursor));
 }
 
 /** The unsent text to save. While a history entry is shown: the stashed draft, plus the entry if it was edited. */
@@ -108,8 +108,8 @@ export function unsentIn(editor: Editor): string {
   return joined(unsent, line === history[historyAt] ? '' : line, waitingPaste(editor));
 }
 
-function waitingPaste({ question }: Editor): string {
-  return question?.type === 'paste' ? question.text : '';
+function waitingPaste({ prompt }: Editor): string {
+  return prompt?.type === 'paste' ? prompt.text : '';
 }
 
 function joined(...parts: readonly string[]): string {
@@ -184,7 +184,7 @@ function editWithoutKills(editor: Editor, chord: string, key: Key, width: number
     case 'C-x':
       return { ...editor, lastAction: { type: 'ctrl-x' } };
     case 'C-r':
-      return { ...endAction(editor), question: newSearch(editor.history) };
+      return { ...endAction(editor), prompt: newSearch(editor.history) };
     default: {
       const text = typedBy(key);
       return text === '' ? undefined : changeDraft(editor, insertText(editor, text), { type: 'typing' });
@@ -337,7 +337,7 @@ function rotateKillRing({ texts, at }: KillRing): KillRing {
 // The editor's prompts: the confirmation of a long paste, and the search in the input history.
 
 /** A long paste that waits for the user to insert, send or discard it. */
-export interface PasteQuestion {
+export interface PastePrompt {
   readonly type: 'paste';
   readonly text: string;
 }
@@ -353,14 +353,14 @@ export interface HistorySearch {
 }
 
 /** The result of a key that a prompt has handled. */
-export interface Answer {
+export interface PromptResult {
   readonly editor: Editor;
   /** Messages to post, each exactly as it is. */
   readonly messages: readonly string[];
 }
 
 /** A paste with more lines than this needs confirmation. */
-const MAX_UNASKED_LINES = 4;
+const MAX_UNCONFIRMED_LINES = 4;
 /** The most messages that one paste can be sent as. A larger number is almost certainly a mistake. */
 export const MAX_PASTED_MESSAGES = 200;
 /** The longest search query, in UTF-16 units. */
@@ -378,11 +378,11 @@ export function draftInFile(file: string): string {
 
 /** Inserts a paste, or opens a confirmation prompt if it is long. A paste during that prompt is appended to the pending one. */
 export function paste(editor: Editor, text: string): Editor {
-  const { question } = editor;
-  if (question?.type === 'paste') return { ...editor, question: { type: 'paste', text: question.text + text } };
+  const { prompt } = editor;
+  if (prompt?.type === 'paste') return { ...editor, prompt: { type: 'paste', text: prompt.text + text } };
   const accepted = acceptMatch(editor);
-  if (pastedLines(text).length <= MAX_UNASKED_LINES) return insertPaste(accepted, text);
-  return { ...endAction(accepted), question: { type: 'paste', text } };
+  if (pastedLines(text).length <= MAX_UNCONFIRMED_LINES) return insertPaste(accepted, text);
+  return { ...endAction(accepted), prompt: { type: 'paste', text } };
 }
 
 /** Inserts a paste without its last line break, which comes along when somebody copies a whole line. */
@@ -395,7 +395,7 @@ export function pastedLines(text: string): readonly string[] {
 }
 
 /** The lines of a paste that can be posted: all that are not blank. */
-export function pastedMessages({ text }: PasteQuestion): readonly string[] {
+export function pastedMessages({ text }: PastePrompt): readonly string[] {
   return pastedLines(text).filter((line) => line.trim() !== '');
 }
 
@@ -406,38 +406,38 @@ export function draftUnits(editor: Editor): number {
 
 /** The text to display in the input: the draft, or the current match during a history search. */
 export function visibleDraft(editor: Editor): Draft {
-  const { question, history } = editor;
-  const line = question?.type === 'search' ? history[question.at] : undefined;
-  return question?.type === 'search' && line !== undefined ? draftOf(line, matchIn(line, question.query)) : editor;
+  const { prompt, history } = editor;
+  const line = prompt?.type === 'search' ? history[prompt.at] : undefined;
+  return prompt?.type === 'search' && line !== undefined ? draftOf(line, matchIn(line, prompt.query)) : editor;
 }
 
 /** Ends a history search, making its match the draft. A paste prompt stays open. */
 export function acceptMatch(editor: Editor): Editor {
-  const { question, history } = editor;
-  if (question?.type !== 'search') return editor;
-  const done = { ...editor, question: undefined };
-  if (question.at === history.length) return done;
+  const { prompt, history } = editor;
+  if (prompt?.type !== 'search') return editor;
+  const done = { ...editor, prompt: undefined };
+  if (prompt.at === history.length) return done;
   const { before, after } = visibleDraft(editor);
-  return { ...recallLine(done, question.at), before, after };
+  return { ...recallLine(done, prompt.at), before, after };
 }
 
 /** Passes a key to the open prompt. @returns undefined if there is no prompt, or if it does not handle this key */
-export function answerQuestion(editor: Editor, key: Key): Answer | undefined {
-  const { question } = editor;
-  if (question?.type === 'paste') return answerPaste(editor, question, key);
-  const next = question && continueSearch(editor, question, key);
+export function answerPrompt(editor: Editor, key: Key): PromptResult | undefined {
+  const { prompt } = editor;
+  if (prompt?.type === 'paste') return answerPaste(editor, prompt, key);
+  const next = prompt && continueSearch(editor, prompt, key);
   return next && { editor: next, messages: [] };
 }
 
-function answerPaste(editor: Editor, question: PasteQuestion, key: Key): Answer | undefined {
-  const done = { ...editor, question: undefined };
+function answerPaste(editor: Editor, prompt: PastePrompt, key: Key): PromptResult | undefined {
+  const done = { ...editor, prompt: undefined };
   switch (chordOf(key) || typedBy(key)) {
     case 'return':
     case 'enter':
-      return { editor: insertPaste(done, question.text), messages: [] };
+      return { editor: insertPaste(done, prompt.text), messages: [] };
     // Sending needs Alt-S, because a plain letter typed ahead would send the whole paste by accident.
     case 'M-s': {
-      const messages = pastedMessages(question);
+      const messages = pastedMessages(prompt);
       return messages.length > MAX_PASTED_MESSAGES ? { editor, messages: [] } : { editor: done, messages };
     }
     case 'escape':
@@ -454,7 +454,7 @@ function answerPaste(editor: Editor, question: PasteQuestion, key: Key): Answer 
 
 function continueSearch(editor: Editor, search: HistorySearch, key: Key): Editor | undefined {
   const { history } = editor;
-  const searching = (question: HistorySearch): Editor => ({ ...editor, question });
+  const searching = (prompt: HistorySearch): Editor => ({ ...editor, prompt });
   switch (chordOf(key)) {
     case 'C-r':
       return searching(nextMatch(search, history, -1));
@@ -468,7 +468,7 @@ function continueSearch(editor: Editor, search: HistorySearch, key: Key): Editor
       return acceptMatch(editor);
     case 'escape':
     case 'C-g':
-      return { ...editor, question: undefined };
+      return { ...editor, prompt: undefined };
     default: {
       const typed = typedBy(key);
       return typed === '' ? undefined : searching(extendQuery(search, history, typed));

@@ -4,13 +4,13 @@ import { roomLabel } from '../../../chat/names';
 import { counted, formatDuration } from '../../../lib/format';
 import { type HelpRow, helpOn } from '../../commands/input';
 import { inboxItems, openItem } from '../../model/attention';
-import { ask, noEffects } from '../../model/effects';
+import { sendQuery, noEffects } from '../../model/effects';
 import { shownNick } from '../../model/messages';
 import { foundItems, openFound, searchOn } from '../../model/search';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, dateOf, isSameDay } from '../../text/dates';
-import { botMark, foundParts, foundWords, quotation } from '../../text/events';
+import { botMark, foundParts, formatFound, quotation } from '../../text/events';
 import { KEYS, type Key } from '../input/keys';
 import type { WindowState, WindowUpdated } from '../state';
 import { withChat } from '../to-model';
@@ -38,7 +38,7 @@ export interface HelpOverlay {
 export interface ClusterOverlay {
   readonly type: 'cluster';
   /** Whether a cluster status query is in flight. */
-  readonly isAsked: boolean;
+  readonly isRequested: boolean;
   readonly top: number;
 }
 
@@ -62,28 +62,28 @@ const ID = 'cluster pane';
 
 /** Opens the F2 pane and queries the cluster status. The query is repeated on every tick while the pane is open. */
 export function openCluster(state: WindowState): WindowUpdated {
-  return askCluster({ ...state, overlay: { type: 'cluster', isAsked: false, top: 0 } });
+  return queryCluster({ ...state, overlay: { type: 'cluster', isRequested: false, top: 0 } });
 }
 
-export function askCluster(state: WindowState): WindowUpdated {
+export function queryCluster(state: WindowState): WindowUpdated {
   const { overlay } = state;
-  if (overlay?.type !== 'cluster' || overlay.isAsked || state.chat.connection.server === 0) return noEffects(state);
-  return { model: { ...state, overlay: { ...overlay, isAsked: true } }, effects: [ask({ type: 'cluster' }, ID)] };
+  if (overlay?.type !== 'cluster' || overlay.isRequested || state.chat.connection.server === 0) return noEffects(state);
+  return { model: { ...state, overlay: { ...overlay, isRequested: true } }, effects: [sendQuery({ type: 'cluster' }, ID)] };
 }
 
 /** Stores a cluster report for the F2 pane. @returns undefined if the report answers some other query */
 export function onCluster(state: WindowState, event: ClusterEvent): WindowState | undefined {
-  return event.id === ID ? mayAskAgain({ ...state, servers: { event, time: state.chat.time } }) : undefined;
+  return event.id === ID ? mayQueryAgain({ ...state, servers: { event, time: state.chat.time } }) : undefined;
 }
 
 /** Lets the F2 pane query again after its status query has failed. Errors with another ID are ignored. */
 export function onClusterError(state: WindowState, id: string | undefined): WindowState {
-  return id === ID ? mayAskAgain(state) : state;
+  return id === ID ? mayQueryAgain(state) : state;
 }
 
-function mayAskAgain(state: WindowState): WindowState {
+function mayQueryAgain(state: WindowState): WindowState {
   const { overlay } = state;
-  return overlay?.type === 'cluster' ? { ...state, overlay: { ...overlay, isAsked: false } } : state;
+  return overlay?.type === 'cluster' ? { ...state, overlay: { ...overlay, isRequested: false } } : state;
 }
 
 /** @returns undefined if the key has its usual meaning */
@@ -217,8 +217,8 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
     );
     return parts.join('');
   });
-  const words = !search || search.isAsked ? 'searching' : foundWords(search, items.length);
-  return [...rows, ...wrap(`  ${printableLine(words)}`, width, MARGIN)];
+  const text = !search || search.isRequested ? 'searching' : formatFound(search, items.length);
+  return [...rows, ...wrap(`  ${printableLine(text)}`, width, MARGIN)];
 }
 
 /** The lines of the F2 pane: any connection problem, followed by the latest cluster report. */

@@ -15,7 +15,7 @@ export const EXTRA_COMMANDS: Commands = {
     run: devices,
   },
   INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },
-  LEVEL: { help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the window and the page', run: level },
+  LEVEL: { help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the window and the web app', run: level },
   LOCK: { help: 'LOCK [#room] name [why]: take a lock, such as staging, or wait in line for it', min: 1, run: lock },
   UNLOCK: {
     help: 'UNLOCK name [nick]: give up a lock or your place in line, or end that of nick',
@@ -29,7 +29,7 @@ export const EXTRA_COMMANDS: Commands = {
 };
 
 async function showQuery(connection: Connection, what: QueryKind, name = ''): Promise<void> {
-  const answer = await connection.session.ask({ type: 'query', what, name });
+  const answer = await connection.session.sendQuery({ type: 'query', what, name });
   connection.notice(...(answer.type === 'answer' ? answerLines(answer) : [answer.message]));
 }
 
@@ -47,7 +47,7 @@ async function devices(connection: Connection, { params }: Call): Promise<void> 
 }
 
 async function inbox(connection: Connection): Promise<void> {
-  const answer = await connection.session.ask({ type: 'inbox' });
+  const answer = await connection.session.sendQuery({ type: 'inbox' });
   connection.notice(...(answer.type === 'inbox' ? inboxLines(answer, []) : [answer.message]));
 }
 

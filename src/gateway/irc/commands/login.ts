@@ -51,9 +51,9 @@ async function capabilities(connection: Connection, { params: [verb = '', list =
       return answer('LIST', [...active].join(' '));
     case 'REQ': {
       if (!connection.isIn) connection.isNegotiating = true;
-      const asked = list.split(' ').filter((name) => name !== '');
-      if (asked.some((name) => !known.has(name.replace(/^-/, '')))) return answer('NAK', list);
-      for (const name of asked) {
+      const requested = list.split(' ').filter((name) => name !== '');
+      if (requested.some((name) => !known.has(name.replace(/^-/, '')))) return answer('NAK', list);
+      for (const name of requested) {
         if (name.startsWith('-')) active.delete(name.slice(1));
         else active.add(name);
       }
@@ -160,8 +160,8 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   await connection.logIn(session, login.name, () => {
     tellLoggedIn(connection, reply);
     reply.numeric(RPL.SASLSUCCESS, 'Login successful');
-    const { nick: called } = connection;
-    if (isIn && called !== before) reply.send({ source, command: 'NICK', params: [called] });
+    const { nick: name } = connection;
+    if (isIn && name !== before) reply.send({ source, command: 'NICK', params: [name] });
   });
 }
 
