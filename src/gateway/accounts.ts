@@ -1,6 +1,6 @@
 /**
- * Passwords. A password is one more device of a person: its key follows from the name, the password and a secret that all gateways of a
- * cluster share (scrypt). So nothing that one could try a chosen password on without the secret is ever in the log.
+ * Password logins. A password counts as one of a person's devices. Its key is derived with scrypt from the name, the password and
+ * a secret shared by the cluster's gateways, so the log alone does not allow offline password guessing.
  */
 
 import { scrypt } from 'node:crypto';
@@ -13,17 +13,17 @@ import { keyOfSeed } from '../lib/secret-keys';
 import { KEY_BYTES } from '../lib/signer';
 import { remember } from './remember';
 
-/** 16 MB and some tens of milliseconds for each attempt. */
+/** The scrypt parameters: 16 MB and some tens of milliseconds per attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };
-/** The last attempt in each lane. Passwords get half of the cores, so that those who are in do not notice a crowd that logs in. */
+/** Queues of scrypt jobs, each as its last promise. They use half the cores (at most 3), so mass logins do not slow other users. */
 const lanes: Promise<unknown>[] = Array.from(
   { length: Math.min(3, Math.ceil(availableParallelism() / 2)) },
   async () => {},
 );
 
-/** The secret key of whoever has this name and password. */
+/** Derives the secret key for a name and password. */
 export async function keyOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
-  // One that the chat made needs no name, and so goes on working when its person takes another nick.
+  // A generated password is not salted with the name, so it keeps working after a nick change.
   const salt = Buffer.concat([secret, Buffer.from(isMadePassword(password) ? '' : fold(name))]);
   const hash = () =>
     new Promise<Buffer>((resolve, reject) => {
@@ -34,36 +34,36 @@ export async function keyOfPassword(secret: Uint8Array, name: string, password: 
   return keyOfSeed(await seed);
 }
 
-/** So many wrong passwords are free for one account from one address … */
+/** Wrong passwords allowed without a delay, for one account from one address. */
 const FREE_HERE = 5;
-/** … and so many for one account from anywhere, and from one address for all accounts. */
+/** Wrong passwords allowed without a delay, per account from all addresses, and per address for all accounts. */
 const FREE_IN_ALL = 50;
 const FIRST_WAIT_MS = 1000;
 const MOST_WAIT_MS = 60_000;
-/** Without a wrong password for this long, all are forgotten. */
+/** A failure count resets after this long without a wrong password. */
 const FORGET_MS = 15 * 60_000;
 
 type Verdict = 'right' | 'wrong' | 'not-tried';
 
 /**
- * Slows down whoever tries passwords, for each account and each address. Who has logged in from an address before is not slowed down there
- * by what others try.
+ * Throttles password guessing with exponential backoff, per account and per address. An account that has logged in from an
+ * address before is limited there only by its own failures from that address.
  */
 export class Guesses {
-  /** By account and address, by account, and by address. */
+  /** Failure counts, keyed by account and address, by account, and by address. */
   private readonly wrong = new Map<string, { readonly count: number; readonly atMs: number }>();
-  /** Accounts that have logged in, with the address. */
+  /** The account and address pairs that have logged in successfully. */
   private readonly known = new Map<string, true>();
-  /** Attempts without an outcome, by the same keys as `wrong`. */
+  /** Attempts in progress, by the same keys as `wrong`. */
   private readonly running = new Map<string, Set<Promise<unknown>>>();
-  /** Addresses with an attempt that waits. A known account has its own place there. */
+  /** The addresses with an attempt in backoff. A pair in `known` has its own entry, separate from its address. */
   private readonly waiting = new Set<string>();
 
   constructor(private readonly machine: Pick<Machine, 'clock' | 'timers'>) {}
 
   /**
-   * Tries a password when its turn has come.
-   * @returns `too-many`: it was not tried, because another one waits. Otherwise thousands could wait side by side
+   * Runs the password check, after any backoff delay.
+   * @returns `too-many`: not tried, because another attempt is in backoff. Otherwise thousands could wait in parallel
    */
   async attempt(account: string, address: string, check: () => Promise<Verdict>): Promise<Verdict | 'too-many'> {
     const here = `${account} ${address}`;
@@ -71,7 +71,7 @@ export class Guesses {
     const isKnown = this.known.has(here);
     const limited = isKnown ? [here] : keys;
     const left = (key: string) => (key === here ? FREE_HERE : FREE_IN_ALL) - this.countOf(key);
-    // No more run at once than may be wrong. So a burst of guesses gains nothing, and a crowd with right passwords gets in.
+    // Limit concurrent attempts to the failures left. A burst of guesses then gains nothing, while correct logins only queue.
     const findFull = () => limited.find((key) => left(key) > 0 && (this.running.get(key)?.size ?? 0) >= left(key));
     for (let key = findFull(); key !== undefined; key = findFull())
       await Promise.allSettled(this.running.get(key) ?? []);

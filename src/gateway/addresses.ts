@@ -1,6 +1,6 @@
-/** Where a client connects from. */
+/** Client IP addresses. */
 
-/** Where a client is, for counting its tries. With IPv6 that is its /64 network, because it may use any address in there. */
+/** The client's address as a rate-limit key. For IPv6 it is the /64 network, because a client can use any address in it. */
 export function addressOf({ remoteAddress = '' }: { readonly remoteAddress?: string | undefined }): string {
   const address = remoteAddress.replace(/^::ffff:(?=.*\.)/, '');
   if (!address.includes(':') || address === '::1') return address;

@@ -8,25 +8,25 @@ import { newKey } from '../lib/secret-keys';
 import { keyOfPassword } from './accounts';
 import { isLoopback } from './addresses';
 
-/** What opens a session of the chat. */
+/** The credentials that open a chat session. */
 export interface Credentials {
-  /** '': only somebody whom the chat knows gets in. */
+  /** The nick for a new person. With '', only an existing person can log in. */
   readonly nick: string;
   /** The secret key (lib/secret-keys.ts). */
   readonly key: string;
   readonly guest: boolean;
-  /** A password that the chat made is a code as well, and so is a token. */
+  /** A token's secret or a generated password. It doubles as the invitation code that registers the key at its first use. */
   readonly code?: string | undefined;
 }
 
-/** How long an anonymous user whose connection broke can return: as long as the chat keeps them. */
+/** How long a disconnected anonymous user can reconnect as the same person. The servers keep such users for as long. */
 const RETURN_MS = 60_000;
 
 export class Authenticator {
-  /** The anonymous users who can return, by address and nick. */
+  /** The credentials of disconnected anonymous users who can still reconnect, by address and nick. */
   private readonly lost = new Map<string, Credentials>();
 
-  /** @param secret what all gateways of the cluster share */
+  /** @param secret the secret shared by all gateways of the cluster */
   constructor(
     private readonly secret: Uint8Array,
     private readonly timers: Timers,
@@ -40,7 +40,7 @@ export class Authenticator {
     return { nick: '', key: await keyOfPassword(this.secret, name, password), guest: false, code };
   }
 
-  /** For a client that has not logged in. The servers decide whether they admit it. */
+  /** Credentials for a client that has not logged in. The servers decide whether anonymous users are allowed. */
   anonymous(nick: string, address: string): Credentials {
     const key = `${address} ${fold(nick)}`;
     const back = this.lost.get(key);
@@ -48,9 +48,9 @@ export class Authenticator {
     return back ?? { nick, key: newKey(), guest: true };
   }
 
-  /** The connection of an anonymous user broke. @returns whether they can return: under the same nick, from the same address */
+  /** Records that an anonymous user's connection broke. @returns whether they can reconnect with the same nick and address */
   onLost(user: Credentials, address: string): boolean {
-    // Behind a proxy that names nobody, everybody has such an address, so it says nothing about who returns.
+    // Behind a proxy that does not forward client addresses, all clients have a loopback address, so it identifies nobody.
     if (isLoopback(address)) return false;
     const key = `${address} ${fold(user.nick)}`;
     this.lost.set(key, user);

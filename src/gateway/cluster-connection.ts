@@ -1,4 +1,4 @@
-/** How a gateway is a client of the cluster: each of its people has a session, and all share one link to a balancer. */
+/** The gateway as a client of the cluster: each user has a session, and all sessions share one connection to a balancer. */
 
 import type { Balancers, SharedLink } from '../client/session/balancers';
 import type { SessionHooks } from '../client/session/chat-session';
@@ -10,11 +10,11 @@ import type { Credentials } from './authenticator';
 export interface ClusterLink extends Balancers {
   readonly sharedLink: SharedLink;
   readonly limits: ClientLimits;
-  /** What all links to the cluster have (config/keys/invitation-link.ts). */
+  /** Returns the part that all invitation links of this cluster share (config/keys/invitation-link.ts). */
   readonly wayIn?: () => string;
 }
 
-/** Connects a client of the chat. */
+/** Creates a chat client that logs in with these credentials. */
 export type Connect = (credentials: Credentials, options: SessionHooks) => Client;
 
 export function connectOver(link: ClusterLink): Connect {

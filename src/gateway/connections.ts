@@ -5,7 +5,7 @@
 import type { Cancel, Timers } from '../lib/machine';
 import { Output } from './output';
 
-/** What a connection speaks: IRC, or the protocol of the web app. */
+/** A connection's protocol: IRC, or that of the web app. */
 export type Protocol = 'irc' | 'page';
 
 /** The connection to a client, whatever carries its lines: TCP, TLS or a WebSocket. */
@@ -13,12 +13,12 @@ export interface ClientSocket {
   /** Where the client connects from. It is used for rate limits, and shown to nobody. */
   readonly address: string;
   readonly protocol: Protocol;
-  /** @param lines without their ends @param onWritten the system has taken them; never called if the connection breaks first */
+  /** @param lines without line endings @param onWritten called when the kernel has accepted them; never if the connection breaks first */
   send(lines: readonly string[], onWritten?: () => void): void;
-  /** Stops reading from the client, and reads on. */
+  /** Stops reading from the client until `resume` is called. */
   pause(): void;
   resume(): void;
-  /** A client that is logged in, or waits only for the cluster, is never closed to make room for new connections. */
+  /** Marks the client as logged in, or as waiting only for the cluster. Admitted clients are never evicted for new connections. */
   setAdmitted(isAdmitted: boolean): void;
   /** Closes after everything is sent. */
   close(): void;
@@ -26,9 +26,9 @@ export interface ClientSocket {
 
 /** What a client's socket reports. */
 export interface SocketHandlers {
-  /** @param line without its end, a character for each byte */
+  /** @param line without its line ending, decoded as Latin-1 (one character per byte) */
   onLine(line: string): void;
-  /** Nothing reaches the client any more. Lines that it has sent before may still follow. */
+  /** Called when the client can no longer be written to. Lines that it sent earlier may still arrive. */
   onDeaf(): void;
   /** @param isClean whether the client closed the connection, after reading all that was sent */
   onClose(isClean: boolean): void;
@@ -40,30 +40,30 @@ export interface Handler {
   /** @see ClientSocket.setAdmitted */
   readonly isAdmitted: boolean;
   readonly isGone: boolean;
-  /** @param line a character for each byte. The handler calls `output.onLineDone` once for each */
+  /** @param line decoded as Latin-1 (one character per byte). The handler calls `output.onLineDone` once per line */
   onLine(line: string): void;
   onClose(isClean: boolean): void;
   /** Called every second, but not during `restMs`. */
   tick(): void;
-  /** How long `tick` has nothing to do, unless the client sends or gets something. Missing: it never rests. */
+  /** How long `tick` can be skipped, unless the client sends or receives something. If absent, ticks are never skipped. */
   readonly restMs?: number;
-  /** Finishes what the client has sent, and tells it to reconnect. Resolves when the log has all that the next gateway needs. */
+  /** Finishes the client's pending commands and tells it to reconnect. Resolves when the log has all that the next gateway needs. */
   shutdown(): Promise<void>;
 }
 
 /** Makes the handler for a new client. */
 export type OpenHandler = (address: string, output: Output) => Handler;
 
-/** The most connections, including closed ones whose last lines still wait. */
+/** The maximum number of connections, including closed ones whose last lines are still being processed. */
 export const MAX_CONNECTIONS = 20_000;
-/** Sockets cut a line of IRC here. That is more than IRC allows with tags (4,608 bytes), so a line that was cut is refused. */
+/** Sockets truncate IRC lines to this length. It exceeds IRC's limit with tags (4,608 bytes), so a truncated line is rejected. */
 export const IRC_LINE_BYTES = 4624;
-/** Reading from a client pauses when so many of its lines wait, or after a line of so many bytes. */
+/** Reading from a client pauses when this many of its lines are unprocessed, or after a line of at least `LONG_LINE_BYTES`. */
 const MAX_PENDING_LINES = 64;
 const LONG_LINE_BYTES = 8192;
-/** Reading resumes this long after half of those lines are done, so that a flood takes little time from other clients. */
+/** Reading resumes this long after a client's backlog has fallen to half the limit, so that a flood cannot starve other clients. */
 const FLOOD_PAUSE_MS = 20;
-/** Each connection ticks in one of so many slots of a second, so that not all act at the same moment. */
+/** Ticks are spread over this many slots per second, so that the connections do not all act at the same moment. */
 const SLOTS = 20;
 
 const IGNORED: SocketHandlers = { onLine: () => {}, onDeaf: () => {}, onClose: () => {} };
@@ -76,7 +76,7 @@ interface Entry {
   isPaused: boolean;
   isClosed: boolean;
   wasAdmitted: boolean;
-  /** Cancels the timer that ends its rest; undefined: it is in its slot. */
+  /** Cancels the timer that resumes the ticks of an idle connection. Undefined while the connection is ticking. */
   wakeUp: Cancel | undefined;
 }
 
@@ -85,7 +85,7 @@ export class Connections {
   private readonly slots = Array.from({ length: SLOTS }, () => new Set<Entry>());
   private accepted = 0;
   private ticks = 0;
-  /** undefined while all connections rest. */
+  /** Stops the tick timer. Undefined while all connections are idle. */
   private stopTicking: Cancel | undefined;
   /** The connections to flush at the end of this turn of the event loop. */
   private readonly dirty = new Set<Entry>();

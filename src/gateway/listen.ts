@@ -13,26 +13,26 @@ export interface ListenAddress {
   readonly host: string;
   readonly port: number;
   readonly tls?: GatewayTls | undefined;
-  /** The addresses and ranges of proxies that are believed. */
+  /** The addresses and CIDR ranges of trusted proxies. */
   readonly proxies?: readonly string[] | undefined;
 }
 
-/** Makes what handles a new client. */
+/** Creates the handlers for a new client's socket. */
 export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
-/** The most connections that have not logged in. */
+/** The maximum number of connections that have not logged in. */
 const MAX_NEWCOMERS = 4096;
-/** The longest that a new connection waits for others. */
+/** The maximum time that `startTogether` holds a new connection while it accepts others. */
 const GATHER_MS = 100;
 /** How long a closing socket may take to flush. */
 const FLUSH_MS = 2000;
 
 export class Listener {
   readonly senders: Senders;
-  /** The port that is open. */
+  /** The bound port, set by `open`. */
   port = 0;
   private readonly sockets = new Set<Socket>();
-  /** The connections that have not logged in, by `peerOf`. If there are too many, the oldest is closed, so that silent ones keep nobody out. */
+  /** Unauthenticated connections, by `peerOf`. Over the limit the oldest is evicted, so that idle ones cannot lock others out. */
   private readonly newcomers = new Map<string, Socket>();
   /** Accepted connections that `startTogether` has not passed on yet. */
   private readonly arrived: Socket[] = [];
@@ -46,7 +46,7 @@ export class Listener {
     this.senders = new Senders(place.proxies ?? [], warn);
     this.closed = new Promise((resolve) => server.once('close', resolve));
     server.maxConnections = MAX_CONNECTIONS;
-    // The server itself must not read before a PROXY header is taken off.
+    // Take over the server's own listeners, because it must not read from a socket before any PROXY header is removed.
     const own = server.listeners('connection');
     const start = (socket: Socket) =>
       this.senders.admit(socket, place.tls !== undefined, () => {
@@ -69,7 +69,7 @@ export class Listener {
     return this;
   }
 
-  /** @returns the function that takes a connection off the list of newcomers, or puts it back */
+  /** @returns a function that removes the connection from `newcomers`, or adds it again */
   admissionOf(socket: Socket): ClientSocket['setAdmitted'] {
     const peer = peerOf(socket);
     return (isAdmitted) => {
@@ -88,7 +88,7 @@ export class Listener {
     if (this.server.listening) Server.prototype.close.call(this.server);
   }
 
-  /** Also closes all connections, after what was written to them is sent. */
+  /** Stops accepting, and closes all connections after flushing their output. */
   close(): Promise<void> {
     this.stopAccepting();
     for (const socket of this.sockets) closeSoon(socket);
@@ -96,8 +96,8 @@ export class Listener {
   }
 
   /**
-   * Node accepts one connection in each turn of its event loop. If each began its work at once, the turns would get long, and a crowd
-   * would log in one by one, with a round of the log and a write to each neighbour for every step. So all that wait are accepted first.
+   * Accepts all pending connections before starting any. Node accepts one per event loop turn, so starting each at once would
+   * lengthen the turns and serialize a mass login: every step would cost its own log round and its own write to each room member.
    */
   private async startTogether(start: (socket: Socket) => void): Promise<void> {
     const endMs = performance.now() + GATHER_MS;
@@ -121,7 +121,7 @@ export class Listener {
   }
 }
 
-/** Closes after everything is sent, or soon in any case. */
+/** Closes a socket after flushing its output, or after `FLUSH_MS` at the latest. */
 export function closeSoon(socket: Socket): void {
   socket.destroySoon();
   const timer = setTimeout(() => socket.destroy(), FLUSH_MS);

@@ -1,8 +1,8 @@
-/** Slows down devices and tokens that have not been in before. */
+/** Rate-limits logins by devices and tokens that have not logged in at this gateway before. */
 import { TokenBucket } from '../lib/rate';
 import { remember } from './remember';
 
-/** How often keys that the gateway does not know may try in vain from one address. Each try is a guess of a code, and an entry in the log. */
+/** The rate limit per address for failed logins with unknown keys. Each may be a guess of an invitation code, and writes to the log. */
 const TRIES_PER_SECOND = 5;
 const TRIES_AT_ONCE = 200;
 
@@ -22,7 +22,7 @@ export class LoginThrottle {
   }
 
   onOutcome(key: string, address: string, isIn: boolean): void {
-    // A whole team may have one address, and a gateway that has just started knows nobody.
+    // Refund a successful login: a whole team may share one address, and after a restart all their keys are unknown.
     if (isIn && !this.isKnown.has(key)) this.tries.get(address)?.giveBack(1);
     if (isIn) remember(this.isKnown, key, true);
     else this.isKnown.delete(key);

@@ -1,18 +1,18 @@
 /** The output buffer of a connection. Lines are gathered, and written together at the end of a turn of the event loop. */
 
-/** A client with so many characters that it has not read gets nothing more for now. */
+/** Above this many unsent characters, the buffer counts as full and backpressure applies. */
 const FULL_CHARS = 256 * 1024;
 
 export class Output {
-  /** Allocated on demand: an empty one that waited for the next line would grow old, and cost a full garbage collection. */
+  /** The batch being filled. Allocated on demand: an idle empty batch would reach V8's old generation, and need a full GC. */
   private next: Batch | undefined;
-  /** The batches that the system has not taken yet, the oldest first. */
+  /** The batches passed to the socket that the kernel has not accepted yet, oldest first. */
   private readonly unwritten: Pick<Batch, 'chars' | 'afterWritten'>[] = [];
   private chars = 0;
   private isClosed = false;
   private readonly draining: (() => void)[] = [];
 
-  /** @param onChange there is a batch to `take`; with `canWait` only at the next `flush` */
+  /** @param onChange called when there is a batch to `take`. With `canWait`, taking it can be left until the next `flush` */
   constructor(private readonly onChange: (canWait?: boolean) => void) {}
 
   private get batch(): Batch {
@@ -25,7 +25,7 @@ export class Output {
     return this.chars > FULL_CHARS;
   }
 
-  /** @param line without its end @param canWait it may stay buffered until the next line or `flush` */
+  /** @param line without its line ending @param canWait whether it may stay buffered until the next line or `flush` */
   send(line: string, canWait = false): void {
     if (this.isClosed) return;
     this.batch.lines.push(line);
@@ -43,13 +43,13 @@ export class Output {
     if (this.next) this.onChange();
   }
 
-  /** One more line of the client is done, so that another one may be read. */
+  /** Reports that one incoming line has been processed, so that more input can be read. */
   onLineDone(): void {
     this.batch.done += 1;
     this.onChange();
   }
 
-  /** Acts once the system has taken all lines so far; never, if the connection closes first. */
+  /** Calls `act` once the kernel has accepted all lines sent so far; never, if the connection closes first. */
   afterWritten(act: () => void): void {
     if (this.isClosed) return;
     const last = this.next?.lines.length ? this.next : this.unwritten.at(-1);
@@ -57,7 +57,7 @@ export class Output {
     else act();
   }
 
-  /** Resolves when the system has taken all lines, or the connection is closed. */
+  /** Resolves when the kernel has accepted all lines, or the connection is closed. */
   async drained(): Promise<void> {
     if (this.chars > 0) await new Promise<void>((resolve) => this.draining.push(resolve));
   }
@@ -76,7 +76,7 @@ export class Output {
     this.setChars(this.chars - batch.chars);
   }
 
-  /** Later lines go nowhere. */
+  /** Closes the buffer. Lines sent after this are discarded. */
   close(): void {
     this.isClosed = true;
     this.setChars(0);

@@ -1,12 +1,12 @@
-/** The header with which a proxy says whose connection it passes on: the PROXY protocol of HAProxy, versions 1 and 2. */
+/** Parses HAProxy's PROXY protocol header, versions 1 and 2, in which a proxy passes on the client's address. */
 import { isIP } from 'node:net';
 
 export type ProxyHeader =
-  /** `none`: the bytes begin with something else. */
+  /** `none`: the data does not start with a PROXY header. */
   | 'none'
   | 'incomplete'
   | 'malformed'
-  /** Without a client, the proxy speaks for itself, as in a health check. */
+  /** `bytes` is the header's length. `client` is undefined for the proxy's own connections, such as health checks. */
   | { readonly bytes: number; readonly client: string | undefined };
 
 const TEXT_START = Buffer.from('PROXY ');
@@ -14,12 +14,12 @@ const MAX_TEXT_BYTES = 107;
 const TEXT = /^PROXY (?:UNKNOWN.*|TCP([46]) (\S+) \S+ \d{1,5} \d{1,5})$/;
 
 const BINARY_START = Buffer.from('0d0a0d0a000d0a515549540a', 'hex');
-/** The start, version and command, the kind of addresses, and the length of the rest. */
+/** The fixed part of a version 2 header: signature, version and command, address family, and the length of the rest. */
 const HEAD_BYTES = 16;
 /** The format allows more, but proxies add only a few short fields to the addresses. */
 const MAX_BINARY_BYTES = 4096;
 const [LOCAL, PROXY] = [0x20, 0x21];
-/** The bytes of an address, by the number of its family. */
+/** The size of an address, by family code (1: IPv4, 2: IPv6). */
 const ADDRESS_BYTES: Readonly<Record<number, number>> = { 1: 4, 2: 16 };
 
 /** @param bytes all that has arrived on a connection */
@@ -42,7 +42,7 @@ function readBinary(bytes: Buffer): ProxyHeader {
   const command = bytes.readUInt8(12);
   const size = command === PROXY ? ADDRESS_BYTES[bytes.readUInt8(13) >> 4] : undefined;
   const length = HEAD_BYTES + bytes.readUInt16BE(14);
-  // Two addresses and two ports.
+  // The header must be long enough for two addresses and two ports.
   const least = HEAD_BYTES + (size === undefined ? 0 : 2 * size + 4);
   if ((command !== LOCAL && command !== PROXY) || length < least || length > MAX_BINARY_BYTES) return 'malformed';
   if (bytes.length < length) return 'incomplete';

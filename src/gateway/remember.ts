@@ -1,7 +1,7 @@
 /** Bounds what a gateway keeps in memory about people, rooms and addresses. */
 const MAX_REMEMBERED = 100_000;
 
-/** Sets a value, and forgets the oldest one if there are too many. */
+/** Sets a map entry, and evicts the least recently set entry if the map is over its limit. */
 export function remember<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, most = MAX_REMEMBERED): void {
   map.delete(key);
   map.set(key, value);

@@ -1,25 +1,25 @@
-/** Who is behind the connections of a port. Anybody can claim an address, so only proxies that the gateway was told of are believed. */
+/** Determines the client addresses of a port's connections. Forwarded addresses can be forged, so only configured proxies are trusted. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP, type Socket, SocketAddress } from 'node:net';
 import { familyOf, inNetworks } from '../lib/networks';
 import { addressOf, isLoopback } from './addresses';
 import { readProxyHeader } from './proxy-header';
 
-/** How long a connection without a request stays open. Longer than proxies keep theirs: a POST is lost if it crosses our closing. */
+/** The idle timeout. It is longer than that of proxies, because a POST is lost if the gateway closes just as a proxy sends it. */
 export const KEEP_ALIVE_MS = 620_000;
-/** For the clients of a proxy that does not name them. As with one on this host, they cannot be told apart. */
+/** The address used when a proxy does not forward client addresses. As with a proxy on this host, its clients look the same. */
 const UNNAMED = '127.0.0.1';
-/** Of X-Forwarded-For only so many entries are read, from the end. */
+/** At most this many X-Forwarded-For entries are read, from the end. */
 const MAX_HOPS = 16;
 const isPrivate = inNetworks(['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '::1', 'fc00::/7']);
 
 export class Senders {
   private readonly isProxy: (address: string) => boolean;
-  /** What PROXY headers have said, by `peerOf`. */
+  /** The client addresses from PROXY headers, by `peerOf`. */
   private readonly named = new Map<string, string>();
   private readonly warned = new Set<string>();
 
-  /** @param proxies addresses and ranges */
+  /** @param proxies the addresses and CIDR ranges of trusted proxies */
   constructor(
     private readonly proxies: readonly string[],
     private readonly warn: (text: string) => void,
@@ -27,10 +27,10 @@ export class Senders {
     this.isProxy = inNetworks(proxies);
   }
 
-  /** Calls `accept` when the next byte of a new connection is the client's own. */
+  /** Calls `accept` once any PROXY header has been consumed. If proxies are configured, refuses other remote hosts without TLS. */
   admit(socket: Socket, hasTls: boolean, accept: () => void): void {
     const { remoteAddress } = socket;
-    // It is gone already, as after the health check of a proxy.
+    // The socket is already closed, as after a proxy's health check.
     if (remoteAddress === undefined) return void socket.destroy();
     if (this.isProxy(remoteAddress)) return this.readHeader(socket, hasTls, accept);
     if (hasTls || this.proxies.length === 0 || isLoopback(addressOf(socket))) return accept();
@@ -41,12 +41,12 @@ export class Senders {
     socket.destroy();
   }
 
-  /** Where a client is, for counting its tries. @param headers of its request, if it speaks HTTP */
+  /** The client's address as a rate-limit key. @param headers the request headers, for HTTP */
   addressOf(socket: Socket, { 'x-forwarded-for': forwarded }: IncomingHttpHeaders = {}): string {
     const { remoteAddress = '' } = socket;
     let client = this.named.get(peerOf(socket));
     if (forwarded && !this.isProxy(remoteAddress) && isPrivate(remoteAddress)) this.onUnknownProxy(socket);
-    // Each proxy adds whom it got the request from. What stands before the last stranger is his own claim.
+    // Each proxy appends its peer's address. Walk backwards to the first untrusted one, because entries before it can be forged.
     for (const hop of forwarded?.toString().split(',').slice(-MAX_HOPS).reverse() ?? []) {
       const address = hop.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2');
       if (!this.isProxy(client ?? remoteAddress) || !isIP(address)) break;
@@ -62,13 +62,13 @@ export class Senders {
     this.warnOnce('unknown', `${remoteAddress} seems to be a proxy, but is not believed; ${advice}`);
   }
 
-  /** Once for each subject, as strangers can cause it. */
+  /** Logs a warning only once per subject, because unauthenticated clients can trigger it. */
   warnOnce(subject: string, text: string): void {
     if (!this.warned.has(subject)) this.warn(text);
     this.warned.add(subject);
   }
 
-  /** The header may be missing: a proxy for HTTP sends none. */
+  /** Reads an optional PROXY header. HTTP proxies send none. */
   private readHeader(socket: Socket, hasTls: boolean, accept: () => void): void {
     const peer = peerOf(socket);
     const giveUp = () => socket.destroy();
@@ -88,7 +88,7 @@ export class Senders {
       bytes = Buffer.alloc(0);
       socket.off('data', onData).off('end', giveUp).pause().unshift(rest);
       accept();
-      // TLS takes the socket over, with what waits in it.
+      // With TLS there is no need to resume: the TLS layer takes over the socket and its buffered data.
       if (!hasTls) socket.resume();
     };
     socket.on('data', onData).on('end', giveUp);
@@ -99,7 +99,7 @@ export class Senders {
   }
 }
 
-/** Tells a connection from all others. A TLS socket shares it with the TCP socket below it. */
+/** A unique key for a connection. A TLS socket has the same key as its underlying TCP socket. */
 export function peerOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
 }

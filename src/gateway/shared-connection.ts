@@ -1,6 +1,6 @@
 /**
- * The one connection from a gateway to a balancer (ADR 41). Each client of the gateway has a channel on it, which looks like a connection of
- * its own. The link has one heartbeat for all. If anything gets lost on it, it begins again, and each client says hello again.
+ * The single connection from a gateway to a balancer (ADR 41). It multiplexes one channel per client, with one heartbeat for all.
+ * If a bundle of frames is lost, the connection is reset and every client sends `hello` again.
  */
 import { type Balancers, connectBalancers, type SharedLink } from '../client/session/balancers';
 import type { ClientLimits } from '../client/session/limits';
@@ -11,12 +11,12 @@ import { decodeBundle, encodeBundle, inGroups, nextNumber, type Parcel } from '.
 import { decodeToClient, encodeClient } from '../protocol/wire/frames';
 
 const NOTHING = new Uint8Array(0);
-/** Less than the balancer accepts in a frame. */
+/** The target size of a bundle. It is below the balancer's frame limit. */
 const BUNDLE_BYTES = 64 * 1024;
-/** So much may wait for a client that does not read, and for all of them. Then it reads later what it has missed. */
+/** Queue limits for clients that are not reading: per client, and in total. A client fetches dropped data again later. */
 const WAITING_BYTES = 1024 * 1024;
 const ALL_WAITING_BYTES = 64 * 1024 * 1024;
-/** So many messages of the balancer itself may always wait. A later one replaces what an earlier one says. */
+/** This many of the balancer's control messages can always be queued. Older ones may be dropped, as newer ones supersede them. */
 const LEAST_WAITING = 4;
 /** The memory that a waiting message takes besides its payload. */
 const MESSAGE_BYTES = 512;
@@ -26,7 +26,7 @@ type OnFrames = Parameters<SharedLink['open']>[0];
 interface Channel {
   readonly onFrames: OnFrames;
   readonly onLink: OnLink;
-  /** What came while its client does not read; undefined: it reads. */
+  /** The frames queued while the client is not reading; undefined while it is reading. */
   waiting: Frames[] | undefined;
   bytes: number;
   hasSpoken: boolean;
@@ -38,14 +38,14 @@ export class GatewayLink implements SharedLink {
   private dealer: Dealer | undefined;
   private stopBeating: Cancel = () => {};
   private isConnected = false;
-  /** What the channels were told last. */
+  /** The connection state last reported to the channels. */
   private state: Parameters<OnLink> = ['down'];
   private id = 0;
-  /** The numbers of the last bundles. */
+  /** The sequence numbers of the last bundles sent and received. */
   private sent = 0;
   private received = 0;
   private gathered: Parcel[] = [];
-  /** Silence is counted in beats, so that a pause of this process does not count. */
+  /** Silence is counted in heartbeats and not in time, so that a pause of this process does not cause a timeout. */
   private silentBeats = 0;
   private waitingBytes = 0;
 
@@ -106,7 +106,7 @@ export class GatewayLink implements SharedLink {
     this.sent = this.received = this.silentBeats = 0;
     this.gathered = [];
     this.sendBundle([]);
-    // The answer shows whether another balancer has to be looked for.
+    // The balancer's info response shows whether the gateway has to look for another balancer.
     this.dealer?.send([encodeClient({ type: 'info-request' }), NOTHING]);
     this.tell('up');
   }
@@ -143,7 +143,7 @@ export class GatewayLink implements SharedLink {
     this.dealer?.send(encodeBundle({ link: this.id, number: this.sent, parcels }));
   }
 
-  /** Never waits, so a client that does not read holds up no other. */
+  /** Dispatches incoming frames to the channels. It never waits, so a slow client cannot block the others. */
   private onFrames(frames: Frames): void {
     this.silentBeats = 0;
     const bundle = decodeBundle(frames);
@@ -158,7 +158,7 @@ export class GatewayLink implements SharedLink {
       for (const { channel: number, route } of routes) {
         const channel = this.channels.get(number);
         if (channel?.waiting) {
-          // A view would keep the whole bundle in memory.
+          // Copy the payload, because a view would keep the whole bundle in memory.
           copy ??= Buffer.from(payload);
           this.keep(channel, channel.waiting, [Buffer.from(route), copy]);
         } else {
@@ -169,7 +169,7 @@ export class GatewayLink implements SharedLink {
     }
   }
 
-  /** Of too much, the oldest payloads are dropped. The number of a later one shows the client that it has missed something. */
+  /** Queues frames for a slow client, dropping the oldest payloads over the limit. The client detects the gap by sequence number. */
   private keep(channel: Channel, waiting: Frames[], frames: Frames): void {
     waiting.push(frames);
     this.count(channel, frames, 1);

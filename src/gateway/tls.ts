@@ -1,4 +1,4 @@
-/** The certificate of a gateway: read, checked, and read again when it is renewed. */
+/** Loads and validates the gateway's TLS certificate, and reloads it when it is renewed. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, watchFile } from 'node:fs';
 import { createSecureContext } from 'node:tls';
@@ -11,7 +11,7 @@ export interface TlsFiles {
   readonly key: string;
 }
 
-/** Their content. */
+/** The contents of the certificate and key files. */
 interface Pems {
   readonly cert: Buffer;
   readonly key: Buffer;
@@ -44,7 +44,7 @@ function readPem(file: string, what: string, check: (pem: Buffer) => unknown): B
   }
 }
 
-/** The files may be replaced, or be links that lead elsewhere later. */
+/** A certificate that is reloaded when its files change, whether they are replaced or are symlinks that get a new target. */
 export class GatewayTls {
   pems: Pems;
   private readonly listeners: ((pems: Pems) => void)[] = [];
@@ -58,7 +58,7 @@ export class GatewayTls {
     let timer: NodeJS.Timeout | undefined;
     const onChange = () => {
       clearTimeout(timer);
-      // The two files are written one after the other.
+      // Wait for one more check, because the certificate and the key are not written at the same moment.
       timer = setTimeout(() => this.reread(), LOOK_MS + 1000).unref();
     };
     for (const file of [files.cert, files.key]) watchFile(file, { interval: LOOK_MS, persistent: false }, onChange);

@@ -1,16 +1,16 @@
-/** Lets a crowd in or out a few at a time. Otherwise the lines of those who are in would wait behind all its work, at the gateway and at the servers. */
+/** Limits concurrent logins, joins and logouts, so that a mass reconnect does not delay messages at the gateway and the servers. */
 import type { Timers } from '../lib/machine';
 
 const AT_ONCE = 128;
-/** Newcomers get at least one of so many turns. */
+/** New clients get one in this many turns while logged-in clients are also waiting. */
 const NEW_EVERY = 4;
-/** Work that takes longer waits for something else, and leaves its place to the next. Milliseconds. */
+/** A task that runs longer than this is assumed to be blocked on something else, and gives up its slot. */
 const TURN_MS = 1000;
 
 export class Turnstile {
   private running = 0;
   private turns = 0;
-  /** Those who go come first, as they may be back already and want their nicks. Then those who are in get most of the turns. */
+  /** Queues by priority. Logouts go first, as the user may have reconnected and need the nick. Logged-in clients get most other turns. */
   private readonly waiting = { out: new Set<() => void>(), in: new Set<() => void>(), new: new Set<() => void>() };
 
   constructor(private readonly timers: Timers) {}
@@ -19,7 +19,7 @@ export class Turnstile {
     return this.running >= AT_ONCE / 2;
   }
 
-  /** Does the work when its turn has come; at once, if there is room. */
+  /** Runs `work` as soon as a slot is free. */
   async pass<Result>(who: keyof Turnstile['waiting'], work: () => Promise<Result>): Promise<Result> {
     if (this.running < AT_ONCE) this.running += 1;
     else await new Promise<void>((resolve) => this.waiting[who].add(resolve));

@@ -1,4 +1,4 @@
-/** Carries lines over WebSockets, one in each message. */
+/** Carries protocol lines over WebSockets, one line per WebSocket message. */
 import { IncomingMessage, type Server } from 'node:http';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { IRC_LINE_BYTES } from './connections';
@@ -10,7 +10,7 @@ const BINARY_IRC = 'binary.ircv3.net';
 const SUBPROTOCOLS = [WEB_APP, BINARY_IRC, 'text.ircv3.net'];
 /** A longer message closes a WebSocket. */
 const MAX_MESSAGE_BYTES = 96 * 1024;
-/** Proxies close a connection that is silent for a minute. */
+/** The interval of WebSocket pings. Proxies close a connection that is silent for a minute. */
 const PING_MS = 25_000;
 
 /**
@@ -29,7 +29,7 @@ export class WebRequest extends IncomingMessage {
   }
 }
 
-/** Pages of any site may connect: no cookie or address identifies a client, so they get no more than a stranger does. */
+/** There is no Origin check: clients are not identified by cookie or address, so another website gains no access by connecting. */
 export function acceptWebSockets(server: Server, listener: Listener, onClient: OnClient): void {
   const sockets = new WebSocketServer({
     noServer: true,
@@ -66,7 +66,7 @@ function serve(socket: WebSocket, { socket: tcp, headers }: IncomingMessage, lis
   });
   socket.on('message', (data: Buffer) => {
     const text = data.toString('latin1', 0, protocol === 'irc' ? IRC_LINE_BYTES : undefined);
-    // Some clients end the line all the same.
+    // WebSocket messages need no line ending, but some clients send one anyway.
     const [line] = text.split(/\r?\n|\r$/, 1);
     if (line) handlers.onLine(line);
   });

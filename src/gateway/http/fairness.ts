@@ -1,19 +1,19 @@
-/** Shares memory and turns among owners, such as addresses or files, so that a greedy owner harms only itself. */
+/** Shares memory and task slots fairly among owners, such as addresses or files, so that a greedy owner harms only itself. */
 import { deferred } from '../../lib/deferred';
 import { addTo, removeFrom } from '../../lib/multimap';
 
-/** A limit on bytes. When it is exceeded, the owner with the most bytes loses its oldest holder. */
+/** A shared memory limit. When it is exceeded, the oldest holder (a request or response) of the largest owner is evicted. */
 export class FairBudget<Holder> {
   private bytes = 0;
   private readonly owners = new Map<string, { bytes: number; readonly holders: Map<Holder, number> }>();
 
-  /** @param evict has to free the memory of a holder, which is no longer counted */
+  /** @param evict must free the holder's memory, which the budget has already stopped counting */
   constructor(
     private readonly maxBytes: number,
     private readonly evict: (holder: Holder) => void,
   ) {}
 
-  /** Sets how many bytes a holder has; 0 releases it. May evict any holder, also this one. */
+  /** Sets the bytes charged to a holder; 0 releases it. May evict any holder, including this one. */
   set(owner: string, holder: Holder, bytes: number): void {
     const share = this.owners.get(owner) ?? { bytes: 0, holders: new Map<Holder, number>() };
     const change = bytes - (share.holders.get(holder) ?? 0);
@@ -32,7 +32,7 @@ export class FairBudget<Holder> {
   }
 }
 
-/** Runs a few tasks at a time. Groups take turns, and so do the owners within a group. */
+/** Runs a limited number of tasks at a time, round-robin among groups and among the owners within a group. */
 export class FairQueue {
   private readonly groups = new Map<string, Map<string, Set<() => void>>>();
 

@@ -1,6 +1,6 @@
 /**
- * Downloads by link, and uploads of IRC clients (soju.im/filehost). No file can run as the web app: its type follows from its first
- * bytes, and browsers may not guess another one.
+ * File downloads by link, and uploads from IRC clients (soju.im/filehost). No file can run scripts in the web app's origin: its
+ * media type is detected from its first bytes, and content sniffing by browsers is disabled.
  */
 import type { ServerResponse } from 'node:http';
 import { Hono } from 'hono';
@@ -29,17 +29,17 @@ const HEADERS = {
   // Without `allow-same-origin`, Chromium plays no sound or video in a tab of its own. No script runs either way.
   'content-security-policy':
     "sandbox allow-same-origin; default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'",
-  // A file that is deleted must not stay in a browser.
+  // A deleted file must not remain in a browser's cache.
   'cache-control': 'no-store',
   'accept-ranges': 'bytes',
 };
-/** The address of an upload contains its secret, so IRC clients on any site may use it. */
+/** CORS headers for uploads. The upload URL contains its own secret, so web IRC clients on any origin may use it. */
 const FOR_ANY_SITE = {
   'access-control-allow-origin': '*',
   'access-control-allow-headers': 'authorization, content-type, content-disposition',
   'access-control-expose-headers': 'location',
 };
-/** This gateway's server may get a new file so much later than the server that has confirmed it. */
+/** The delay before retrying a failed lookup. This gateway's server may lag behind the server that confirmed a new file. */
 const LAG_MS = 250;
 /** The limit for the chunks of all downloads that their clients have not read yet. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
@@ -66,11 +66,11 @@ interface Wanted {
 }
 
 /**
- * Reads files through one client without a session. Files take turns, and so do the addresses that want one file. Lookups, which anybody
- * can cause with invented links, together count as one file.
+ * Serves downloads through one client without a session. Reads are scheduled round-robin by file, then by client address. All
+ * lookups share one group, because anybody can trigger them with made-up links.
  */
 class Downloads {
-  /** Connects with the first download. */
+  /** Created at the first download. */
   private client: Client | undefined;
   private readonly queue: FairQueue;
   private readonly unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
@@ -120,7 +120,7 @@ class Downloads {
     }
   }
 
-  /** @param length at most so many bytes; 0 for a lookup @throws HttpError */
+  /** @param length the maximum number of bytes; 0 only looks up the file's size and type @throws HttpError */
   private read(request: PendingRequest, { id, isPreview }: Wanted, offset: number, length: number): Promise<Content> {
     const anonymous = { nick: '', device: '', history: 0, withoutSession: true, onEvent: () => {} };
     this.client ??= new Client({ ...this.link, ...anonymous, signer: signerOfKey(newKey()) });
@@ -134,7 +134,7 @@ class Downloads {
   }
 }
 
-/** One range of RFC 9110, from an offset up to another. @returns undefined: all of the file is sent */
+/** Parses a single Range (RFC 9110) into [start, exclusive end]. @returns undefined: send the whole file */
 export function rangeOf(header: string | undefined, size: number): readonly [number, number] | 'outside' | undefined {
   const [, first = '', last = ''] = /^bytes=(\d{0,15})-(\d{0,15})$/i.exec(header ?? '') ?? [];
   if (first + last === '' || (first !== '' && last !== '' && Number(last) < Number(first))) return undefined;
@@ -143,7 +143,7 @@ export function rangeOf(header: string | undefined, size: number): readonly [num
   return from < to ? [from, to] : 'outside';
 }
 
-/** Stores the file of an IRC client, which has an hour to post its link. */
+/** Stores a file uploaded by an IRC client. The client then has an hour to post the file's link. */
 async function receive(request: PendingRequest, token: string, { sessionOf, url }: FileOptions): Promise<Response> {
   const session = sessionOf(token);
   const message = 'this address has ended with its IRC connection; connect again';
@@ -155,9 +155,9 @@ async function receive(request: PendingRequest, token: string, { sessionOf, url 
 }
 
 /**
- * Sends a file to the servers without posting its message. If that fails, or the request is aborted, nothing of it is kept.
- * @param cancel aborting it gives the file up, and the request goes on
- * @returns its id, for the command `share` or `cancel-upload` @throws HttpError
+ * Uploads a file to the servers without posting its message. If that fails, or the request is aborted, nothing of it is kept.
+ * @param cancel cancels only the upload; the request continues
+ * @returns the file's ID, for the command `share` or `cancel-upload` @throws HttpError
  */
 export async function storeFile(
   request: PendingRequest,
@@ -184,7 +184,7 @@ export function inMemory(content: Buffer): FileContent {
   return { bytes: content.length, read: async (offset, length) => content.subarray(offset, offset + length) };
 }
 
-/** The body of a request, which is read only as fast as its parts are asked for. @throws HttpError 411 */
+/** The request body as file content that is read on demand, which applies backpressure. @throws HttpError 411 */
 export function streamedBody(request: PendingRequest): FileContent {
   const { incoming, outgoing } = request.http;
   const declared = incoming.headers['content-length'] ?? '';
@@ -194,7 +194,7 @@ export function streamedBody(request: PendingRequest): FileContent {
   const source: AsyncIterator<Buffer> = incoming.iterator({ destroyOnReturn: false });
   let rest: Buffer = Buffer.alloc(0);
   const read = async (offset: number, length: number) => {
-    // The first read means that the servers have room for the file.
+    // Send 100 Continue only at the first read, which means that the servers have space for the file.
     if (offset === 0 && incoming.headers.expect !== undefined) outgoing.writeContinue();
     const part = Buffer.alloc(length);
     for (let size = 0; size < length; ) {
@@ -209,7 +209,7 @@ export function streamedBody(request: PendingRequest): FileContent {
   return { bytes: Number(declared), read };
 }
 
-/** The name in a Content-Disposition (RFC 6266). Some clients write UTF-8 into it as it is. */
+/** The file name in a Content-Disposition header (RFC 6266). Also accepts raw UTF-8, which some clients send. */
 export function nameIn(disposition: string): string {
   const encoded = /filename\*=utf-8'[^']*'([^;\s]+)/i.exec(disposition)?.[1];
   const [, quoted, bare = ''] = /filename=(?:"((?:[^"\\]|\\.)*)"|([^;]*))/i.exec(disposition) ?? [];

@@ -1,6 +1,6 @@
 /**
- * Requests that wait for the cluster. Each gets exactly one response: from its handler, or from a timeout or a shutdown. Every 503
- * says whether the request may take effect: `unconfirmed` if its command was submitted, else `unavailable`, and then it never is.
+ * HTTP requests that wait for the cluster. Each gets exactly one response: from its handler, a timeout or a shutdown. A 503 has
+ * the code `unconfirmed` if the command was submitted and may take effect, or `unavailable` if it never will.
  */
 import type { IncomingMessage } from 'node:http';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
@@ -14,7 +14,7 @@ import type { Bindings } from './server';
 export const HOLD_MS = 25_000;
 /** How long an upload or a download may make no progress. */
 export const STALL_MS = 120_000;
-/** How long accepted requests may take at a shutdown. */
+/** The grace period for running requests at shutdown. */
 export const GRACE_MS = 5000;
 
 export const RESTARTING: Problem = { code: 'unavailable', message: 'this gateway is restarting' };
@@ -26,13 +26,13 @@ const MAYBE_DONE = 'the request may take effect or not; with an Idempotency-Key 
 
 /** Makes the response for a problem. */
 type Format = (why: Problem) => Response;
-/** @returns undefined: it has written to `http.outgoing` itself @throws HttpError, or SchemaError for 400 */
+/** @returns undefined if the handler wrote to `http.outgoing` itself @throws HttpError, or SchemaError for 400 */
 type Handler = (request: PendingRequest) => Promise<Response | undefined>;
 
 export class PendingRequest {
   /** Whether the request has a command that was handed to the cluster. */
   isSubmitted = false;
-  /** Whether it never ends by itself, so that a shutdown need not wait for it. */
+  /** True for an event stream. It never ends by itself, so a shutdown does not wait for it. */
   isEndless = false;
   isAnswered = false;
   private abortedBy: HttpError | undefined;
@@ -46,20 +46,20 @@ export class PendingRequest {
     private send: ((response: Response) => void) | undefined,
   ) {}
 
-  /** Only while its handler runs. */
+  /** The underlying HTTP request and response. Valid only while the handler runs. */
   get http(): Bindings {
     return this.bindings as Bindings;
   }
 
   /**
-   * Drops all that the request refers to, when its handler has ended. V8 keeps the former tables of a long-lived Set or Map, with their
-   * entries, until a full collection. So every request with its buffers would move to the old generation, which took a sixth of the CPU.
+   * Drops the request's references after its handler ends. V8 keeps the old tables of a long-lived Set or Map, with their
+   * entries, until a full GC. That would promote every request's buffers to the old generation, which cost a sixth of the CPU.
    */
   release(): void {
     this.bindings = this.send = this.interrupt = this.cancelTimeout = undefined;
   }
 
-  /** Aborts the request after so long. Replaces the previous timeout. */
+  /** Aborts the request after `ms`. Replaces the previous timeout. */
   setTimeout(ms = HOLD_MS, why = NO_MAJORITY): void {
     this.clearTimeout();
     if (!this.isAnswered) this.cancelTimeout = this.timers.after(ms, () => this.abort(why));
@@ -83,7 +83,7 @@ export class PendingRequest {
     });
   }
 
-  /** Call this right before a command is posted. @throws HttpError if the client was told that nothing is done */
+  /** Call this right before posting a command. @throws HttpError if the client was already told that nothing was done */
   markSubmitted(): void {
     if (this.abortedBy) throw this.abortedBy;
     this.isSubmitted = true;
@@ -163,10 +163,10 @@ export class Requests {
   }
 }
 
-/** The response to a request that has failed. */
+/** Builds the error response for a failed request. */
 export function refusalOf({ headers }: IncomingMessage, why: Problem, isSubmitted = false, format: Format = problem) {
   const status = statusOf(why.code);
-  // An EventSource gives up for good at any status but 200. After an empty stream it reconnects.
+  // An EventSource stops reconnecting after any status but 200, so send it an empty stream, after which it retries.
   const isReconnecting = headers.accept === 'text/event-stream' && headers['last-event-id'] !== undefined;
   if (isReconnecting && (status === 429 || status === 503)) return respond(`: ${why.code}\n`, 'text/event-stream');
   if (status !== 503) return format(why);

@@ -10,16 +10,16 @@ import { FairBudget } from './fairness';
 
 /** What a handler gets with a request. `outgoing` always emits `close`, when it is sent or its connection ends. */
 export interface Bindings extends HttpBindings {
-  /** Where the client is, for limits. */
+  /** The client's address, for rate limits. */
   readonly address: string;
-  /** Marks the request as a member's: until it is answered, its connection is not closed to make room for strangers. */
+  /** Marks the request as authenticated. Until it is answered, its connection is not evicted for new connections. */
   admit(): void;
 }
 
 export type HttpHandler = (request: Request, bindings: Bindings) => Response | Promise<Response>;
 
 interface Connection {
-  /** The responses that are not sent completely. */
+  /** The responses that are not completely sent yet. */
   readonly open: Set<ServerResponse>;
   readonly setAdmitted: (isAdmitted: boolean) => void;
   hasMember: boolean;
@@ -33,7 +33,7 @@ const MAX_PIPELINED = 4;
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 const NO_UPGRADE =
   'a proxy does not pass WebSockets on, so the page cannot connect; let it send the headers Upgrade and Connection';
-/** Every response has these, unless its handler sets others. */
+/** Default headers of every response. A handler can override them. */
 const HEADERS = Object.entries({
   'content-security-policy': [
     ...['default-src', 'base-uri', 'form-action', 'frame-ancestors'].map((name) => `${name} 'none'`),
@@ -69,7 +69,7 @@ function requestListener(handler: HttpHandler, listener: Listener) {
     if (known) return known;
     const connection: Connection = { open: new Set(), setAdmitted: listener.admissionOf(socket), hasMember: false };
     connections.set(socket, connection);
-    // Of pipelined responses, Node closes only the one that is being sent.
+    // When the socket closes, Node closes only the response being sent. Close the pipelined responses behind it too.
     socket.once('close', () => {
       for (const outgoing of connection.open) if (!outgoing.socket) outgoing.destroy().emit('close');
     });
@@ -92,7 +92,7 @@ function requestListener(handler: HttpHandler, listener: Listener) {
       // Health checks of proxies send no Host header.
       hostname: 'localhost',
       errorHandler: () => new Response('The address or the Host header is not valid.\n', { status: 400 }),
-      // It would close the connection of a client that is still sending a refused body, before that has read the refusal.
+      // Hono's cleanup would disconnect a client that is still sending a rejected body, before it has read the error response.
       autoCleanupIncoming: false,
     },
   );
@@ -111,7 +111,7 @@ function requestListener(handler: HttpHandler, listener: Listener) {
     for (const [name, value] of HEADERS) outgoing.setHeader(name, value);
     await dispatch(incoming, outgoing);
     if (outgoing.writableLength === 0 || !connection.open.has(outgoing)) return;
-    // All strangers count as one owner, so that they lose their connections before a member does.
+    // All unauthenticated clients count as one owner, so that they are evicted before any member.
     const owner = connection.hasMember ? senders.addressOf(socket, headers) : '';
     outgoing.on('close', () => unread.set(owner, outgoing, 0));
     unread.set(owner, outgoing, outgoing.writableLength);

@@ -1,6 +1,6 @@
 /**
- * The connection of a page (src/web). The page is a whole client, so the gateway only passes on its messages. But the gateway lends it a key of
- * the cluster, and so lets in only devices that the chat knows or has invited. docs/PROTOCOL.md has the lines.
+ * The connection of the web app (src/web), which is a full client, so the gateway only relays its frames. Because that uses the
+ * gateway's cluster key, only registered or invited devices are admitted. docs/PROTOCOL.md describes the protocol.
  */
 
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
@@ -16,35 +16,35 @@ import type { Handler, OpenHandler } from '../connections';
 import { LoginThrottle } from '../login-throttle';
 import type { Output } from '../output';
 
-/** What a page needs to know to be a client. */
+/** The gateway's first message to the web app: the settings that it needs to act as a client. */
 export interface Greeting {
   readonly cluster: string;
   readonly balancerKey: string;
   readonly limits: ClientLimits;
-  /** The gateway sends `ping` when it has received nothing for so many milliseconds. */
+  /** The gateway sends `ping` after this many milliseconds of silence. */
   readonly heartbeatMs: number;
 }
 
-/** What the connections of all pages share. */
+/** The state shared by all web app connections. */
 export interface PageGateway extends ClusterLink {
-  /** A larger frame would close the link that other clients use, too. */
+  /** The maximum payload size. A larger frame would make the balancer close the connection that all clients share. */
   readonly frameBytes: number;
   readonly throttle: LoginThrottle;
 }
 
-/** A page is closed if it has no session, says nothing or reads nothing for this long. It comes back by itself. */
+/** The web app is disconnected after this long without a session, without sending, or without reading. It reconnects by itself. */
 const PATIENCE_MS = 60_000;
-/** A page that has been silent for so many ticks, of a second each, is pinged. After so many more it counts as gone. */
+/** The web app is pinged after this many silent ticks of one second, and disconnected after `PONG_TICKS` more. */
 const HEARTBEAT_TICKS = 15;
 const PONG_TICKS = 20;
 const HELLOS_PER_SECOND = 1;
 const HELLOS_AT_ONCE = 8;
-/** What a bundle adds to a payload (protocol/wire/bundles.ts), and some more. */
+/** The overhead that a bundle adds to a payload (protocol/wire/bundles.ts), plus a margin. */
 const BUNDLING_BYTES = 64;
 const NOTHING = new Uint8Array(0);
 const PONG = `${toBase64(encodeToClient({ type: 'pong', token: 0 }))} `;
 const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
-/** Pages get the same payload, one after the other. */
+/** Caches the last encoding, because the same payload is usually sent to many clients in a row. */
 const payloadText = rememberingLast(toBase64);
 
 export function pageService(link: ClusterLink, frameBytes: number): OpenHandler {
@@ -57,15 +57,15 @@ export class PageLink implements Handler {
   isGone = false;
   private readonly dealer: Dealer;
   private codec = createClientCodec('');
-  /** 0: it has none now; undefined: it has had none with this balancer. */
+  /** The ID of the client's assignment to a server. 0: none at present; undefined: none yet with this balancer. */
   private attachment: number | undefined;
-  /** The device's key, once it has named one. */
+  /** The device's public key, from its first `open` request. */
   private key = '';
   private isOpening = false;
-  /** The line with an `open` that has to wait for its turn. */
+  /** A line with an `open` request that the login throttle has delayed. It is retried at the next tick. */
   private held: string | undefined;
   private isLinked = false;
-  /** It has said hello in this second, and has no answer yet. */
+  /** Whether a `hello` sent since the last tick is still unanswered. */
   private hasAsked = false;
   private silentTicks = 0;
   private heardMs: number;
@@ -106,7 +106,7 @@ export class PageLink implements Handler {
     else if (line !== 'pong') this.take(line);
   }
 
-  /** The page stays connected, shows that it is reconnecting, and is greeted again when the gateway has another balancer. */
+  /** The web app stays connected and shows that it is reconnecting. It gets a new greeting once the gateway has another balancer. */
   private onBalancerLost(): void {
     this.attachment = undefined;
     this.output.send(UNKNOWN);
@@ -127,7 +127,7 @@ export class PageLink implements Handler {
       payload.length > this.gateway.frameBytes
     )
       return this.onClose();
-    // What has no attachment is limited for the whole link.
+    // The balancer has one rate limit for all unassigned clients of this gateway, so one client must not use it up.
     if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
     if (frame.type === 'hello' && this.hasAsked) return;
     this.hasAsked ||= frame.type === 'hello';
@@ -137,12 +137,12 @@ export class PageLink implements Handler {
     if (passed) this.dealer.send([encodeClient(frame), passed]);
   }
 
-  /** Only a page of 0.2.0 that is still open pings the balancer. The gateway's link has one heartbeat for all, so it answers itself. */
+  /** Answers a ping meant for the balancer, since the gateway has one heartbeat for all. Only web app 0.2.0 still sends these. */
   private onPing(attachment: number): void {
     if (this.isLinked) this.sendUnlessFull(attachment === (this.attachment ?? 0) ? PONG : UNKNOWN);
   }
 
-  /** The request as the server gets it; undefined: not at all. */
+  /** Filters a request from the web app. @returns the payload to forward to the server; undefined: drop it */
   private allowed(payload: Uint8Array, line: string): Uint8Array | undefined {
     const request = this.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
@@ -153,7 +153,7 @@ export class PageLink implements Handler {
     this.held = throttle.mayTry(this.key, this.address, machine.clock.monotonicMs()) ? undefined : line;
     if (this.held) return undefined;
     this.isOpening = true;
-    // Without a nick, nobody becomes a new person.
+    // Clear the nick, so that this request cannot register a new person without an invitation.
     return this.codec.encodeRequest({ ...request, nick: '', named: false, guest: false, visit: undefined });
   }
 
@@ -177,15 +177,15 @@ export class PageLink implements Handler {
     if ('bad' in message || (message.type !== 'welcome' && message.type !== 'refused')) return;
     this.isOpening = false;
     this.isAdmitted = message.type === 'welcome';
-    // For links to new devices. It has the clients' key, which is not for strangers.
+    // The web app needs this to build links for new devices. It contains the client key, so send it only after login.
     const wayIn = this.isAdmitted && this.gateway.wayIn?.();
     if (wayIn) this.output.send(wayIn.slice(wayIn.indexOf('#')));
-    // Anybody can name the key of somebody else.
+    // Ignore `bad-proof`: anybody can present another device's public key, and that must not count against the device.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
       this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted);
   }
 
-  /** The gateway starts the heartbeat, because browsers slow down the timers of hidden pages. */
+  /** The gateway initiates the heartbeat, because browsers throttle the timers of hidden tabs. */
   tick(): void {
     const { held } = this;
     this.held = undefined;

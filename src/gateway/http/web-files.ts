@@ -23,7 +23,7 @@ export const pageFiles = new Hono()
   .get('/version', async (context) => context.text(await version()))
   .get('/:name{[\\w-]+\\.[a-z]+}', (context) => sendFile(context, context.req.param('name')));
 
-/** Changes with the page: its first script names all its other parts by their hashes. An open page compares it with its own. */
+/** A hash that the running web app compares with its own to detect upgrades. `main.js` names all other scripts by their hashes. */
 async function version(): Promise<string> {
   const files = await Promise.all(['main.js.br', 'style.css.br'].map(read));
   return hashOf(Buffer.concat(files.filter((file) => file !== undefined)));
@@ -57,8 +57,8 @@ function send(context: Context, content: Buffer<ArrayBuffer>, headers: Readonly<
 }
 
 /**
- * Anybody may ask for these files, and reading them takes threads that a server in this process needs for its journal. So each is read
- * at most once a second, which still notices an upgrade.
+ * Reads a file through a one-second cache, which still picks up upgrades. Anybody can request these files, and uncached reads
+ * would occupy the thread pool that a server in this process needs for its journal.
  */
 async function read(name: string): Promise<Buffer<ArrayBuffer> | undefined> {
   if (!cache) {

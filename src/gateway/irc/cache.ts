@@ -1,6 +1,6 @@
 /**
- * What all connections of a gateway share: who is here through it, and what IRC clients ask for and the chat does not keep, such as real
- * names. It is gone when the gateway stops; then a nick stands for what is missing.
+ * In-memory state shared by a gateway's IRC connections: room members, and data that IRC needs but the chat does not store, such
+ * as real names. It is lost when the gateway stops; a missing name defaults to the nick.
  */
 
 import { sha256 } from '#crypto';
@@ -9,16 +9,16 @@ import { fold } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
 import { remember } from '../remember';
 
-/** What a client says about its person. */
+/** The details that an IRC client has given about its user. */
 export interface Profile {
   /** The user name, as IRC has it between `!` and `@`. */
   readonly user: string;
   readonly realName: string;
-  /** The name with which the person has logged in; '' for a guest. */
+  /** The name with which the person logged in; '' for an anonymous user. */
   readonly account: string;
   /** Whether WHOIS hides rooms from people who are not in them (user mode `i`). */
   readonly isInvisible: boolean;
-  /** Whether their client says that it is a bot (user mode `B`). The chat's own bots need not. */
+  /** Whether the client has set user mode `B` (bot). Bot accounts of the chat count as bots without it. */
   readonly isBot: boolean;
 }
 
@@ -29,51 +29,51 @@ export interface TopicChange {
   readonly time: number;
 }
 
-/** How far somebody has read a room: the last line, and the exact time that their client gave. */
+/** A read position in a room: the index of the last message read, and the exact timestamp that the client sent. */
 export interface ReadTime {
   readonly index: number;
   readonly time: string;
 }
 
-/** For how many people, and how many rooms of each, a `ReadTime` is. Without it, a client gets the time of the line. */
+/** Limits on cached `ReadTime`s: people, and rooms per person. After an eviction, the client gets the message's own timestamp. */
 const MAX_READERS = 2000;
 const MAX_READ_TIMES = 32;
 
-/** Somebody as a line names them. A nick may have had other owners, so the number says who it is. */
+/** A person as a message or event identifies them. Nicks can change owners, so `author` is the stable identity. */
 export interface Who {
   readonly nick: string;
-  /** The person's number; missing: the line was imported without a person. */
+  /** The person's number. Absent if the message was imported without a person. */
   readonly author?: number | undefined;
 }
 
-/** Whom a row of an answer names. */
+/** The person in a row of a query result. */
 export function whoOf({ name, person }: PersonRow): Who {
   return { nick: name, author: person };
 }
 
 /**
- * Bots take a host for a person, so each person has their own. It has one dot only: bots ban the whole domain of a longer one.
- * Where somebody connects from stays between them and their gateway.
+ * A made-up IRC host name, so that real addresses are never shown. Each person has their own, because bots identify people by
+ * host. It has only one dot, because bots ban the whole domain of a longer name.
  */
 export function hostOf({ nick, author }: Who): string {
   return author ? `${author.toString(36)}.synod` : `old-${shortKey(nick).slice(0, 12)}.synod`;
 }
 
 export class GatewayCache {
-  /** By the person's number. */
+  /** The profiles, by person number. */
   private readonly profiles = new Map<number, Profile>();
-  /** By the person's number. Only somebody who is known not to be a guest has an account. */
+  /** Whether each person is anonymous, by person number. An account name is shown only for people known not to be anonymous. */
   private readonly isGuest = new Map<number, boolean>();
   private most = 0;
   private readonly awayTexts = new Map<string, string>();
   private readonly topicChanges = new Map<string, TopicChange>();
   /** The folded nicks of the people in each room that a connection is in, by folded room. */
   private readonly members = new Map<string, Set<string>>();
-  /** The events that `members` has already. */
+  /** The join events already applied to `members`. */
   private joins = new WeakSet<RoomEvent>();
-  /** The times that clients named when they marked something as read, by folded nick and room. */
+  /** The timestamps that clients sent with MARKREAD, by folded nick and room. */
   private readonly readTimes = new Map<string, Map<string, ReadTime>>();
-  /** The position of the last reaction that somebody has got in a room, by their number and the room. */
+  /** The log position of the last reaction or edit delivered to a person, by person number and room. */
   private readonly lastTags = new Map<string, number>();
 
   profileOf({ nick, author = 0 }: Who): Profile {
@@ -87,7 +87,7 @@ export class GatewayCache {
     if (author && this.isGuest.get(author) !== isGuest) remember(this.isGuest, author, isGuest);
   }
 
-  /** How lines name their author: `nick!user@host`. */
+  /** The IRC source prefix of a person: `nick!user@host`. */
   sourceOf(who: Who): string {
     return `${who.nick}!${this.profileOf(who).user}@${hostOf(who)}`;
   }
@@ -96,7 +96,7 @@ export class GatewayCache {
     if (who.author) remember(this.profiles, who.author, { ...this.profileOf(who), ...change });
   }
 
-  /** The away text of somebody, as far as is known; '' if they are here. */
+  /** The cached away message of a nick; '' if they are not known to be away. */
   awayOf(nick: string): string {
     return (this.awayTexts.size > 0 && this.awayTexts.get(fold(nick))) || '';
   }
@@ -110,7 +110,7 @@ export class GatewayCache {
     return this.topicChanges.get(fold(room));
   }
 
-  /** The most people that were ever here, as far as the gateway was told. @param now how many are here now */
+  /** The highest user count that this gateway has seen, for LUSERS. @param now the current count */
   mostPeople(now: number): number {
     this.most = Math.max(this.most, now);
     return this.most;
@@ -118,7 +118,7 @@ export class GatewayCache {
 
   setMembers(room: string, nicks: readonly string[]): void {
     remember(this.members, fold(room), new Set(nicks.map(fold)));
-    // The list may be from before them.
+    // The new list may predate join events that were already applied, so allow them to be applied again.
     this.joins = new WeakSet();
   }
 
@@ -139,7 +139,7 @@ export class GatewayCache {
     remember(times, shortKey(room), read, MAX_READ_TIMES);
   }
 
-  /** The position of the last reaction in a room that somebody has got at this gateway; 0 if none is known. */
+  /** The log position of the last reaction or edit in a room that this gateway delivered to a person; 0 if unknown. */
   tagsGot({ author }: Who, room: string): number {
     return this.lastTags.get(`${author} ${room}`) ?? 0;
   }
@@ -148,7 +148,7 @@ export class GatewayCache {
     remember(this.lastTags, `${who.author} ${room}`, Math.max(position, this.tagsGot(who, room)));
   }
 
-  /** Several connections may report the same event. That does no harm. */
+  /** Applies a room event to the cache. It is idempotent, because several connections may report the same event. */
   onPresence(happened: RoomEvent): void {
     const { event, room, nick, author, text, time, before } = happened;
     switch (event) {
@@ -195,12 +195,12 @@ export class GatewayCache {
   }
 }
 
-/** A client may name any text as a room. */
+/** Hashes a name to a key of fixed size, because a client can send text of any length as a room name. */
 function shortKey(name: string): string {
   return sha256(Buffer.from(fold(name)));
 }
 
-/** Another connection may have moved it already, and somebody else may have the old nick since. */
+/** Moves an entry to a new nick, unless that has one: another connection may have moved it, and the old nick may have a new owner. */
 function move<Value>(map: Map<string, Value>, from: string, to: string): void {
   const value = map.get(from);
   if (value === undefined || map.has(to)) return;
@@ -208,10 +208,10 @@ function move<Value>(map: Map<string, Value>, from: string, to: string): void {
   map.set(to, value);
 }
 
-/** The longest user name. */
+/** The maximum length of an IRC user name. */
 const USER_CHARS = 16;
 
-/** Makes a user name of what a client calls itself: only characters that no client misreads. */
+/** Sanitizes a name for use as an IRC user name, keeping only characters that every client parses correctly. */
 export function userName(text: string): string {
   return text.replace(/[^A-Za-z0-9_.-]/g, '').slice(0, USER_CHARS) || 'user';
 }

@@ -1,9 +1,9 @@
 /** The IRCv3 capabilities of the gateway, with their values. */
 
-/** How many lines a multiline message may have, and how many a client gets of one message. */
+/** The maximum number of IRC lines for one message, both in a client's multiline batch and when relaying to a client. */
 export const MAX_LINES = 256;
 
-/** @param textBytes the longest message */
+/** @param textBytes the maximum size of a message */
 export function capabilitiesOf(textBytes: number): ReadonlyMap<string, string> {
   return new Map([
     ['account-notify', ''],

@@ -1,6 +1,6 @@
 /**
- * One IRC client, from its first byte to its last: what it can do, who it is, its commands one after the other, and what it gets to
- * hear. `commands/` has what each command does.
+ * The connection of one IRC client: its capabilities, its registration and login, its command queue, and the events sent to it.
+ * The command handlers are in `commands/`.
  *
  *   new ── NICK, USER, CAP END ──▶ entering ── the chat's session is open ──▶ in ──▶ gone
  */
@@ -53,22 +53,22 @@ import type { Gateway } from './service';
 import { isAlikeForAll } from './shared-lines';
 import { tagsOf } from './tag-messages';
 
-/** How many posts of a client may be without an outcome. */
+/** The maximum number of posts in flight per client. */
 const MAX_POSTS = 64;
-/** How many lines are remembered for a client, for quotations and corrections. */
+/** How many recent messages are cached per client, for quotations and corrections. */
 const RECENT_LINES = 32;
-/** A client has this long to say who it is. */
+/** The timeout for registration (NICK and USER). */
 const LOGIN_MS = 60_000;
-/** How long the chat may take to let somebody in before they are told to wait. */
+/** If opening a session takes longer than this, the client gets a notice to wait. */
 const WAIT_MS = 3000;
 const NO_SERVER = 'The chat has no server for you yet; you are let in as soon as there is one';
-/** After this silence a client is asked whether it is there. Some proxies close a connection after 50 seconds of it. */
+/** A client is pinged after this much silence. Some proxies close a connection that is silent for 50 seconds. */
 const SILENCE_MS = 40_000;
-/** A client that does not answer for so long counts as gone. */
+/** A client that does not answer a PING within this time is disconnected. */
 const PONG_MS = 140_000;
-/** How long a connection waits for what it can do without, such as the confirmation that somebody has left. */
+/** The timeout for steps that may be skipped, such as waiting for the confirmation that a session has closed. */
 const BRIEF_MS = 2000;
-/** How long a client may read nothing at all, and how long its last lines may wait after it has closed. */
+/** The timeout for a client that has stopped reading, and for the queued commands of a client that has disconnected. */
 const STUCK_MS = 120_000;
 
 /** The lines with which a login begins. */
@@ -86,81 +86,81 @@ interface Expected {
 
 export class Connection implements Handler, Recipient {
   readonly capabilities = new Set<string>();
-  /** The rooms that the client knows to be in, by folded name. */
+  /** The rooms for which the client has been sent a JOIN, by folded name. */
   readonly rooms = new Map<string, string>();
-  /** The folded names of those that it was put into, and has not asked for yet. Programs wait for an answer to their own JOIN. */
+  /** The folded names of rooms that were joined for the client. If it sends its own JOIN for one, it still expects a reply. */
   readonly unasked = new Set<string>();
-  /** The nicks whose coming and going the client wants to know, by folded nick. */
+  /** The client's MONITOR list, by folded nick. */
   readonly monitored = new Map<string, string>();
-  /** Those of them whom it knows to be here. */
+  /** The monitored nicks that have been reported to the client as online. */
   readonly online = new Set<string>();
-  /** What the client calls itself before it is in. */
+  /** The nick that the client requested during registration. */
   wantedNick = '';
-  /** What it calls itself instead, if that is no valid nick. It is told so only if it does not log in. */
+  /** The requested nick, if it is invalid. The error is sent only if the client does not log in. */
   invalidNick = '';
   user = '';
   realName = '';
-  /** The secret in the address to which it uploads files; '' until it is told one. */
+  /** The secret in this client's upload URL; '' until one is issued. */
   uploadToken = '';
-  /** What it has sent with PASS to log in, until that is tried. */
+  /** The argument of PASS, kept until the login is attempted. */
   password = '';
   /**
-   * Whether the client is irssi, which sends an empty JOIN before it is in. A second JOIN for a room makes irssi close the room's window,
-   * and the missed lines in it are gone.
+   * Whether the client is irssi, recognized by the empty JOIN that it sends before registration. A second JOIN for a room makes
+   * irssi close the room's window, which would lose the missed messages shown in it.
    */
   private isIrssi = false;
-  /** Whether the client is still choosing capabilities. */
+  /** Whether capability negotiation (CAP) is still in progress. */
   isNegotiating = false;
   /** The name with which the person has logged in; '' for none. */
   account = '';
-  /** The session of somebody who has logged in, or who is in. */
+  /** The chat session; undefined until the client logs in or starts an anonymous session. */
   chat: ChatSession | undefined;
-  /** Joins that the client has asked for, by folded room: the replies go with them. */
+  /** The client's JOIN commands in progress, by folded room name, each with its reply. */
   readonly joining = new Map<string, { readonly reply: Reply; readonly onJoined: () => void }>();
-  /** Parts of the answer of a client that is logging in; undefined: it is not. */
+  /** The parts of the SASL response received so far; undefined outside a SASL exchange. */
   saslParts: string[] | undefined;
-  /** The text of several lines that the client is sending. */
+  /** The multiline batch that the client is sending. */
   openBatch: OpenBatch | undefined;
-  /** Changes of the nick, and tags, that this client has posted and that it has not seen in the log yet. */
+  /** This client's commands, such as NICK or TAGMSG, that are waiting for their event from the log to use as the reply. */
   private readonly expected = new Set<Expected>();
-  /** Lines of a room that wait until the client has got those that it missed. */
+  /** Live events, by room, that are held back until the client has been sent the messages that it missed. */
   private readonly held = new Map<string, (MessageEvent | RoomEvent)[]>();
 
   private stage: 'new' | 'entering' | 'in' | 'gone' = 'new';
-  /** What is to be done for the client, one thing after the other. */
+  /** The tail of this client's job queue. Jobs run one at a time. */
   private work: Promise<void> = Promise.resolve();
   private jobs = 0;
-  /** How many of the lines that wait begin a login. */
+  /** How many queued lines start a login (`LOGIN_LINE`). */
   private loginsAhead = 0;
-  /** The number of the person with whom the client is in. */
+  /** The person number under which this connection is listed in `byPerson`. */
   private person = 0;
-  /** When the client has closed, or its last line since then was done. */
+  /** When the client disconnected, or when its latest queued command finished after that. */
   private closedMs: number | undefined;
-  /** The credentials with which it is in, or has last tried to get in, without logging in. */
+  /** The credentials of the client's anonymous session, or of its last attempt to open one. */
   private anonymous: Credentials | undefined;
   private isLeaving = false;
   /** Called with the answer to the PING that `shutdown` sends. */
   private onLastPong = () => {};
-  /** Posts without an outcome. */
+  /** The posts in flight, by their replies. */
   private readonly posts = new Map<Reply, Promise<void>>();
   private readonly repeats = new Repeats();
   readonly recent = new RecentLines(RECENT_LINES);
   private batches = 0;
-  /** From when on the time to say who it is counts. */
+  /** The start of the registration timeout (`LOGIN_MS`). */
   private sinceMs: number;
   private heardMs: number;
   private pingedMs: number | undefined;
   private fullSinceMs: number | undefined;
   private hasMajority = true;
-  /** The last away text that the client was told, with the nick. */
+  /** The nick and text of the last AWAY sent to the client, to suppress duplicates. */
   private toldAway = '';
   readonly receipts: Receipts;
-  /** For replies that answer no command. */
+  /** The `Reply` for output that is not a response to a command. */
   readonly unlabeled: Reply = new Reply(this);
 
   constructor(
     readonly gateway: Gateway,
-    /** Where the client connects from. Only for limits: nobody is told. */
+    /** The client's address. It is used only for rate limits, and never shown. */
     readonly address: string,
     readonly output: Output,
   ) {
@@ -194,12 +194,12 @@ export class Connection implements Handler, Recipient {
     return { nick: this.nick, author: this.chat?.person || this.person };
   }
 
-  /** How lines name the person of this client. */
+  /** The IRC source prefix of this client's user: `nick!user@host`. */
   get source(): string {
     return this.cache.sourceOf(this.me);
   }
 
-  /** The session of somebody who is in. */
+  /** The chat session. Use it only after registration. */
   get session(): ChatSession {
     return this.chat as ChatSession;
   }
@@ -224,13 +224,13 @@ export class Connection implements Handler, Recipient {
     });
   }
 
-  /** Passes on what all in a room get alike. @returns the copy of the event that all share */
+  /** Sends an event that is the same for everybody in a room, using the shared format cache. @returns the shared copy of the event */
   private passOn<Event extends MessageEvent | RoomEvent>(
     event: Event,
     answers: () => readonly OutgoingMessage[],
   ): Event {
     const shared = this.gateway.sharedLines.of(event, this.capabilities, () => this.format(answers()));
-    // While a crowd comes, a client is told of many at once.
+    // During a mass reconnect, let joins stay buffered, so that many are sent in one write.
     const canWait = event.type === 'presence' && this.gateway.turnstile.isCrowded;
     for (const line of shared.lines) this.output.send(line, canWait);
     return shared.event;
@@ -248,12 +248,12 @@ export class Connection implements Handler, Recipient {
 
   // ---- What the client sends --------------------------------------------------------------------------------------
 
-  /** @param line a character for each byte */
+  /** @param line decoded as Latin-1 (one character per byte) */
   onLine(line: string): void {
     this.heardMs = this.gateway.machine.clock.monotonicMs();
     const [, token] = (this.isIn && this.jobs === 0 && PONG_LINE.exec(line)) || [];
     if (token !== undefined) {
-      // Most lines of a crowd are these, so they bypass the parser and the queue.
+      // With many clients, most incoming lines are PONGs, so they bypass the parser and the queue.
       this.onPong([token]);
       return this.output.onLineDone();
     }
@@ -261,7 +261,7 @@ export class Connection implements Handler, Recipient {
     this.loginsAhead += logins;
     this.enqueue(async () => {
       this.loginsAhead -= logins;
-      // Whoever does not read gets no more answers.
+      // Backpressure: do not run more commands while the client is not reading its replies.
       if (this.output.isFull) await this.output.drained();
       await this.handle(Buffer.from(line, 'latin1')).finally(() => this.output.onLineDone());
     });
@@ -291,19 +291,19 @@ export class Connection implements Handler, Recipient {
     const text = line.toString();
     const isUtf8 = Buffer.from(text).equals(line);
     const message = parseMessage(text);
-    // Other clients would take these bytes for the end of a line.
+    // Reject NUL and CR, because other clients would treat them as the end of a line.
     const isBroken = line.includes(0) || line.includes(0x0d);
     const reply = new Reply(this, (this.capabilities.has('labeled-response') && message?.tags.label) || '');
     if (isTooLong(line)) reply.numeric(ERR.INPUTTOOLONG, 'The line is too long');
     else if (isBroken) reply.numeric(ERR.UNKNOWNERROR, '*', 'The line has a NUL or CR in it, and was ignored');
     else if (!message) return;
-    // Old programs send the real name in the encoding of their machine. That must not keep them out.
+    // USER need not be UTF-8: old clients send the real name in their local encoding, and must still be able to register.
     else if (!isUtf8 && message.command !== 'USER')
       reply.fail(message.command, 'INVALID_UTF8', 'The line is not valid UTF-8, and was ignored');
     else {
       const { command, params, tags } = message;
       const entry = findCommand(command);
-      // A browser posts such lines for any web page that asks it to. The page can make the first one too long to get here.
+      // Block HTTP requests, which any website can make a browser send. `Host:` catches those with an overlong first line.
       if (!this.isIn && !entry && (command === 'HOST:' || params.at(-1)?.startsWith('HTTP/')))
         return this.end('this is no web server');
       if (!this.isIn && command === 'JOIN' && params[0] === '') this.isIrssi = true;
@@ -312,17 +312,17 @@ export class Connection implements Handler, Recipient {
       else if (params.length < (entry.least ?? 0)) {
         reply.numeric(ERR.NEEDMOREPARAMS, command, 'Not enough parameters');
       } else {
-        // Only posts may follow each other before the first has an outcome.
+        // Only posts are pipelined. Any other command waits until all earlier posts have an outcome.
         if (!entry.posts || this.posts.size >= MAX_POSTS) await this.settled();
         if (this.isGone) return;
         await entry.run(this, { params, tags, reply });
       }
     }
-    // The reply to a post ends with its outcome, and so does that to the start of a batch.
+    // The reply to a post, or to an opening BATCH, is ended later, when the outcome arrives.
     if (!this.posts.has(reply) && this.openBatch?.reply !== reply) reply.end();
   }
 
-  /** The person has written or read something by hand. Whatever a client sends by itself does not count. */
+  /** Reports that the user has written or read something. Automatic traffic from the client does not count as activity. */
   onActive(): void {
     if (this.gateway.pushes.isInUse) this.session.active();
   }
@@ -337,7 +337,7 @@ export class Connection implements Handler, Recipient {
     return settledWithin(BRIEF_MS, promise, this.gateway.machine);
   }
 
-  /** Notes posts that have no outcome yet, and ends their reply when all have one. */
+  /** Tracks posts in flight, and ends their reply when all have an outcome. */
   onPosted(reply: Reply, outcomes: readonly Promise<void>[]): void {
     const ended = Promise.all(outcomes).then(() => {
       this.posts.delete(reply);
@@ -346,7 +346,7 @@ export class Connection implements Handler, Recipient {
     this.posts.set(reply, ended);
   }
 
-  /** Posts a command whose event is the answer to it. @param what the kind of that event; `tags` for any TAGMSG */
+  /** Posts a command, and sends the resulting event as its reply. @param what the kind of that event; `tags` for any TAGMSG */
   async postExpecting(command: Command, reply: Reply, what: string = command.type): Promise<AckEvent | ErrorEvent> {
     const seen = deferred();
     const expected: Expected = { what, reply, onSeen: seen.resolve };
@@ -357,7 +357,7 @@ export class Connection implements Handler, Recipient {
     return outcome;
   }
 
-  /** Takes the reply that an own event belongs to. */
+  /** Finds and removes the `postExpecting` entry that is waiting for this event, if there is one. */
   private takeExpected(happened: RoomEvent): Expected | undefined {
     const { session, room } = happened;
     const event = tagsOf(happened) ? 'tags' : happened.event;
@@ -368,7 +368,7 @@ export class Connection implements Handler, Recipient {
 
   // ---- Coming in --------------------------------------------------------------------------------------------------
 
-  /** Lets the client in once it has said everything that is needed. */
+  /** Completes registration once the client has sent NICK and USER, and has ended capability negotiation. */
   async enterIfReady(): Promise<void> {
     const { gateway, wantedNick, invalidNick, user } = this;
     if (this.stage !== 'new' || this.isNegotiating || (wantedNick || invalidNick) === '' || user === '') return;
@@ -384,7 +384,7 @@ export class Connection implements Handler, Recipient {
   private async enter(): Promise<void> {
     if (this.isGone) return;
     const { gateway, wantedNick, address } = this;
-    // An opening that was sent twice may be refused first and accepted later. Then the nick is this client's own.
+    // Keep the credentials for the same nick: a resent `open` may be accepted after a refusal, and then they own the nick.
     if (!this.chat && this.anonymous?.nick !== wantedNick)
       this.anonymous = gateway.authenticator.anonymous(wantedNick, address);
     this.chat ??= this.openSession(this.anonymous as Credentials);
@@ -398,7 +398,7 @@ export class Connection implements Handler, Recipient {
     await this.showOwnRooms(opened);
   }
 
-  /** Puts the client into the rooms and conversations of its person. */
+  /** Joins the client to its user's rooms and conversations, and replays missed messages. */
   private async showOwnRooms(opened: WelcomeEvent): Promise<void> {
     const rooms = new Set([...this.session.rooms, ...opened.rooms.filter(isConversation)]);
     const added = [...rooms].filter((room) => !this.rooms.has(fold(room)));
@@ -410,14 +410,14 @@ export class Connection implements Handler, Recipient {
     await this.showMissed();
   }
 
-  /** Sends what the client has missed in the rooms whose events are held, and then those events. */
+  /** For each room in `held`, sends the messages that the client missed, and then the held events. */
   private async showMissed(): Promise<void> {
     if (this.held.size > 0) await this.markElsewhere();
     for (const [room, events] of this.held) {
       if (isGroup(room)) await this.enterGroup(room);
       const { lines, more } = await readMissed(this.session, room, this.cache.tagsGot(this.me, room));
       if (more) this.notice(`you missed more in ${targetOf(room)}: synod history shows all of it`);
-      // Later lines are among the events, or will come as events.
+      // Messages from this position on are among the held events, or will arrive as live events.
       const end = events[0]?.position ?? this.session.position + 1;
       const missed = lines.filter(({ position }) => position < end);
       for (const answer of missedAnswers(this, room, missed)) this.write(answer);
@@ -429,7 +429,7 @@ export class Connection implements Handler, Recipient {
     }
   }
 
-  /** What the person's other clients at this gateway have got is not missed. One of them may be this client, before its link broke. */
+  /** Writes the read markers of the user's other connections here, including a broken one, so that their messages are not replayed. */
   private async markElsewhere(): Promise<void> {
     const marked = Array.from(this.gateway.byPerson.get(this.person) ?? [], (other) => {
       other.receipts.mark();
@@ -438,18 +438,18 @@ export class Connection implements Handler, Recipient {
     await this.briefly(Promise.all(marked));
   }
 
-  /** Opens a session, whose events count while it is that of this client. */
+  /** Opens a chat session. Its events are handled only while it is this connection's current session. */
   openSession(credentials: Credentials): ChatSession {
     const { gateway, output } = this;
     const session: ChatSession = new ChatSession((hooks) => gateway.connect(credentials, hooks), {
       onEvent: (event) => session === this.chat && this.onEvent(event),
-      // While the client does not read, nothing more is read for it from the cluster.
+      // Backpressure: stop reading from the cluster while the client is not reading.
       ready: () => (output.isFull ? output.drained() : undefined),
     });
     return session;
   }
 
-  /** Resolves when the session is open or refused. Until then the client may have to wait, and is told so. */
+  /** Resolves when the session is open or refused. Sends the client a notice if that takes longer than `WAIT_MS`. */
   async opening(session: ChatSession): Promise<WelcomeEvent | ErrorEvent> {
     const stopWaiting = this.gateway.machine.timers.after(WAIT_MS, () => this.notice(NO_SERVER));
     const opened = await session.opened;
@@ -458,8 +458,8 @@ export class Connection implements Handler, Recipient {
   }
 
   /**
-   * The person has logged in. Whoever is in as somebody else keeps their rooms, if they may be there.
-   * @param confirm tells the client, before it hears of rooms
+   * Switches to the session of a successful login. An already registered client rejoins its rooms as the new user, if allowed.
+   * @param confirm sends the login confirmation; called before any JOIN is sent
    */
   async logIn(session: ChatSession, account: string, confirm: () => void): Promise<void> {
     const { chat: before, isIn } = this;
@@ -468,7 +468,7 @@ export class Connection implements Handler, Recipient {
     this.receipts.mark();
     this.chat = session;
     this.account = account;
-    // A login that was slowed down may have taken most of that time.
+    // Restart the registration timeout, because a throttled login may have used up most of it.
     this.sinceMs = this.gateway.machine.clock.monotonicMs();
     if (!before || !isIn) {
       void before?.close();
@@ -490,12 +490,12 @@ export class Connection implements Handler, Recipient {
     await shown;
   }
 
-  /** Tells the servers whom the client monitors. */
+  /** Sends the client's MONITOR list to the servers. */
   watchMonitored(): void {
     this.session.watch([...this.monitored.values()]);
   }
 
-  /** Lists the connection under its present person, and notes what the client has said about them. */
+  /** Indexes the connection under its current person, and caches the user name, real name and account. */
   private setProfile(): void {
     removeFrom(this.gateway.byPerson, this.person, this);
     this.person = this.me.author ?? 0;
@@ -511,7 +511,7 @@ export class Connection implements Handler, Recipient {
   private onRefused({ code, message }: Refusal): void {
     this.chat = undefined;
     this.stage = 'new';
-    // The client is about to log in, and is judged after that.
+    // Ignore the refusal if a login is queued, because registration is tried again after that login.
     if (this.loginsAhead > 0) return;
     const nick = this.wantedNick || this.invalidNick;
     this.wantedNick = this.invalidNick = '';
@@ -523,9 +523,9 @@ export class Connection implements Handler, Recipient {
   }
 
   /**
-   * Tells the client that it is in a room.
-   * @param time by the log's clock: bots ignore lines from before it
-   * @param isAsked whether the client has asked for it
+   * Sends the client a JOIN for a room.
+   * @param time by the log's clock, because bots ignore messages that are older than their JOIN
+   * @param isAsked whether the client requested the join
    */
   enterRoom(room: string, time: number, isAsked: boolean): void {
     this.rooms.set(fold(room), room);
@@ -540,14 +540,14 @@ export class Connection implements Handler, Recipient {
     } else this.write(answer);
   }
 
-  /** Opens the channel of a conversation of three or more, unless the client has it. */
+  /** Joins the client to the channel that represents a group conversation (three or more people), unless it is in it already. */
   async enterGroup(room: string): Promise<void> {
     if (this.rooms.has(fold(room))) return;
     this.enterRoom(room, this.session.time, true);
     await showRoom(this, room);
   }
 
-  /** Tells the client that it has left a room. @returns false if it was not there */
+  /** Sends the client a PART for a room. @returns false if it was not in the room */
   leaveRoom(room: string, why: string): boolean {
     this.unasked.delete(fold(room));
     if (!this.rooms.delete(fold(room))) return false;
@@ -560,9 +560,9 @@ export class Connection implements Handler, Recipient {
   private onEvent(event: ClientEvent): void {
     if (this.passesOn(event)) return;
     if (event.type === 'ended') return this.onSessionEnded();
-    // A conversation may begin after the session was opened and before the client is in.
+    // Note a conversation that starts between opening the session and completing registration, so that it is replayed.
     if (!this.isIn && event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
-    // Whoever leaves gets later lines when they return.
+    // A client that is leaving gets no more messages. They are replayed when it reconnects.
     if (!this.isIn || (this.isLeaving && event.type === 'message')) return;
     if (event.type === 'message' || event.type === 'presence') {
       const held = this.held.get(event.room);
@@ -573,7 +573,7 @@ export class Connection implements Handler, Recipient {
     }
     switch (event.type) {
       case 'message':
-        // An own message comes this way if it was not posted by PRIVMSG, as that of an invitation.
+        // The client's own message arrives here only if it was not posted with PRIVMSG, such as the message for an INVITE.
         return event.session === this.session.id ? this.echo(event, this.unlabeled) : this.tell(event);
       case 'presence':
         return this.onPresence(event);
@@ -596,7 +596,7 @@ export class Connection implements Handler, Recipient {
     }
   }
 
-  /** The short way for most events: somebody else says something in a room, or joins it. @returns false: it is none of these */
+  /** The fast path for the most common events: another user's message or join in a room. @returns false for any other event */
   private passesOn(event: ClientEvent): boolean {
     if (event.type !== 'message' && event.type !== 'presence') return false;
     const { room, author } = event;
@@ -612,16 +612,16 @@ export class Connection implements Handler, Recipient {
     this.passOn(event, () => linesOfEvent(event, this));
     const away = this.cache.awayOf(event.nick);
     this.toldAway = '';
-    // For the people of other gateways, news follows.
+    // Send the cached away status only for users of this gateway. For other users, a separate presence event follows.
     if (away !== '' && this.gateway.byPerson.has(author)) this.tellAway(event, away);
     return true;
   }
 
-  /** Sends a line of the chat. */
+  /** Sends a chat message to the client. */
   private tell(line: MessageEvent): void {
     if (isGroup(line.room)) void this.enterGroup(line.room);
     for (const answer of linesOfMessage(line, this)) this.write(answer);
-    // Clients ring for their own nick only.
+    // IRC clients highlight only their own nick, so turn an @here mention into a notice that contains it.
     if (line.author !== this.me.author && !isOfTwo(line.room) && isForAllHere(line.text)) {
       const text = `${this.nick}: ${line.nick} asks for all who are here`;
       this.write({ command: 'NOTICE', params: [targetOf(line.room), text] });
@@ -629,12 +629,12 @@ export class Connection implements Handler, Recipient {
     this.onSent(line);
   }
 
-  /** An own line that this client has posted, as it comes back from the log. @param resends how often it had to be sent again */
+  /** Handles this client's own message when it comes back from the log. @param resends how often the message had to be resent */
   echo(line: MessageEvent, reply: Reply, resends = 0): void {
     if (isGroup(line.room)) void this.enterGroup(line.room);
     const answers = linesOfMessage(line, this, { resends });
     if (this.capabilities.has('echo-message')) reply.only(answers);
-    // Whoever writes to themselves gets it, too.
+    // A direct message to oneself is also delivered as an incoming message.
     if (isConversation(line.room) && fold(line.room.slice(1)) === fold(this.nick)) {
       for (const answer of answers) this.write(answer);
     }
@@ -654,7 +654,7 @@ export class Connection implements Handler, Recipient {
     if (token !== undefined) this.ping(token);
   }
 
-  /** Read markers count lines only. So the gateway notes which reactions and edits after the last line a person has got. */
+  /** Records that a reaction or edit was delivered, so that it is not replayed. Read markers cover only messages. */
   private onTagsSent(event: RoomEvent): void {
     const [{ cache, me, capabilities }, { room, position }] = [this, event];
     if (capabilities.has('message-tags') || !tagsOf(event))
@@ -673,12 +673,12 @@ export class Connection implements Handler, Recipient {
     }
     this.recent.add(event);
     const isNew = this.repeats.isNew(event);
-    // Before the nick changes or is forgotten.
+    // Format the event first, because the cache update may rename or remove the nick.
     const answers = isNew ? linesOfEvent(event, this) : [];
     this.cache.onPresence(event);
     if (!isNew) return;
     if (what === 'join' && isOwn) {
-      // What was said before is not missed.
+      // Mark the messages from before the join as read, so that they are not replayed as missed.
       if (!this.marksItself && event.index > 0) this.session.markRead(room, event.index);
       if (!this.rooms.has(fold(room))) this.onOwnJoin(event);
       return;
@@ -695,7 +695,7 @@ export class Connection implements Handler, Recipient {
     if (what === 'quit') this.tellGone(nick);
     if (what === 'renamed') this.onRenamed(event);
     if (what === 'renamed' || what === 'room-deleted') {
-      // After the lines before it, which count once they are written.
+      // Wait until earlier messages are written, because only then are their receipts recorded under the old room name.
       const next = what === 'renamed' ? event.text : undefined;
       this.output.afterWritten(() => this.receipts.onNameFreed(room, next));
     }
@@ -705,7 +705,7 @@ export class Connection implements Handler, Recipient {
     }
   }
 
-  /** IRC has no common word for that. So the client leaves the old name, and joins the new one. */
+  /** IRC has no widely supported command to rename a channel, so the client parts the old name and joins the new one. */
   private onRenamed({ room, text: name, time }: RoomEvent): void {
     if (fold(room) === fold(name) || !this.leaveRoom(room, `it is now called #${name}`)) return;
     if (this.rooms.has(fold(name))) return;
@@ -713,14 +713,14 @@ export class Connection implements Handler, Recipient {
     void showRoom(this, name);
   }
 
-  /** The client joins a room, or another device of the person does. */
+  /** Handles a join by this user, whether from this client or from another device. */
   private onOwnJoin({ room, time, session }: RoomEvent): void {
     const isAwaited = this.joining.has(fold(room));
     this.enterRoom(room, time, isAwaited || session === this.session.id);
     if (!isAwaited) void showRoom(this, room);
   }
 
-  /** Somebody came, went, or marked themselves away. */
+  /** Handles a presence change: a user came online, went offline, set their away status or changed their nick. */
   private onPersonChanged({ event, nick, author, text, before }: RoomEvent): void {
     const who = { nick, author };
     if (before !== undefined) return this.onMonitored(before, who);
@@ -730,12 +730,12 @@ export class Connection implements Handler, Recipient {
     else if (isMonitored && !this.online.has(fold(nick))) return this.tellHere(who);
     if (nick === this.nick || author === undefined) return;
     if (!isNear && !(isMonitored && this.capabilities.has('extended-monitor'))) return;
-    // People stay in their rooms when they go, and IRC has no other word for that.
+    // Offline users stay in their rooms. IRC cannot express that, so they are shown as away.
     const away = { online: '', offline: 'offline', away: text }[event as 'online' | 'offline' | 'away'];
     this.tellAway(who, away);
   }
 
-  /** @param text '': they are back */
+  /** Sends an away-notify message. @param text the away message; '' if the user is back */
   private tellAway(who: Who, text: string): void {
     const told = `${who.nick} ${text}`;
     if (!this.capabilities.has('away-notify') || (text !== '' && told === this.toldAway)) return;
@@ -743,7 +743,7 @@ export class Connection implements Handler, Recipient {
     this.write({ source: this.cache.sourceOf(who), command: 'AWAY', params: text === '' ? [] : [text] });
   }
 
-  /** Somebody whom the client may monitor has another nick. */
+  /** Sends MONITOR updates for a nick change: the old nick is offline, and the new one is online. */
   private onMonitored(before: string, who: Who): void {
     const after = fold(who.nick);
     if (fold(before) === after) return;
@@ -751,7 +751,7 @@ export class Connection implements Handler, Recipient {
     if (this.monitored.has(after) && !this.online.has(after)) this.tellHere(who);
   }
 
-  /** Tells the client that somebody whom it monitors is here. */
+  /** Reports a monitored nick as online. */
   tellHere(who: Who, reply = this.unlabeled): void {
     this.online.add(fold(who.nick));
     reply.numeric(RPL.MONONLINE, this.cache.sourceOf(who));
@@ -774,7 +774,7 @@ export class Connection implements Handler, Recipient {
     this.output.flush();
     const now = this.gateway.machine.clock.monotonicMs();
     if (this.closedMs !== undefined && now - this.closedMs > STUCK_MS) return this.lose('closed');
-    // While lines of the client wait, it is the gateway that is slow.
+    // While the client's commands are queued, the delay is the gateway's, so it does not count as silence.
     if (this.jobs > 0) this.heardMs = now;
     else if (this.stage === 'new' && now - this.sinceMs > LOGIN_MS) return this.end('you did not say who you are');
     this.fullSinceMs = this.output.isFull ? (this.fullSinceMs ?? now) : undefined;
@@ -806,14 +806,14 @@ export class Connection implements Handler, Recipient {
   }
 
   /**
-   * Whether the client says how far its person has read. Otherwise they count as having read what the client got, and it gets the rest
-   * when it returns.
+   * Whether the client sets its own read markers (MARKREAD). If not, the gateway marks delivered messages as read, and replays
+   * the rest when the client reconnects.
    */
   private get marksItself(): boolean {
     return this.capabilities.has('draft/read-marker');
   }
 
-  /** What the client has sent before is still carried out. @param isClean whether it has read everything */
+  /** Handles a disconnect. Commands already received are still executed. @param isClean whether the client read all output */
   onClose(isClean: boolean): void {
     this.closedMs = this.gateway.machine.clock.monotonicMs();
     this.output.close();
@@ -825,8 +825,8 @@ export class Connection implements Handler, Recipient {
   }
 
   /**
-   * The answer to a last PING shows that the client has got all messages before it, and comes after all that it had sent by then.
-   * A client that does not answer gets its unconfirmed messages again when it returns.
+   * Sends a last PING before closing. Its PONG confirms all messages sent before the PING, and arrives after all of the client's
+   * earlier commands. A client that does not answer gets its unconfirmed messages again when it reconnects.
    */
   async shutdown(): Promise<void> {
     if (this.isIn && !this.isLeaving && this.closedMs === undefined) {
@@ -843,7 +843,7 @@ export class Connection implements Handler, Recipient {
     await this.chat?.ended;
   }
 
-  /** The link is gone. A guest keeps their place if they can return. */
+  /** Handles a lost connection. An anonymous user's session is left open if they can reconnect to it. */
   private lose(reason: string): void {
     const { anonymous, nick, gateway, address } = this;
     const isAnonymous = this.isIn && this.account === '' && anonymous;
@@ -852,12 +852,12 @@ export class Connection implements Handler, Recipient {
     void this.endSession((chat) => this.briefly(chat.marked).then(() => chat.drop()));
   }
 
-  /** The client leaves. @param text what a guest says to their rooms */
+  /** Handles QUIT. @param text the quit message, shown in the rooms of an anonymous user */
   async quit(text: string): Promise<void> {
     this.isLeaving = true;
     await this.briefly(this.output.drained());
     this.receipts.settle();
-    // A guest's nick is free when the client is told.
+    // Close the session first, so that an anonymous user's nick is free by the time the client sees the disconnect.
     await this.briefly(this.endSession((chat) => chat.close(text)));
     this.end(text || 'bye');
   }
@@ -869,7 +869,7 @@ export class Connection implements Handler, Recipient {
     void this.endSession((chat) => chat.close(reason));
   }
 
-  /** When its turn has come, tells the log what the client has got, and ends the session. */
+  /** Waits for a slot in the turnstile, then writes the client's read markers and ends the session. */
   private async endSession(end: (chat: ChatSession) => Promise<void>): Promise<void> {
     const { chat, gateway } = this;
     if (chat) {
@@ -889,7 +889,7 @@ export class Connection implements Handler, Recipient {
   }
 
   private onSessionEnded(): void {
-    // Otherwise it was never open, or the client is leaving.
+    // There is nothing to do if the session never opened, or if the client is already leaving.
     if (this.isIn && !this.isLeaving) this.end('the session in the chat has ended');
   }
 }

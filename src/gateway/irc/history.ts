@@ -1,4 +1,4 @@
-/** Reads parts of a room's history, as CHATHISTORY wants them. */
+/** Reads ranges of a room's history, for CHATHISTORY and for replaying missed messages. */
 
 import type { ChatSession } from '../../client/session/chat-session';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
@@ -6,21 +6,21 @@ import { tagsOf } from './tag-messages';
 
 export type Line = MessageEvent | RoomEvent;
 
-/** The most lines that a server sends at once. */
+/** The maximum number of messages that a server returns per query. */
 const PAGE_LINES = 500;
 
-/** Which lines: those after one index and before another, the last ones if there are too many. */
+/** A range of message indexes, exclusive at both ends. If it has more than `limit` messages, the latest ones are selected. */
 export interface Range {
-  /** 0: from the first one. */
+  /** The exclusive lower bound. 0 starts at the first message. */
   readonly after: number;
-  /** 0, or missing: up to the last one. */
+  /** The exclusive upper bound. If it is 0 or absent, the range includes the latest message. */
   readonly before?: number;
   readonly limit: number;
 }
 
 /**
- * The last lines of a range, with the other events between them. Page by page, from the end.
- * @returns no lines if the person may not read the room. `more`: the range has earlier lines
+ * Reads the latest messages of a range, with the room events between them, paging backwards.
+ * @returns nothing if the person may not read the room. `more`: the range has earlier messages
  */
 export async function readLines(
   session: ChatSession,
@@ -46,29 +46,29 @@ function countOf(lines: readonly Line[]): number {
   return lines.reduce((count, { type }) => count + (type === 'message' ? 1 : 0), 0);
 }
 
-/** How many missed lines a client gets from a room. */
+/** The maximum number of missed messages replayed per room. */
 const MAX_MISSED = 2000;
 
 /**
- * What a person has not read in a room, for clients that cannot ask for it: lines, and what happened to earlier ones.
- * @param tagsGot the position of the last reaction that they are known to have got
+ * Reads a person's unread messages in a room, and new edits, deletions and reactions, for clients without CHATHISTORY.
+ * @param tagsGot the log position of the last reaction or edit known to be delivered
  */
 export async function readMissed(session: ChatSession, room: string, tagsGot: number): ReturnType<typeof readLines> {
   const known = await session.query('markers');
-  // Whoever joins a room has read what was there. So without a marker, all of it is new.
+  // Joining a room sets a read marker, so without a marker every message is unread.
   const read = known?.find((marker) => marker.room === room)?.index ?? 0;
-  // What follows the last line that was read has the index of that line.
+  // Start one message early, because the events after the last read message share its index.
   const found = await readLines(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
   const isMissed = (line: Line) => {
     if (line.type === 'message') return line.index > read;
-    // Lines that were not read come with their latest text.
+    // Skip edits and deletions of unread messages, which are replayed in their latest state anyway.
     const isInLine = line.event === 'edit' || line.event === 'delete' ? (line.target ?? 0) > read : false;
     return !isInLine && isAboutLine(line) && (line.index > read || line.position > tagsGot);
   };
   return { ...found, lines: found.lines.filter(isMissed) };
 }
 
-/** Whether it is an edit, a deletion, or tags without a line, such as a reaction. */
+/** Whether this is an edit, a deletion, or a TAGMSG event such as a reaction. */
 export function isAboutLine(line: Line): line is RoomEvent {
   return line.type === 'presence' && (line.target !== undefined || tagsOf(line) !== undefined);
 }

@@ -1,12 +1,12 @@
 /**
- * The `msgid` of lines and other events. That of a line follows from its room and its index. So an event can name its target without
- * anybody reading the history.
+ * The IRCv3 `msgid` of messages and room events. A message's ID is derived from its room and index, so an event can refer to its
+ * target message without a history lookup.
  */
 import { Digest } from '../../chat/digest';
 import { fold, isConversation } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
 
-/** Where something is in its room. `position` is 0 for a line; other events follow the line with their index. */
+/** A location in a room's history. A message has `position` 0. A room event has its log position and the preceding message's index. */
 export interface LogPlace {
   readonly index: number;
   readonly position: number;
@@ -22,7 +22,7 @@ export function idOfEvent(event: RoomEvent): string {
   return `${idOfLine(event, event.index)}-${event.position.toString(36)}`;
 }
 
-/** @returns undefined: no such id */
+/** @returns undefined if the ID is malformed */
 export function parseId(id: string): LogPlace | undefined {
   const [, index, position = '0'] = /^[\da-z]{1,16}-([\da-z]{1,10})(?:-([\da-z]{1,10}))?$/.exec(id) ?? [];
   return index === undefined
@@ -30,10 +30,10 @@ export function parseId(id: string): LogPlace | undefined {
     : { index: Number.parseInt(index, 36), position: Number.parseInt(position, 36) };
 }
 
-/** The index of the line of this room that has an id; undefined: it is the id of something else. */
+/** The message index in a `msgid`; undefined if the ID belongs to another room or to a room event. */
 export function lineOfId(room: string, id: string): number | undefined {
   const { index = 0, position } = parseId(id) ?? {};
-  // The number of a conversation is not known here. It is shorter than the hash of a room.
+  // A conversation's number is not available here, so only check that the prefix is shorter than a room's hash (16 digits).
   const isHere = isConversation(room) ? id.indexOf('-') < 16 : id === idOfLine({ room }, index);
   return isHere && position === 0 && index > 0 ? index : undefined;
 }

@@ -1,4 +1,4 @@
-/** Lines of the IRC protocol: their parts, and how they are written (https://modern.ircdocs.horse, IRCv3 message tags). */
+/** Parses and formats IRC protocol lines (https://modern.ircdocs.horse, IRCv3 message tags). */
 import { shorten } from '../../chat/text';
 
 /** Tags by name. A tag without a value has ''. */
@@ -6,7 +6,7 @@ export type Tags = Readonly<Record<string, string>>;
 
 export interface IrcMessage {
   readonly tags: Tags;
-  /** In capital letters, or a number of three digits. */
+  /** An upper-case command name, or a three-digit numeric. */
   readonly command: string;
   readonly params: readonly string[];
 }
@@ -14,15 +14,15 @@ export interface IrcMessage {
 /** A message that the gateway sends. */
 export interface OutgoingMessage {
   readonly tags?: Tags;
-  /** Who says it: a person. Missing: the server. */
+  /** The sender, as `nick!user@host`. Defaults to the server name. */
   readonly source?: string;
   readonly command: string;
   readonly params: readonly string[];
 }
 
-/** The most bytes of a line without its tags, with CR LF. */
+/** The maximum size of an IRC line, including CR LF and excluding tags. */
 export const LINE_BYTES = 512;
-/** The most bytes of the tags that a client may send, from `@` to the space behind them. */
+/** The maximum size of a client's tags, from the `@` to the space after them. */
 export const TAG_BYTES = 4096;
 
 const ESCAPES: readonly (readonly [string, string])[] = [
@@ -34,7 +34,7 @@ const ESCAPES: readonly (readonly [string, string])[] = [
 /** Commands whose last parameter is a text. Some clients expect a colon before it even if it is one word. */
 const WITH_TEXT: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE', 'TOPIC', 'PART', 'QUIT', 'KICK', 'AWAY', 'ERROR']);
 
-/** Reads a line without its end; undefined: it has no command. The source that a client may write is ignored. */
+/** Parses a line without its line ending; undefined if it has no command. A source prefix from the client is ignored. */
 export function parseMessage(line: string): IrcMessage | undefined {
   let rest = line;
   let tags: Tags = {};
@@ -53,7 +53,7 @@ export function parseMessage(line: string): IrcMessage | undefined {
   return { tags, command: command.toUpperCase(), params: at < 0 ? params : [...params, rest.slice(at + 2)] };
 }
 
-/** Reads tags as they stand between `@` and the space. */
+/** Parses the tag section of a line: the text between `@` and the first space. */
 export function parseTags(text: string): Tags {
   const tags = text.matchAll(/(?<=^|;)([^=;]+)=?([^;]*)/g);
   return Object.fromEntries(Array.from(tags, ([, name, value = '']) => [name, unescapeValue(value)]));
@@ -72,7 +72,7 @@ function escapeValue(value: string): string {
   return ESCAPES.reduce((text, [plain, escaped]) => text.replaceAll(plain, escaped), value.replaceAll('\\', '\\\\'));
 }
 
-/** A backslash before any other character means that character, and one at the end means nothing. */
+/** Unescapes a tag value. An unknown escape yields the character itself, and a trailing backslash is dropped. */
 function unescapeValue(value: string): string {
   return value.replace(
     /\\(.?)/gs,
@@ -80,7 +80,7 @@ function unescapeValue(value: string): string {
   );
 }
 
-/** Writes a line without its end. What does not fit into a line of IRC is cut off. */
+/** Formats a line without its line ending, truncated to IRC's length limit. */
 export function formatMessage({
   tags = {},
   source,
@@ -105,8 +105,8 @@ export function bytesLeft(source: string, command: string, params: readonly stri
 }
 
 /**
- * Puts messages into a batch. Batches nest: a message that is in one already keeps its tag.
- * @param start the message that opens the batch, without its id
+ * Wraps messages in an IRCv3 batch. Batches nest: a message that is already in a batch keeps its `batch` tag.
+ * @param start the opening BATCH message, without the batch ID
  */
 export function batchOf(
   id: string,

@@ -1,4 +1,4 @@
-/** The numbers that replies have in IRC (https://modern.ircdocs.horse/#numerics). */
+/** IRC numeric replies (https://modern.ircdocs.horse/#numerics). */
 export const RPL = {
   WELCOME: '001',
   YOURHOST: '002',

@@ -1,4 +1,4 @@
-/** A push for an IRC client: one line of IRC. */
+/** Formats a push notification for an IRC client. The payload is one IRC line. */
 
 import { shorten } from '../../chat/text';
 import type { MessageEvent } from '../../client/session/events';
@@ -11,7 +11,7 @@ import { idOfLine } from './ids';
 import { bytesLeft, formatMessage } from './message';
 import { isOfTwo, targetOf, timeText } from './relay';
 
-/** The client may use another gateway, so nothing is taken of what this one knows about people. */
+/** An empty cache. The client may use another gateway, so pushes must not depend on this gateway's cached profiles. */
 const NOBODY_KNOWN = new GatewayCache();
 
 /** @param server the name of the gateway */
@@ -21,7 +21,7 @@ export function ircMessage(push: DuePush, server: string): PushMessage {
   if (line) return { payload: payloadOf(line, nick), ended: [] };
   const isTold = ({ why }: EndedCall) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
   const last = ended.findLast(isTold);
-  // One line tells of one deletion, or of all that was read in one room. The rest follows.
+  // One push can report one deletion, or all read notifications of one room. The others go into later pushes.
   const isCovered = (one: EndedCall) =>
     !isTold(one) || one === last || (one.why === 'read' && last?.why === 'read' && one.room === last.room);
   const positions = ended.filter(isCovered).map(({ position }) => position);

@@ -1,38 +1,38 @@
 /**
- * Finds out which lines a client has got, so that it gets the others when it returns. The answer to a PING shows that it has got all lines
- * before the PING. The log is told when the client leaves, and otherwise only now and then.
+ * Tracks which messages a client has received, so that the rest can be replayed when it reconnects. A PONG confirms all messages
+ * sent before its PING. Read markers are written to the log when the client leaves, and otherwise only periodically.
  *
- * A PING goes with a line where it can. A client that closes with an unread PING resets its connection, and then nobody knows what it has read.
+ * A PING goes out with a message if possible: closing with an unread PING resets the connection, and leaves delivery unknown.
  */
 
-/** So long after a line the client is asked. From half of this time on, the question goes with the next line. */
+/** Delay between a message and the PING that confirms it. After half of the delay, the PING is sent along with the next message. */
 const ASK_MS = 5000;
-/** At a crowded gateway it is later: so long for each of its clients. That is 500 questions a second at most. */
+/** On a busy gateway the PING delay grows to this much per connected client, which caps the rate at 500 PINGs a second. */
 const ASK_MS_FOR_EACH = 4;
-/** The same for a client that fetches what it missed: its answer only moves the read marker. */
+/** The PING delay for a client that fetches missed messages itself (CHATHISTORY). Its PONG only moves the read marker. */
 const ASK_FETCHER_MS = 60_000;
 /** Delay between a PONG and writing the read marker. */
 const MARK_MS = 60_000;
-/** The same at a crowded gateway, for each of its clients. That is about 40 of them a second. */
+/** On a busy gateway the read marker delay grows to this much per connected client: about 40 clients write markers each second. */
 const MARK_MS_FOR_EACH = 30;
 
-/** The index of the last line in each room. */
+/** The index of the last message, by room. */
 type Lines = Map<string, number>;
 
 export class Receipts {
-  /** Lines that the client has confirmed, and that the log does not have as read. */
+  /** Messages that the client has confirmed, but that are not yet marked as read in the log. */
   private readonly got: Lines = new Map();
   private gotSinceMs: number | undefined;
-  /** Those that the system has taken, and that it has not confirmed. */
+  /** Messages written to the socket that the client has not confirmed yet. */
   private readonly written: Lines = new Map();
   private sinceMs: number | undefined;
-  /** The PING that waits for a line to go with, as of the last tick. */
+  /** The token of a PING to send along with the next message. `tick` sets it. */
   private due: string | undefined;
   private asked: { readonly token: string; readonly lines: Lines } | undefined;
 
   /**
-   * @param onGot the client has got the lines of a room up to this index
-   * @param lot from 0 to 1. It varies the times, so that those who got the same line do not all act at once
+   * @param onGot called to mark a room as read up to this index
+   * @param lot jitter from 0 to 1, so that clients that received the same message do not all act at once
    */
   constructor(
     private readonly onGot: (room: string, index: number) => void,
@@ -44,7 +44,7 @@ export class Receipts {
     return this.got.size + this.written.size === 0;
   }
 
-  /** To be called for each message that is sent. @returns the token of a PING to send behind it */
+  /** Call this for each message sent. @returns the token of a PING to send after it, if one is due */
   onSent(): string | undefined {
     return this.due && this.ask(this.due);
   }
@@ -53,7 +53,7 @@ export class Receipts {
     raise(this.written, room, index);
   }
 
-  /** Another room may get this name. @param next what the room is called now; undefined: it was deleted */
+  /** Moves or drops a room's receipts, because another room may reuse its name. @param next the new name; undefined if deleted */
   onNameFreed(room: string, next?: string): void {
     for (const lines of [this.got, this.written, this.asked?.lines]) {
       const index = lines?.get(room);
@@ -87,12 +87,12 @@ export class Receipts {
     if (this.asked && tokens.includes(this.asked.token)) this.confirm(this.asked.lines);
   }
 
-  /** The client has got all that the system has taken. */
+  /** Treats all messages written to the socket as confirmed. */
   settle(): void {
     this.confirm(this.written);
   }
 
-  /** Tells the log what the client has confirmed. */
+  /** Writes read markers for the confirmed messages to the log. */
   mark(): void {
     this.gotSinceMs = undefined;
     for (const [room, index] of this.got) this.onGot(room, index);

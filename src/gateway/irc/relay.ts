@@ -1,4 +1,4 @@
-/** What happens in the chat, as lines for an IRC client. */
+/** Converts chat messages and events to IRC lines. */
 
 import { fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import { clipped } from '../../chat/text';
@@ -19,16 +19,16 @@ export interface Recipient {
   readonly me: Who;
   readonly capabilities: ReadonlySet<string>;
   readonly cache: GatewayCache;
-  /** The last lines that it got. */
+  /** The latest messages sent to this client. */
   readonly recent: RecentLines;
 }
 
-/** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each recipient. */
+/** Longer tags are sent only on the first line of a split message. Otherwise one message could grow to a megabyte per recipient. */
 const REPEATED_CHARS = 128;
 const LEFT_OUT = '[… too many lines: the window and the page show all of them]';
-/** How much of an edited text is told, in UTF-16 units. It fits into one line. */
+/** How much of the new text an edit notice shows, in UTF-16 units. This much fits into one IRC line. */
 const EDIT_UNITS = 100;
-/** The tag with which the log has where a client has split a long line, as offsets. Clients do not see it. */
+/** An internal tag that stores the offsets at which the author's client split long lines. It is never sent to clients. */
 export const JOINTS = '+synod/joints';
 /** In a multiline batch, the tag of a line that continues the one before it. */
 export const CONCAT = 'draft/multiline-concat';
@@ -38,25 +38,25 @@ export function timeText(time: number): string {
   return toDate(time).toISOString();
 }
 
-/** `#lobby`; the nick of the other person for a conversation of two; `#bob+carol` for one of more, as no room can be called. */
+/** The IRC target for a room: `#lobby`, the other nick for a direct message, or `#bob+carol` for a group (no room name has `+`). */
 export function targetOf(room: string): string {
   if (isGroup(room)) return `#${nicksIn(room).join('+')}`;
   return isConversation(room) ? room.slice(1) : `#${room}`;
 }
 
-/** Whether IRC has it as messages between two nicks, and not as a channel. */
+/** Whether this is a conversation of two people, which IRC shows as private messages and not as a channel. */
 export function isOfTwo(room: string): boolean {
   return isConversation(room) && !isGroup(room);
 }
 
-/** To whom a line goes: the room, the recipient, or the one to whom the recipient has written. */
+/** The target parameter of a relayed message: the channel, or for a direct message the nick to which it was sent. */
 function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipient): string {
   return isOfTwo(room) && author !== me.author ? me.nick : targetOf(room);
 }
 
 /**
- * A line of the chat. If it is long or has several lines, it becomes several: in a batch for clients that put them together again.
- * @param how `isLate`: it is from before, so without a time tag the text has the time. `resends`: how often its author sent it again
+ * Converts a chat message to IRC lines. A long or multiline message is split, in a multiline batch if the client supports that.
+ * @param how `isLate`: a replay, so clients without server-time get the time in the text. `resends`: the author's retry count
  */
 export function linesOfMessage(
   line: MessageEvent,
@@ -78,7 +78,7 @@ export function linesOfMessage(
   const shared = { time: timeText(time), ...(account !== '' && { account }), ...((line.bot || isBot) && { bot: '' }) };
   const first = { msgid: idOfLine(line, line.index), ...shared, ...tags };
   if (invitation !== undefined) {
-    // Whoever invites somebody has got a reply to that.
+    // The inviter has already got RPL_INVITING.
     if (isOwn) return [];
     return [{ tags: first, source, command: 'INVITE', params: [target, `#${invitation}`] }];
   }
@@ -107,18 +107,18 @@ export function linesOfMessage(
   });
 }
 
-/** @param rest stands for those that are left out */
+/** Truncates a list to `MAX_LINES`. @param rest the placeholder for the omitted lines */
 function atMost<Line>(lines: readonly Line[], rest: Line): readonly Line[] {
   return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES - 1), rest];
 }
 
 interface Part {
   readonly part: string;
-  /** Whether it goes on with the line before it. */
+  /** Whether this part continues the previous line without a line break. */
   readonly isConcat: boolean;
 }
 
-/** The lines of a text, with long ones split where its author's client did. Of too many, one too many. */
+/** Splits a text at line breaks and at the offsets in `joints`. Stops at `MAX_LINES` + 1 parts, so that overflow is detectable. */
 function linesIn(text: string, joints = ''): readonly Part[] {
   if (joints === '') return text.split('\n', MAX_LINES + 1).map((part) => ({ part, isConcat: false }));
   const at = new Set(joints.split('.').map(Number));
@@ -133,14 +133,14 @@ function linesIn(text: string, joints = ''): readonly Part[] {
   return parts;
 }
 
-/** Somebody enters a room. */
+/** The JOIN message for a person, with account and real name if the client has extended-join. */
 export function lineOfJoin(who: Who, room: string, { cache, capabilities }: Recipient): OutgoingMessage {
   const { account, realName } = cache.profileOf(who);
   const more = capabilities.has('extended-join') ? [account || '*', realName] : [];
   return { source: cache.sourceOf(who), command: 'JOIN', params: [targetOf(room), ...more] };
 }
 
-/** Something that somebody else did in a room, or that happened to them. */
+/** Converts a room event, such as a join, kick or edit, to IRC lines. */
 export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly OutgoingMessage[] {
   const { room, nick, text, time } = event;
   const { cache, capabilities, me } = recipient;
@@ -181,7 +181,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
       return [mode ? line('MODE', target, `${(event.event === 'rule') === when ? '+' : '-'}${mode}`) : inWords()];
     }
     case 'edit': {
-      // As a notice, so that no bot takes it for a new command.
+      // Send an edit as a NOTICE, so that bots do not treat it as a new command.
       const params = [addresseeOf(event, recipient), `(edited) ${clipped(text.replace(/\s+/g, ' '), EDIT_UNITS)}`];
       return [{ tags: { ...tags, ...replyTags(event) }, source, command: 'NOTICE', params }];
     }
@@ -199,24 +199,24 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
   }
 }
 
-/** Somebody types, or has stopped. */
+/** The TAGMSG that says a user has started or stopped typing. */
 export function lineOfTyping(event: TypingEvent, { cache, me }: Recipient): OutgoingMessage {
   const params = [isOfTwo(event.room) ? me.nick : targetOf(event.room)];
   return { tags: { [TYPING]: event.on ? 'active' : 'done' }, source: cache.sourceOf(event), command: 'TAGMSG', params };
 }
 
-/** The modes of a room. Each is set `when` its rule is on, or off. */
+/** Maps channel modes to room options. A mode is set if its option's value equals `when`. */
 export const MODES = [
   { mode: 'i', rule: 'invite-only', when: true },
   { mode: 'm', rule: 'moderated', when: true },
   { mode: 't', rule: 'free-topic', when: false },
 ] as const;
 
-/** Leaves out what reaches an IRC client once, though each room has an event of it. */
+/** Deduplicates nick changes and quits. The chat has one such event per room, but an IRC client expects only one in total. */
 export class Repeats {
   private last = '';
 
-  /** @returns false if the client knows it already */
+  /** @returns false if the event repeats the previous nick change or quit */
   isNew({ event: what, nick, text, time }: RoomEvent): boolean {
     if (what !== 'nick' && what !== 'quit') return true;
     const same = JSON.stringify([what, fold(nick), text, time]);

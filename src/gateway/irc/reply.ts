@@ -1,6 +1,6 @@
 /**
- * The answers to one command. If the client has labeled it, it can tell which they are: a single answer has the label, several are in
- * a batch, and if there are none, an ACK says so (IRCv3 labeled responses).
+ * The responses to one command, with IRCv3 labeled-response support. If the command had a label, a single response carries it,
+ * several responses are wrapped in a labeled batch, and an empty response becomes an ACK.
  */
 import { bytesLeft, type OutgoingMessage, type Tags } from './message';
 import { joinWithin } from './text';
@@ -15,11 +15,11 @@ interface Client {
 
 export class Reply {
   private first: OutgoingMessage | undefined;
-  /** The batch that has the answers; '' until there are several. */
+  /** The ID of the labeled batch; '' until there are several responses. */
   private batch = '';
   private isOver = false;
 
-  /** @param label '' for none: then each answer is written at once */
+  /** @param label the command's label. With '', each response is written at once */
   constructor(
     private readonly client: Client,
     private readonly label = '',
@@ -30,7 +30,7 @@ export class Reply {
     this.send({ command, params: [this.client.nick || '*', ...params] });
   }
 
-  /** Sends as many numeric replies as a list needs, which is their last parameter. None for an empty list. */
+  /** Sends a list as the last parameter of a numeric, split over as many lines as needed. Sends nothing for an empty list. */
   list(command: string, params: readonly string[], items: readonly string[], separator = ' '): void {
     const bytes = bytesLeft(this.client.server, command, [this.client.nick || '*', ...params, '']);
     for (const part of joinWithin(items, separator, bytes)) this.numeric(command, ...params, part);
@@ -52,7 +52,7 @@ export class Reply {
     this.send(answer);
   }
 
-  /** These are all answers, and they belong together: one line, or the lines of one batch. */
+  /** Sends the complete response. If that is one line or one batch, it carries the label itself and needs no outer batch. */
   only(answers: readonly OutgoingMessage[]): void {
     const [first, ...rest] = answers;
     const isOne = rest.length === 0 || first?.command === 'BATCH';
@@ -65,7 +65,7 @@ export class Reply {
     for (const answer of rest) this.client.write(answer);
   }
 
-  /** Several answers will come. The first ones are sent at once, and not only when the last one is known. */
+  /** Opens the labeled batch now, for a command that will have several responses, so that the first one is not held back. */
   begin(): void {
     if (this.label === '' || this.batch !== '' || this.isOver) return;
     this.batch = this.client.newBatch();

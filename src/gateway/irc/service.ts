@@ -19,11 +19,11 @@ export interface IrcOptions {
   readonly name: string;
   /** The name of the cluster. */
   readonly network: string;
-  /** The longest message, in bytes. */
+  /** The maximum size of a message, in bytes. */
   readonly textBytes: number;
   /** The limits for names. */
   readonly names: ChatLimits;
-  /** Where clients upload files, before their token; undefined: this gateway has no web port. */
+  /** The upload URL, to which each client's token is appended; undefined if this gateway has no web port. */
   readonly uploadUrl?: string;
   readonly pushes: Pick<PushSender, 'vapid' | 'isInUse'>;
   readonly authenticator: Authenticator;
@@ -40,7 +40,7 @@ export interface Gateway extends IrcOptions {
   readonly turnstile: Turnstile;
   readonly cache: GatewayCache;
   readonly connections: Set<Connection>;
-  /** Those that are in, by the number of their person. */
+  /** The registered connections, by person number. */
   readonly byPerson: Map<number, Set<Connection>>;
   readonly sharedLines: SharedLines;
   readonly random: Random;

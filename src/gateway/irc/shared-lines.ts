@@ -1,4 +1,4 @@
-/** What happens in a room is formatted once for each set of capabilities, and not once for each client. */
+/** A cache of formatted IRC lines, so that a room event is formatted once per set of capabilities and not once per client. */
 
 import { isForAllHere } from '../../chat/mentions';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
@@ -7,24 +7,24 @@ type Event = MessageEvent | RoomEvent;
 
 /** The capabilities that change the lines of a message or a join. */
 const SHAPING = ['server-time', 'message-tags', 'account-tag', 'extended-join', 'batch', 'draft/multiline'];
-/** Each server delivers an event to its own clients. So many events may come between the first and the last of them. */
+/** The cache size, in log positions. Clients get events from different servers, so they can be this far apart and still share. */
 const KEPT = 512;
 
 interface Shared {
   readonly event: Event;
-  /** By the set of capabilities. */
+  /** The formatted lines, indexed by a bit mask of the `SHAPING` capabilities. */
   readonly lines: (readonly string[] | undefined)[];
 }
 
-/** Whether the lines of a message in a room are the same for all clients with these capabilities, its author aside. */
+/** Whether a room message yields the same IRC lines for all clients with these capabilities, except its author. */
 export function isAlikeForAll(line: MessageEvent, capabilities: ReadonlySet<string>): boolean {
-  // A quotation is of what the client has got itself.
+  // A quotation depends on the recent messages of each client.
   const isQuoting = line.target !== undefined && !capabilities.has('message-tags');
   return !isQuoting && !isForAllHere(line.text);
 }
 
 export class SharedLines {
-  /** By position, modulo their number. */
+  /** A ring buffer, indexed by log position modulo `KEPT`. */
   private readonly latest = new Array<Shared | undefined>(KEPT);
 
   of<Own extends Event>(event: Own, capabilities: ReadonlySet<string>, format: () => readonly string[]) {
@@ -42,7 +42,7 @@ export class SharedLines {
   }
 }
 
-/** The log may have been replaced. And a client that catches up gets a line as it is now, which may be without its text. */
+/** Positions alone do not identify an event: the log may have been replaced, and a lagging client may get a message as deleted. */
 function isSame(one: Event, other: Event): boolean {
   const isOfSameKind = one.type === other.type && 'deleted' in one === 'deleted' in other;
   return isOfSameKind && one.position === other.position && one.time === other.time && one.text === other.text;

@@ -20,7 +20,7 @@ export function listenForIrc(
   return listener.open();
 }
 
-/** Reads a stream line by line, and no further than its lines are asked for. Of a very long line only the beginning is kept. */
+/** Reads lines from a stream on demand, without reading ahead. Lines are truncated to `IRC_LINE_BYTES`. */
 export class LineReader {
   private line = '';
   /** What is left of the last chunk. */
@@ -32,7 +32,7 @@ export class LineReader {
     return this.rest !== null || this.stream.readableLength > 0;
   }
 
-  /** @returns the next line without its end, a character for each byte; undefined: it has not arrived yet */
+  /** @returns the next line without its line ending, decoded as Latin-1; undefined if no complete line has arrived */
   next(): string | undefined {
     for (let chunk = this.rest ?? this.stream.read(); chunk !== null; chunk = this.rest ?? this.stream.read()) {
       const end = chunk.indexOf('\n');
@@ -42,14 +42,14 @@ export class LineReader {
       if (end < 0) continue;
       const line = this.line.replace(/\r$/, '');
       this.line = '';
-      // Empty lines are allowed, and mean nothing.
+      // IRC allows empty lines, which are ignored.
       if (line !== '') return line;
     }
     return undefined;
   }
 }
 
-/** A sender may write its lines and close without reading. All that has arrived is handed on, and only then that it has closed. */
+/** Serves one socket. A client may write and close without reading, so all received lines are delivered before `onClose`. */
 function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
   let [isPaused, isDeaf, isClean] = [false, false, false];
   let stage: 'open' | 'closed' | 'done' = 'open';
@@ -75,7 +75,7 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
     address: listener.senders.addressOf(socket),
     protocol: 'irc',
     send: (lines, onWritten) => {
-      // A socket that is destroyed reports no error for what it did not write.
+      // A destroyed socket reports no error for unwritten data, so check for that before calling `onWritten`.
       if (socket.writable && !isDeaf)
         socket.write(`${lines.join('\r\n')}\r\n`, (error) => error || socket.destroyed || isDeaf || onWritten?.());
     },
@@ -90,7 +90,7 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
     close: () => closeSoon(socket),
   });
   socket.on('readable', readOn);
-  // Whoever closes without having read everything causes an error instead.
+  // A client that closes with unread data causes a reset, which emits `error` instead of `end`.
   socket.on('end', () => {
     isClean = socket.writableLength === 0;
   });
@@ -104,7 +104,7 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
   });
 }
 
-/** Not with the header of a proxy that the gateway was not told of: all its clients would share one address. Closes the connection then. */
+/** Checks the first line. A PROXY header from an untrusted proxy closes the connection, as all its clients would share one address. */
 function beginsIrc(line: string, socket: Socket, senders: Senders): boolean {
   if (!line.startsWith('PROXY ')) return true;
   senders.onUnknownProxy(socket);
@@ -113,7 +113,7 @@ function beginsIrc(line: string, socket: Socket, senders: Senders): boolean {
   return false;
 }
 
-/** Node destroys a socket when a write fails, and with it what the system has received and nobody has read yet. */
+/** Hides write errors from Node, which would destroy the socket and discard received data that has not been read yet. */
 function readOnAfterFailedWrites(socket: Socket, onFailed: () => void): void {
   const { _write: write, _writev: writeAll } = socket;
   const forgiving = (done: () => void) => (error?: Error | null) => {

@@ -1,4 +1,4 @@
-/** What a TAGMSG is in the chat, which events of the chat are a TAGMSG, and the tags of a reply. */
+/** Converts between IRC's TAGMSG and the chat's commands and events, and handles reply tags. */
 
 import type { Command } from '../../chat/commands';
 import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
@@ -6,14 +6,14 @@ import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { idOfLine, lineOfId } from './ids';
 import { filterTags, formatTags, parseTags, type Tags } from './message';
 
-/** Never in the log. */
+/** The typing indicator tag. It is never stored in the log. */
 export const TYPING = '+typing';
 const REACT = '+draft/react';
 const UNREACT = '+draft/unreact';
-/** Clients name the line with either of these. */
+/** Clients use either of these tags for the `msgid` that they reply to. */
 const REPLY = ['+reply', '+draft/reply'];
 
-/** @param room a name, or `@nick` @param tags those of the client */
+/** Converts a TAGMSG to a reaction, or else to a generic `tags` command. @param room a room name, or `@nick` */
 export function commandOf(room: string, tags: Tags): Command {
   const emoji = tags[REACT] ?? tags[UNREACT] ?? '';
   const index = targetIn(room, tags);
@@ -22,7 +22,7 @@ export function commandOf(room: string, tags: Tags): Command {
   return { type: 'tags', room, text: formatTags(tags) };
 }
 
-/** The index of the line that tags answer; undefined: they name no line of this room. */
+/** The index of the message in the reply tag; undefined if the tags name no message of this room. */
 export function targetIn(room: string, tags: Tags): number | undefined {
   return lineOfId(room, REPLY.map((name) => tags[name]).find(Boolean) ?? '');
 }
@@ -33,14 +33,14 @@ export function replyTags(event: MessageEvent | RoomEvent): Tags {
   return target === undefined ? {} : Object.fromEntries(REPLY.map((name) => [name, idOfLine(event, target)]));
 }
 
-/** @returns undefined: the event is no TAGMSG */
+/** The tags with which an event is sent as a TAGMSG; undefined for other kinds of events. */
 export function tagsOf(event: RoomEvent): Tags | undefined {
   if (event.event === 'tags') return clientTags(parseTags(event.text));
   if (event.event !== 'reaction') return undefined;
   return { ...replyTags(event), [event.on ? REACT : UNREACT]: event.emoji };
 }
 
-/** The tags that clients may add: their names begin with `+`. Names cannot be escaped, and the log may have any text as one. */
+/** Keeps the client tags (`+name`), except typing. Names are validated, as they cannot be escaped and the log may contain any text. */
 export function clientTags(tags: Tags): Tags {
   return filterTags(tags, (name) => name !== TYPING && /^\+[\w./-]+$/.test(name));
 }

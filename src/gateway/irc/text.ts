@@ -1,13 +1,13 @@
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: IRC marks styles and CTCP with control characters
-/** Texts of the chat as IRC has them: one line each, with other marks for bold letters and for `/me`. */
+/** Converts between chat text and IRC text, which has short single lines, and control codes for styles and `/me`. */
 import type { LineKind } from '../../chat/features/messages';
 import { shorten } from '../../chat/text';
 
 const ACTION = /^\u0001ACTION(?![^ \u0001]) ?(.*)$/s;
 const CTCP = /^\u0001/;
-/** Colours: up to two numbers of up to two digits, or up to two of six hexadecimal digits. */
+/** IRC colour codes: up to two numbers of one or two digits, or up to two six-digit hexadecimal values. */
 const COLOURS = /\u0003(?:\d{1,2}(?:,\d{1,2})?)?|\u0004(?:[\da-fA-F]{6}(?:,[\da-fA-F]{6})?)?/g;
-/** What programs print for terminals: colours and moves of the cursor, links and titles, and the choice of a character set. */
+/** Terminal escape sequences: colours and cursor movement, links and titles, and character set selection. */
 const ESCAPES = /(?:\u001b\[|\u009b)[0-?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b\n]*(?:\u0007|\u001b\\)|\u001b[()][0-~]/g;
 /** Bold, italic and monospaced text become Markdown. Each ends with its own mark, or with the one that ends all styles. */
 const STYLES: readonly (readonly [RegExp, string])[] = [
@@ -17,7 +17,7 @@ const STYLES: readonly (readonly [RegExp, string])[] = [
 ];
 const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g;
 
-/** What a client posts. `ctcp`: it asks the other client something, which is no line of a chat. */
+/** Parses the text of a PRIVMSG or NOTICE. @returns `ctcp` for any CTCP message but ACTION; those are not posted */
 export function readText(
   text: string,
   kind: Exclude<LineKind, 'action'>,
@@ -27,7 +27,7 @@ export function readText(
   return CTCP.test(text) ? 'ctcp' : { text: plain(text), kind };
 }
 
-/** Without the marks for colours and styles. */
+/** Converts IRC styles to Markdown, and strips colours, terminal escapes and other control characters. */
 export function plain(text: string): string {
   const styled = STYLES.reduce(
     (left, [style, sign]) =>
@@ -40,18 +40,18 @@ export function plain(text: string): string {
 }
 
 /**
- * Splits a line into parts of at most so many bytes, where a word ends if there is one.
- * @param whole whether the parts are put together again: then they keep the spaces between them
+ * Splits a line into parts of at most `bytes` bytes, at word boundaries where possible.
+ * @param whole whether the client will concatenate the parts, in which case the spaces between them are kept
  */
 export function splitLine(line: string, bytes: number, whole = false): readonly string[] {
   const parts: string[] = [];
   let rest = line;
   while (rest !== '') {
-    // Very long names may leave no room at all. Four bytes hold any character, so the loop ends.
+    // Very long names may leave no space for text. Allow at least four bytes, which hold any character, so that the loop ends.
     const most = shorten(rest.slice(0, Math.max(4, bytes) + 1), Math.max(4, bytes));
     const isCut = most.length < rest.length && rest[most.length] !== ' ';
     const space = isCut ? most.lastIndexOf(' ') + (whole ? 1 : 0) : 0;
-    // Not a short part, only because a long word comes next.
+    // Break at the space only if the part is then more than half full. Otherwise split the long word.
     const part = space > most.length / 2 ? most.slice(0, space) : most;
     parts.push(part);
     rest = rest.slice(part.length);
@@ -60,7 +60,7 @@ export function splitLine(line: string, bytes: number, whole = false): readonly 
   return parts;
 }
 
-/** Joins the items of a list into texts of at most so many bytes. No item is split. */
+/** Joins list items into strings of at most `bytes` bytes each. No item is split. */
 export function joinWithin(items: readonly string[], separator: string, bytes: number): readonly string[] {
   const texts: string[] = [];
   for (const item of items) {

@@ -1,4 +1,4 @@
-/** Encrypts and signs a push, and hands it to its service (RFC 8030, 8291, 8292). It is loaded with the first push. */
+/** Encrypts and signs a Web Push message, and sends it to the push service (RFC 8030, 8291, 8292). Loaded at the first push. */
 
 import { createHmac } from 'node:crypto';
 import { systemClock } from '../../lib/machine';
@@ -7,23 +7,23 @@ import { remember } from '../remember';
 import { INTERNET, type Network, NotPublic, postToPublic } from './public-https';
 import type { Delivery } from './sender';
 
-/** What every service has to take, bytes. */
+/** The body size that every push service must accept. */
 const MAX_BODY_BYTES = 4096;
 /** How long a service keeps a push for a device that is off. */
 const KEEP_SECONDS = 24 * 60 * 60;
-/** Services want to know who sends, and that of Apple refuses localhost. */
+/** The fallback VAPID contact. Push services require one, and Apple's rejects localhost. */
 const NOBODY = 'mailto:nobody@example.org';
-/** A signature holds for twelve hours. Apple asks not to make a new one more often than once an hour. */
+/** How long a VAPID signature is cached. It is valid for twelve hours, and Apple asks for at most one new signature per hour. */
 const SIGNATURE_MS = 2 * 60 * 60_000;
 const MAX_SIGNATURES = 256;
 
-/** By the key and the service. */
+/** Cached VAPID signatures, by public key and push service. */
 const signatures = new Map<string, { readonly header: object; readonly madeMs: number }>();
 
 export interface Vapid {
   readonly publicKey: string;
   readonly privateKey: string;
-  /** Where the page is. */
+  /** The origin of the web app. */
   readonly origin: string;
 }
 
@@ -52,10 +52,10 @@ export async function deliver(
     'Content-Encoding': 'aes128gcm',
     TTL: String(KEEP_SECONDS),
     Urgency: line.length > 0 ? 'high' : 'normal',
-    // It differs for each device, so that the service cannot tell who gets the same line.
+    // The topic is hashed per device, so that the push service cannot tell which devices get the same message.
     Topic: createHmac('sha256', auth).update(String(topic)).digest('base64url').slice(0, 32),
   };
-  // The rest of the address is a secret.
+  // Log only the host, because the rest of the endpoint URL is a secret.
   const said = (what: string) => `${url.host} ${what}`;
   try {
     const status = await postToPublic(url, headers, body, network);
@@ -69,7 +69,7 @@ export async function deliver(
   }
 }
 
-/** By the wall clock, as that is what the service compares it with. */
+/** Returns a cached or new signature. Its age is measured by the wall clock, which the push service also uses to check expiry. */
 function signature(name: string, sign: () => object): object {
   const [known, nowMs] = [signatures.get(name), systemClock.wallMs()];
   const isFresh = known && Math.abs(nowMs - known.madeMs) < SIGNATURE_MS;

@@ -1,10 +1,10 @@
-/** A request to an address that a member has chosen. It must not reach this host or its network, and must cost little. */
+/** HTTPS requests to user-supplied URLs. They must not reach this host or its network (SSRF), and their cost is bounded. */
 import { Resolver } from 'node:dns/promises';
 import https from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import { inNetworks } from '../../lib/networks';
 
-/** What is not reachable from everywhere, by IANA's lists of special addresses. */
+/** Addresses that are not globally reachable, from IANA's special-purpose address registries. */
 const isSpecial = inNetworks([
   '0.0.0.0/8',
   '10.0.0.0/8',
@@ -25,19 +25,19 @@ const isSpecial = inNetworks([
   '2002::/16',
   '3fff::/20',
 ]);
-/** All else of IPv6 is local, or stands for an address of IPv4. */
+/** Global unicast IPv6. All other IPv6 addresses are local, or map to IPv4 addresses. */
 const isGlobalIPv6 = inNetworks(['2000::/3']);
 const MAX_HEAD_BYTES = 16 * 1024;
-/** How many addresses of a name are tried. */
+/** The maximum number of resolved addresses tried for one host name. */
 const MAX_ADDRESSES = 8;
 
 export interface Network {
-  /** The addresses of a name. */
+  /** Resolves a host name to its IP addresses. */
   resolve(name: string, signal: AbortSignal): Promise<readonly string[]>;
   isPublic(address: string): boolean;
-  /** How long all of a request may take. */
+  /** The timeout for the whole request, including DNS. */
   readonly timeoutMs: number;
-  /** Whose certificates are believed, if not the usual ones. */
+  /** CA certificates to trust instead of the default ones. */
   readonly ca?: string;
 }
 
@@ -46,9 +46,9 @@ export const INTERNET: Network = { resolve, isPublic, timeoutMs: 10_000 };
 export class NotPublic extends Error {}
 
 /**
- * Follows no redirect, and reads nothing of the answer but its head.
- * @returns its status
- * @throws NotPublic, or an error with the `code` of the system
+ * Sends a POST to a public address. Does not follow redirects, and reads only the response's headers.
+ * @returns the HTTP status
+ * @throws NotPublic, or a system error with a `code`
  */
 export async function postToPublic(
   url: URL,
@@ -62,7 +62,7 @@ export async function postToPublic(
   const found = isIP(host) ? [host] : await network.resolve(host, signal);
   const addresses = found.filter(network.isPublic).slice(0, MAX_ADDRESSES);
   if (addresses.length === 0) throw new NotPublic('has no public address');
-  // The name is not looked up again: it could have another address by then.
+  // Connect only to the checked addresses. A second lookup could return a private one (DNS rebinding).
   const lookup: LookupFunction = (_, __, done) =>
     done(
       null,
@@ -84,7 +84,7 @@ function isPublic(address: string): boolean {
   return isIP(address) === 6 && isGlobalIPv6(address) && !isSpecial(address);
 }
 
-/** Not by the system's lookup: a slow name would hold one of the four threads that passwords and other names need. */
+/** Avoids `dns.lookup`: a slow name would block one of the four pool threads, which password hashing and other lookups need. */
 async function resolve(name: string, signal: AbortSignal): Promise<readonly string[]> {
   const resolver = new Resolver({ timeout: 2000, tries: 2 });
   signal.addEventListener('abort', () => resolver.cancel());

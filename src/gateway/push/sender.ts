@@ -1,8 +1,8 @@
 /**
- * Sends pushes (ADR 46). Every gateway with the gateways' secret has one of these. One of them is the sender, and the others wait until it is
- * gone. All that has to outlive it is in the log: it only knows which pushes are under way.
+ * Sends push notifications (ADR 46). Every gateway with the shared gateway secret runs a `PushSender`. One is active, and the
+ * others stand by. All durable state is in the log; the sender itself only tracks the pushes in flight.
  *
- *   ask ──▶ add the new calls to the log ──▶ ask ──▶ deliver ──▶ tell the log what became of it ──▶ ask …
+ *   poll ──▶ add the new notifications to the log ──▶ poll ──▶ deliver ──▶ record the result in the log ──▶ poll …
  */
 
 import type { CommandOf } from '../../chat/commands';
@@ -15,15 +15,15 @@ import { Alarm, type Cancel, type Machine, settledWithin } from '../../lib/machi
 import { Throttle } from '../../lib/rate';
 import { type DuePush, type PushesAnswer, packBusy } from '../../protocol/wire/pushes';
 
-/** What a device gets. */
+/** The content of one push to a device. */
 export interface PushMessage {
-  /** '': there is nothing to tell it. */
+  /** The push payload; '' if nothing needs to be sent. */
   readonly payload: string;
-  /** The positions of the calls that it ends. */
+  /** The log positions of the notifications that this push dismisses. */
   readonly ended: readonly number[];
 }
 
-/** `refused`: the service will never take this push. `gone`: nor any other one for this subscription. `why`: for the log. */
+/** `refused`: do not retry this push. `gone`: the subscription is permanently invalid. `why`: the text for a warning. */
 export type Delivery = { readonly result: 'taken' | 'failed' | 'refused' | 'gone'; readonly why: string };
 
 /** @param topic a push that still waits at the service is replaced by a later one with the same topic */
@@ -31,7 +31,7 @@ export type Deliver = (to: DuePush, payload: string, topic: number) => Promise<D
 
 export interface SenderOptions {
   readonly connect: (hooks: SessionHooks & { readonly onPushesDue: () => void }) => Client;
-  /** The public key with which it connects. */
+  /** The public key with which the sender connects to the cluster. */
   readonly doorKey: string;
   /** The public key with which `deliver` signs. */
   readonly vapid: string;
@@ -41,18 +41,18 @@ export interface SenderOptions {
   readonly log: Logger;
 }
 
-/** The least time between two questions. So a busy chat is looked at in batches. */
+/** The minimum interval between polls, so that the events of a busy chat are handled in batches. */
 const PAUSE_MS = 50;
-/** After so many events without a call, the position goes into the log all the same. */
+/** After this many events without a notification, the sender checkpoints its position in the log anyway. */
 const UNSAVED_EVENTS = 2000;
-/** The first pause after the chat has refused the gateway, and how often it doubles. A new leader may not have told the log the key yet. */
+/** Backoff after a refused session: the base delay, and how often it doubles. A new leader may not have logged the gateway key yet. */
 const REFUSED_MS = 500;
 const TRIES = 7;
-/** After these the gateway gives up in the end, as each try takes a round. Others pass, such as a cluster that is full. */
+/** Errors on which the sender gives up after `TRIES`, as each try costs a round. Others, such as a full cluster, are transient. */
 const WRONG_KEY: readonly string[] = ['not-invited', 'not-allowed'];
 const ERROR_MS = 5000;
 const GOODBYE_MS = 1000;
-/** The least time between two warnings about push services. */
+/** The minimum interval between warnings about push services. */
 const WARN_MS = 60_000;
 
 export class PushSender {
@@ -61,10 +61,10 @@ export class PushSender {
   private link: { readonly session: ChatSession; readonly client: Client } | undefined;
   private readonly alarm: Alarm;
   private readonly underWay = new Map<number, number>();
-  /** The calls of the lines up to here were added. */
+  /** The log position up to which notifications have been added. */
   private after = 0;
   private isAsking = false;
-  /** Whether the answer may have changed since the last question. */
+  /** Whether the result may have changed since the last poll started. */
   private isStale = false;
   private isSending = false;
   private refusals = 0;
@@ -82,7 +82,7 @@ export class PushSender {
     return this.options.vapid;
   }
 
-  /** Lets another gateway take over at once. */
+  /** Closes the session, so that another gateway can take over as the sender at once. */
   async close(): Promise<void> {
     const { link } = this;
     this.link = undefined;
@@ -105,7 +105,7 @@ export class PushSender {
         if (this.link?.session !== session) return;
         if (type === 'ended') this.onRefused(session.problem.code);
         if (type !== 'welcome') return;
-        // It may be another log.
+        // Reset the position, because the log may have been replaced.
         this.after = 0;
         this.askSoon();
       },
@@ -150,7 +150,7 @@ export class PushSender {
     else if (againMs !== undefined) this.askSoon(againMs);
   }
 
-  /** @returns when to ask again */
+  /** @returns the delay before the next poll, in milliseconds; undefined: wait for `onPushesDue` */
   private async onAnswer(session: ChatSession, answer: PushesAnswer): Promise<number | undefined> {
     const { sender, calls, through, saved, pushes } = answer;
     const { vapid, log } = this.options;
@@ -162,7 +162,7 @@ export class PushSender {
     if (sender === 'nobody') return session.post({ type: 'send-pushes', vapid, position: 0 }).then(() => 0);
     for (const push of pushes) void this.push(session, push);
     const posts = calls.map((call) => session.post({ type: 'add-call', ...call }));
-    // The position must not pass a call that was refused, as when another gateway was the sender for a moment.
+    // Do not advance past a notification that the log refused, for example because another gateway was briefly the sender.
     if ((await Promise.all(posts)).some(({ type }) => type !== 'ack')) return 0;
     this.after = through;
     if (calls.length > 0 || (answer.isInUse && through - saved >= UNSAVED_EVENTS))

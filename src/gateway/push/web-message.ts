@@ -1,4 +1,4 @@
-/** A push as the service worker of the page reads it (web/worker/push.ts). */
+/** Formats a push for the web app's service worker (web/worker/push.ts). */
 import { eventsOf } from '../../chat/events';
 import type { MessageEvent } from '../../client/session/events';
 import { eventOf } from '../../client/session/rooms';
@@ -6,7 +6,7 @@ import { isOfSafari, noteOf, type PagePush, tagOf } from '../../client/text/note
 import type { DuePush, EndedCall } from '../../protocol/wire/pushes';
 import type { PushMessage } from './sender';
 
-/** undefined: the push is about calls that are over. */
+/** The message that a push announces; undefined if the push only dismisses earlier notifications. */
 export function lineOf({ line }: DuePush): MessageEvent | undefined {
   const [event] = eventsOf(line).map(eventOf);
   return event?.type === 'message' ? event : undefined;

@@ -17,7 +17,7 @@ export function decodeText(bytes: Uint8Array, contentType: string): string | Unr
     const decoder = charset === 'utf-8' ? UTF8 : new TextDecoder(charset, { fatal: true });
     // Without `stream`, some versions of Node decode windows-1252 as Latin-1, and lose the euro sign.
     const text = decoder === UTF8 ? UTF8.decode(bytes) : decoder.decode(bytes, { stream: true }) + decoder.decode();
-    // Binary data and undeclared UTF-16 can be valid UTF-8.
+    // Reject text with nearby NULs: it is binary data or undeclared UTF-16, both of which can be valid UTF-8.
     if (!/\0.?\0/s.test(text)) return text;
   } catch (error) {
     if ((error as { code?: string }).code === 'ERR_ENCODING_NOT_SUPPORTED')

@@ -1,17 +1,17 @@
-/** What senders of webhooks write as JSON, as text. Fields that no format knows are shown as they are, so that nothing is lost. */
+/** Converts the JSON payloads of common webhook senders to text. Unknown fields are shown as they are, so that nothing is lost. */
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { plainMessage, type Workspace } from './slack-message';
 import { labelled, lines, link, named } from './writing';
 
 interface Format {
   readonly keys: readonly string[];
-  /** @returns '' if these fields have no words, or are not of this format */
+  /** @returns '' if the fields have no text, or are not in this format */
   read(fields: Fields): string;
 }
 
 const NO_WORKSPACE: Workspace = { nameOf: () => undefined, mayQuote: () => true, leaveOut: () => {} };
 
-/** One body may have several. They are shown in this order. */
+/** The known payload formats. One body may match several, which are then shown in this order. */
 const FORMATS: readonly Format[] = [
   { keys: ['title'], read: ({ title }) => stringOf(title) },
   { keys: ['message'], read: ({ message }) => stringOf(message) },
@@ -20,15 +20,15 @@ const FORMATS: readonly Format[] = [
     keys: ['text', 'blocks', 'attachments'],
     read: ({ text, blocks, attachments }) => plainMessage({ text, blocks, attachments }, NO_WORKSPACE),
   },
-  // Discord, whose Markdown is ours.
+  // Discord. Its Markdown needs no conversion.
   { keys: ['content'], read: ({ content }) => stringOf(content) },
   { keys: ['embeds'], read: ({ embeds }) => lines(listOf(embeds).map(fieldsOf).map(embedText)) },
 ];
 
-/** The fields that have the words of a message, in the order in which they are shown. */
+/** The fields that hold a message's text, in display order. */
 export const WORD_KEYS: readonly string[] = [...FORMATS.flatMap(({ keys }) => keys), 'alerts'];
 
-/** Beside a message these say how to deliver it. Synod has no use for them: a hook has one name and one room. */
+/** Delivery settings in Slack and Discord payloads. They are ignored, because a webhook has a fixed name and room. */
 const SETTINGS =
   /^(?:channel|username|as_user|token|version|icon_\w+|unfurl_\w+|link_names|mrkdwn|parse|thread_\w+|reply_broadcast|response_type|metadata|props|avatar_url|tts|wait|flags|allowed_mentions|(?:replace|delete)_original|(?:enforce_)?nonce|applied_tags)$/;
 
@@ -45,7 +45,7 @@ export function jsonText(json: unknown): string {
   );
 }
 
-/** Apprise gives every ordinary message the type `info`. Mattermost's `priority` is an object; another sender's is worth showing. */
+/** Whether to hide a field. Apprise sends `type: info` by default. `priority` is hidden only as an object, as Mattermost sends it. */
 function isSetting(key: string, value: unknown): boolean {
   return (
     SETTINGS.test(key) || (key === 'type' && value === 'info') || (key === 'priority' && typeof value === 'object')
@@ -66,7 +66,7 @@ function embedText({ author, title, url, description, fields, image, footer }: F
   );
 }
 
-/** Alertmanager's own format. Its other fields repeat what the alerts have in common. Grafana adds a message that says it all. */
+/** Formats an Alertmanager payload, whose other fields only repeat the alerts. Grafana adds a full `message`, which is used instead. */
 function alertsText({ title, message, alerts, truncatedAlerts }: Fields): string {
   if (stringOf(message) !== '') return lines(stringOf(title), stringOf(message));
   const more = truncatedAlerts ? `and ${stringOf(truncatedAlerts)} more` : '';
@@ -88,7 +88,7 @@ function alertText({ status, labels, annotations, generatorURL }: Fields): strin
   );
 }
 
-/** Any JSON, a line for each value, indented as in YAML. What is empty is left out. */
+/** Formats any JSON as a YAML-like outline with one line per value. Empty values are omitted. */
 function outline(value: unknown): string {
   if (typeof value !== 'object') return stringOf(value).trim();
   const indented = (text: string) => text.replaceAll('\n', '\n  ');

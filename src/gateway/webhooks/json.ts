@@ -1,4 +1,4 @@
-/** Looks at JSON of any shape. What is not of the expected type counts as empty. */
+/** Lenient accessors for untrusted JSON. A value of an unexpected type counts as empty. */
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -14,16 +14,16 @@ export function stringOf(value: unknown): string {
   return ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : '';
 }
 
-/** More than fits into a message, and little enough to be read in milliseconds. */
+/** Limits on the JSON that is read: more than fits into a message, but small enough to process in milliseconds. */
 const MAX_UNITS = 128 * 1024;
 const MAX_VALUES = 4096;
 const MAX_ITEMS = 256;
-/** A table of Slack's with lists in its cells is 14 deep. */
+/** A Slack table with lists in its cells is nested 14 levels deep. */
 const MAX_DEPTH = 16;
 
 /**
- * The beginning of a value, so that no reader needs bounds of its own. `isCut`: there was more.
- * @param first the fields of the whole that matter most
+ * Truncates a JSON value to the limits above, so that later code needs no bounds of its own. `isCut`: something was dropped.
+ * @param first the top-level fields to keep in preference to others
  */
 export function beginningOf(
   whole: unknown,

@@ -1,6 +1,6 @@
 /**
- * Turns the body of a webhook into a message. Pure. A sender's `Content-Type` is often wrong, and `curl -d` calls everything a form. So
- * mostly the body decides what it is: JSON, a URL-encoded form, or bare text.
+ * Turns the body of a webhook into a message. Pure. A sender's `Content-Type` is often wrong, and `curl -d` labels everything as
+ * a form, so the format is mostly detected from the body: JSON, a URL-encoded form, or bare text.
  */
 import { isLongerThan, shorten, utf8Length } from '../../chat/text';
 import { inertWithTabs } from '../../client/text/sanitize';
@@ -10,7 +10,7 @@ import { beginningOf, fieldsOf, listOf } from './json';
 
 /** Replaces the end of a message that is too long. */
 const CUT = '\n[the rest was left out]';
-/** `[ERROR] x` and `{web1} is up` are not meant as JSON. */
+/** Matches a body that starts like JSON, but not text such as `[ERROR] x` or `{web1} is up`. */
 const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
 /** What is left of JSON when a shell has removed its quotes. */
 const UNQUOTED_JSON = /^\{\s*\w+\s*:/;
@@ -33,8 +33,8 @@ const BAD_TYPE: Unreadable = {
 };
 
 /**
- * @param maxBytes the longest message; at least 64
- * @returns a valid message, or why there is none
+ * @param maxBytes the maximum size of a message; at least 64
+ * @returns a valid message text, or the error for the sender
  */
 export function readWebhook(body: Uint8Array, contentType: string, maxBytes: number): string | Unreadable {
   const typed = decodeText(body, contentType);
@@ -51,13 +51,13 @@ export function readWebhook(body: Uint8Array, contentType: string, maxBytes: num
   return TEXT_TYPES.test(contentType) ? messageOf(typed, false, maxBytes) || EMPTY : BAD_TYPE;
 }
 
-/** The message in the fields of a form: those of its JSON in `payload` or `payload_json`, or else all. With files it may be ''. */
+/** The message text of a form: from the JSON in `payload` or `payload_json`, or else from all fields. May be '' if it has files. */
 export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boolean, maxBytes: number) {
   const payload = payloadOf(fields);
   const json = payload === undefined ? fields : parsed(payload);
   if (json === undefined) return BAD_JSON;
   if (!hasFiles) return messageOf(json, true, maxBytes) || EMPTY;
-  // Senders for Discord list the files of the form as attachments with an `id`.
+  // Discord senders list the form's files as `attachments` with an `id`. Leave those out of the text.
   const attachments = listOf(fieldsOf(json).attachments).filter((one) => !('id' in fieldsOf(one)));
   return messageOf({ ...fieldsOf(json), attachments }, true, maxBytes);
 }
@@ -66,7 +66,7 @@ function payloadOf({ payload, payload_json }: Readonly<Record<string, string>>):
   return payload_json ?? (payload?.trimStart().startsWith('{') ? payload : undefined);
 }
 
-/** @returns undefined: it is bare text, such as `load=7` or `a=b & c` */
+/** Parses a URL-encoded form. @returns undefined if the body is bare text, such as `load=7` or `a=b & c` */
 function urlEncodedForm(
   source: string,
   contentType: string,
@@ -87,7 +87,7 @@ function urlEncodedForm(
   return isForm || payloadOf(fields) !== undefined ? { fields } : undefined;
 }
 
-/** A value with a space or a character beyond ASCII was not encoded, as in `curl -d 'text=C++ is at 99%'`, and stays as it is. */
+/** URL-decodes a value. One with a space or non-ASCII text was never encoded, as in `curl -d 'text=C++ is at 99%'`, and is kept. */
 function unescaped(value: string, contentType: string): string | Unreadable {
   if (/[^!-~]/.test(value)) return value;
   const latin1 = value
@@ -96,7 +96,7 @@ function unescaped(value: string, contentType: string): string | Unreadable {
   return decodeText(Buffer.from(latin1, 'latin1'), contentType);
 }
 
-/** @returns '' if it has no words */
+/** @returns '' if the content has no text */
 function messageOf(content: unknown, isJson: boolean, maxBytes: number): string {
   const { value, isCut } = beginningOf(content, WORD_KEYS);
   const text = tidy(isJson ? jsonText(value) : (value as string));
@@ -107,7 +107,7 @@ function badRequest(message: string): Unreadable {
   return { code: 'bad-request', message };
 }
 
-/** @returns undefined: it is no JSON */
+/** @returns undefined if the text is not valid JSON */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -116,13 +116,13 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Without colours, and without blank lines at its ends. The first line keeps its indent, as that of a table needs it. */
+/** Strips colours, and leading and trailing blank lines. The first line keeps its indentation, which a table may need. */
 function tidy(text: string): string {
   const harmless = inertWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
   return harmless.slice(harmless.lastIndexOf('\n', harmless.search(/\S/)) + 1);
 }
 
-/** Cuts a text that has more than `maxBytes`, and marks that. @param isCut it was cut before, and needs the mark in any case */
+/** Truncates a text to `maxBytes`, ending it with `CUT`. @param isCut whether it was truncated earlier, and so always needs `CUT` */
 export function fitted(text: string, maxBytes: number, isCut = false): string {
   if (!isCut && !isLongerThan(text, maxBytes)) return text;
   return shorten(text, maxBytes - utf8Length(CUT)) + CUT;

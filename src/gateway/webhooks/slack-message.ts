@@ -1,44 +1,44 @@
 /**
  * Turns a message in Slack's format into plain text: its text, blocks, attachments and files. Pure.
  *
- * It takes any JSON, as exports and the senders of webhooks differ in what they write, and Slack keeps adding kinds of blocks.
- * What a reader at Slack would see is kept, or reported to `leaveOut`.
+ * It accepts any JSON, because exports and webhook senders differ in what they write, and Slack keeps adding block types.
+ * Everything that Slack would display is either kept or reported to `leaveOut`.
  */
 import { emojiOf } from '../../client/text/emoji';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { labelled, lines, link, named } from './writing';
 
-/** What is known beyond the message. */
+/** Information about the Slack workspace that the message itself does not contain. */
 export interface Workspace {
   /** The name of a user or a channel. */
   nameOf(id: string): string | undefined;
   /** Whether all readers of this message may read that channel; undefined: the channel is unknown. */
   mayQuote(channel: string): boolean | undefined;
-  /** @param what such as "the preview of a link" */
+  /** Reports content that the conversion omits. @param what such as "the preview of a link" */
   leaveOut(what: string): void;
 }
 
-/** Slack's own blocks are about eight deep. */
+/** The nesting limit. Slack's own blocks are about eight levels deep. */
 const MAX_DEPTH = 32;
-/** Slack's longest name. Each mention repeats it. */
+/** Slack's maximum name length. Labels are truncated to it, because every mention repeats the label. */
 const MAX_NAME_UNITS = 80;
-/** Each attachment is compared with so much of the text beside it. */
+/** How much of the message's text is searched for a duplicate of an attachment's fallback text. */
 const COMPARED_UNITS = 2000;
 /** What Slack puts in the text of a message that has only blocks. */
 const NO_TEXT: readonly unknown[] = ["This content can't be displayed.", 'This message contains interactive elements.'];
 const ENTITIES: Readonly<Record<string, string>> = { '&amp;': '&', '&lt;': '<', '&gt;': '>' };
-/** In an export, addresses of files have a token that opens all of its files. */
+/** File URLs in a Slack export contain a token that gives access to all of the export's files, so it is removed. */
 const TOKEN = /[?&]t=xox[a-z]-[\w-]+/g;
 /** A mention or a link. Other words in angle brackets are text. */
 const REFERENCE = /<([@#!]|(?=[a-z][a-z\d+.-]*:\/\/|mailto:|tel:))([^<>|]+)(?:\|([^<>]*))?>/gi;
-/** Code, references and addresses have no emoji in them. The group is names of emoji, side by side. */
+/** Captures a run of `:emoji:` names. The other alternatives skip code, references and URLs, where colons are not emoji. */
 const EMOJI_OR_NOT = /```.*?```|`[^`\n]*`|<[^<>|\s]*[|>]|https?:\/\/[^\s>]*|((?::[a-z0-9_+-]+:)+)/gs;
-/** Slack's bold, which in Markdown would be italics; or code, which stays as it is. */
+/** Captures Slack's `*bold*`, which would be italics in Markdown. The other alternatives skip code. */
 const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
 const STYLES = { code: '`', strike: '~', italic: '_', bold: '**' } as const;
-/** Where blocks of any kind have their words, in the order in which they are shown. */
+/** The fields in which any type of block may have text, in display order. */
 const WORDS = ['title', 'subtitle', 'caption', 'label', 'name', 'text', 'body', 'description', 'fields', 'author_name'];
-/** Settings, and what shows only after a click. */
+/** Block fields that are not displayed: settings, and content that appears only after a click. */
 const UNSEEN = /^(?:style|confirm|fallback|filter|workflow|icon|slack_icon|slack_file|\w+_(?:config|settings|ids))$/;
 
 export function plainMessage(message: unknown, workspace: Workspace): string {
@@ -46,7 +46,7 @@ export function plainMessage(message: unknown, workspace: Workspace): string {
 }
 
 class MessageReader {
-  /** Names that the text gives for ids. Blocks have only the ids. */
+  /** The names for user and channel IDs, collected from mentions in the text. Blocks have only the IDs. */
   private readonly labels = new Map<string, string>();
 
   constructor(private readonly workspace: Workspace) {}
@@ -61,7 +61,7 @@ class MessageReader {
     return lines(said, covers(said, comment) ? '' : comment, files);
   }
 
-  /** The text may repeat the blocks, sum them up, or say something else. */
+  /** Merges a message's text and blocks without duplication. The text may repeat the blocks, summarize them, or be unrelated. */
   private textAndBlocks(marked: unknown, blocks: unknown): string {
     const text = NO_TEXT.includes(marked) && listOf(blocks).length > 0 ? '' : this.marked(marked);
     const shown = listOf(blocks).map((block) => ({ block: fieldsOf(block), text: this.block(block, 0) }));
@@ -81,7 +81,7 @@ class MessageReader {
 
   private marked(value: unknown): string {
     const text = stringOf(value).replace(EMOJI_OR_NOT, (whole, names: string | undefined, at: number, all: string) => {
-      // As in `std::thread::id` or `10:100:5`.
+      // Colons inside a word, as in `std::thread::id` or `10:100:5`, are not emoji.
       const isInWord = /^[\w:]{2}$/.test(`${all[at - 1] ?? ''}${all[at + whole.length] ?? ''}`);
       return names === undefined || isInWord ? whole : emojiOf(names);
     });
@@ -107,7 +107,7 @@ class MessageReader {
 
   // ---- Blocks -----------------------------------------------------------------------------------------------------
 
-  /** A block, or any part of one. */
+  /** Converts a block, or any part of one, to text. */
   private block(value: unknown, depth: number): string {
     if (depth > MAX_DEPTH) return this.without('a block that is nested too deeply');
     if (Array.isArray(value)) return lines(value.map((one) => this.block(one, depth + 1)));
@@ -178,7 +178,7 @@ class MessageReader {
     }
   }
 
-  /** Sections, headers, cards, buttons, charts, and kinds that do not exist yet: their words, then whatever they contain. */
+  /** The fallback for sections, headers, cards, buttons, charts and future block types: their text fields, then their children. */
   private anyBlock(block: Fields, depth: number): string {
     const isPart = (key: string) => typeof block[key] === 'object' && !WORDS.includes(key) && !UNSEEN.test(key);
     const parts = [...WORDS, ...Object.keys(block).filter(isPart)].map((key) => this.block(block[key], depth));
@@ -190,7 +190,7 @@ class MessageReader {
 
   // ---- Attachments and files --------------------------------------------------------------------------------------
 
-  /** @param beside what the message itself says */
+  /** @param beside the text of the message itself */
   private attachment(one: Fields, beside: string): string {
     const source = stringOf(one.from_url ?? one.original_url ?? one.app_unfurl_url);
     if (one.is_share || one.is_msg_unfurl) return this.forwarded(one, source);
@@ -206,7 +206,7 @@ class MessageReader {
       this.block({ type: 'actions', elements: listOf(one.actions) }, 0),
       this.marked(one.footer),
     );
-    // The fallback sums up the rest for notifications.
+    // `fallback` is Slack's summary of the attachment for notifications, so it is used only if there is no body.
     const fallback = body === '' ? this.marked(one.fallback) : '';
     const isSaid = covers(lines(beside.slice(0, COMPARED_UNITS), head, foot), fallback);
     return lines(head, body, isSaid ? '' : fallback, foot);
@@ -220,7 +220,7 @@ class MessageReader {
     return lines(this.textAndBlocks(attachment.text, blocks), fields, files);
   }
 
-  /** Slack shows the message behind a mere link only to those who may read it. Exports often lack the private channels. */
+  /** Quotes a forwarded or linked message. Slack previews a link only for those with access, so an unknown channel counts as private. */
   private forwarded(one: Fields, source: string): string {
     const channel = stringOf(one.channel_id) || /\/archives\/(\w+)/.exec(source)?.[1];
     const mayQuote = channel === undefined || (this.workspace.mayQuote(channel) ?? Boolean(one.is_share));
@@ -231,12 +231,12 @@ class MessageReader {
     return quoted(body === '' ? this.marked(one.fallback) : named(author, body));
   }
 
-  /** @param beside what is said already */
+  /** @param beside the text converted so far, which is not repeated */
   private file(file: Fields, beside: string): string {
     this.workspace.leaveOut('the content of a file');
     const [name, title, address] = [stringOf(file.name), this.marked(file.title), stringOf(file.permalink)];
     const label = covers(name, title) ? name : [title, name].filter(Boolean).join(', ');
-    // Snippets, mails and posts come with their beginning. That of a post is HTML.
+    // Snippets, emails and posts include a preview of their beginning. A post's preview is HTML.
     const preview = stringOf(file.plain_text ?? file.preview_plain_text ?? file.preview);
     const start = preview.startsWith('<document>') ? this.marked(preview.replace(/(?:<[^<>]*>)+/g, ' ')) : preview;
     const spoken = stringOf(fieldsOf(fieldsOf(file.transcription).preview).content);
@@ -276,7 +276,7 @@ function listed(items: readonly string[], { style, indent, offset }: Fields): st
   return items.map((item, at) => `${margin}${mark(at)} ${item}`).join('\n');
 }
 
-/** Whether a text has all words of another in the same order, whatever their markup. */
+/** Whether `text` contains all words of `other` in the same order, ignoring markup. */
 function covers(text: string, other: string, known = wordsOf(text)): boolean {
   const words = wordsOf(other);
   if (words.length === 0) return text.includes(other.trim());
@@ -287,7 +287,7 @@ function covers(text: string, other: string, known = wordsOf(text)): boolean {
   });
 }
 
-/** Words and emoji. A text and its blocks may differ in how they number a list, and in where a style begins within a word. */
+/** Splits a text into words and emoji. Drops list numbers and style marks, in which a message's text and blocks may differ. */
 function wordsOf(text: string): readonly string[] {
   const bare = text.replace(/^[ >]*(?:\d+|[a-z]|[ivx]+)\. |[`*_~]/gm, '');
   return bare.match(/[\p{L}\p{N}]+|\p{Extended_Pictographic}|\p{RI}/gu) ?? [];

@@ -1,7 +1,7 @@
 /** Puts the parts of a message together. */
 import { stringOf } from './json';
 
-/** One below the other, without those that are blank. */
+/** Joins the parts with line breaks, skipping blank ones. */
 export function lines(...parts: readonly (string | readonly string[])[]): string {
   return parts
     .flat()
@@ -19,7 +19,7 @@ export function labelled(kind: 'file' | 'image', label: string, address: unknown
   return `[${kind}${label && `: ${label}`}] ${stringOf(address)}`.trimEnd();
 }
 
-/** `name: value`, or the one that there is. */
+/** Formats `name: value`, or only one of them if the other is empty. */
 export function named(name: string, value: string): string {
   return [name, value].filter(Boolean).join(': ');
 }

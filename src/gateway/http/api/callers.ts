@@ -1,6 +1,6 @@
 /**
- * The sessions behind tokens, and the memory that their requests may hold. The gateway stores no token: it opens a session with one,
- * and the servers say whether it is valid. Until they have, its requests count as a stranger's.
+ * The chat sessions of API tokens, and the memory budgets of their requests. The gateway validates a token by opening a session
+ * with it. Until the servers accept that, the token's requests count as unauthenticated ("strangers").
  */
 
 import { createHmac } from 'node:crypto';
@@ -21,22 +21,22 @@ import { FairBudget } from '../fairness';
 import type { PendingRequest } from '../requests';
 import { HttpError, type Problem, tooMany } from './responses';
 
-/** What a request counts for besides its body. */
+/** The memory charged to each request in addition to its body. */
 export const REQUEST_BYTES = 16 * 1024;
-/** The limit for the requests of one token, and for those of all strangers together: about 1,000 small ones. */
+/** The memory limit for one token's requests, and for all unauthenticated requests together: about 1,000 small ones. */
 const TOKEN_BYTES = 16 * 1024 * 1024;
-/** While all valid tokens hold more than `BUSY_BYTES`, each gets only `SHARE_BYTES`. So one member's many tokens keep nobody out. */
+/** Above `BUSY_BYTES` in total, each valid token is limited to `SHARE_BYTES`, so that a member with many tokens cannot starve others. */
 const BUSY_BYTES = 32 * 1024 * 1024;
 const SHARE_BYTES = 10 * REQUEST_BYTES;
 const TOTAL_BYTES = 64 * 1024 * 1024;
-/** The most valid tokens with a session, and how long a session stays open without a request. */
+/** The maximum number of tokens with a session, and the idle timeout of such a session. */
 const MAX_CALLERS = 5000;
 const IDLE_MS = 600_000;
-/** How long a refused token is refused without asking the servers again. */
+/** How long the servers' refusal of a token is cached. */
 const REFUSED_MS = 60_000;
-/** The refusals that are about the token itself. */
+/** The error codes that mean the token itself is invalid. */
 const OF_TOKEN = ['bad-code', 'device-removed', 'removed', 'other-person'];
-/** For how many of its latest messages a caller remembers the index: more than can be in flight. */
+/** How many message indexes each caller caches. It is more than the number of requests that can be in flight. */
 const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
 
 const BAD_TOKEN: Problem = {
@@ -44,7 +44,7 @@ const BAD_TOKEN: Problem = {
   message: 'the token is wrong, or was revoked; ask its owner for a new one',
 };
 
-/** What all callers hold together. Strangers are told apart by their addresses. */
+/** The memory held by all requests. Unauthenticated requests are accounted per client address. */
 interface Budgets {
   memberBytes: number;
   readonly strangers: FairBudget<PendingRequest>;
@@ -61,7 +61,7 @@ export class Callers {
 
   constructor(private readonly link: ClusterLink) {}
 
-  /** Runs `work` as the owner of a token, and counts the request until that is done. @throws HttpError 401, 429 */
+  /** Runs `work` as the token's owner, and charges the request to a memory budget until it ends. @throws HttpError 401, 429 */
   async serve<Result>(token: string, request: PendingRequest, work: (caller: Caller) => Promise<Result>) {
     const caller = this.get(token, request.http.address);
     try {
@@ -72,9 +72,9 @@ export class Callers {
     }
   }
 
-  /** The caller with this token, which opens its session if it is new. @throws HttpError 401, 429 */
+  /** Returns the caller for a token, opening a session on first use. @throws HttpError 401, 429 */
   get(token: string, address: string): Caller {
-    // The rest of a token is only for programs that reach the cluster themselves.
+    // The part of a token after the dot is only for programs that connect to the cluster directly.
     const { secret } = parseToken(token.split('.', 1)[0] as string) ?? {};
     if (secret === undefined) throw new HttpError(BAD_TOKEN);
     return this.bySecret.get(secret) ?? this.open(secret, address);
@@ -107,13 +107,13 @@ export class Callers {
 /** The owner of one token. All their requests share a session. */
 export class Caller {
   readonly session: ChatSession;
-  /** Whether the servers delay its posts because of the rate limit. */
+  /** Whether the servers are delaying this caller's posts because of the rate limit. */
   isSlowed = false;
-  /** The indexes of its latest messages, by their positions. */
+  /** The room indexes of this caller's latest messages, by log position. */
   readonly indexes = new Map<number, number>();
-  /** Its latest claims to locks, by name and id: whether the cluster has gone on with another log since the claim was made. */
+  /** This caller's latest lock claims, by lock name and claim ID. True if the cluster's log was replaced since the claim. */
   readonly isLostByClaim = new Map<string, boolean>();
-  /** The bytes that each of its requests holds, and their sum. */
+  /** The bytes charged to each of this caller's requests, and their sum. */
   private readonly requests = new Map<PendingRequest, number>();
   private bytes = 0;
   private hasMajority = false;
@@ -123,7 +123,7 @@ export class Caller {
   private readonly idle: Alarm;
   private usedMs = 0;
 
-  /** @param isValid whether the servers have accepted the token before @param onEnd it takes no more requests */
+  /** @param isValid whether the servers have accepted the token before @param onEnd called when the caller stops taking requests */
   constructor(
     private readonly secret: string,
     private readonly link: ClusterLink,
@@ -148,7 +148,7 @@ export class Caller {
     return new ChatSession((own) => new Client({ ...this.link, ...who, ...own }), hooks);
   }
 
-  /** Sets how many bytes a request holds. A stranger's request may be aborted, now or later. @throws HttpError 429 */
+  /** Sets the bytes charged to a request. An unauthenticated request may be evicted, now or later. @throws HttpError 429 */
   hold(request: PendingRequest, bytes: number): void {
     const { budgets } = this;
     const more = bytes - (this.requests.get(request) ?? 0);
@@ -167,7 +167,7 @@ export class Caller {
     if (this.requests.has(request)) this.hold(request, 0);
     this.requests.delete(request);
     this.usedMs = this.link.machine.clock.monotonicMs();
-    // Without this, the sessions of invented tokens would pile up during an outage.
+    // Without this, sessions for made-up tokens would pile up during an outage.
     if (!this.isValid && this.requests.size === 0) this.session.drop();
   }
 
@@ -187,12 +187,12 @@ export class Caller {
     }
   }
 
-  /** Why a command cannot even be sent; undefined: it can. */
+  /** Validates a command locally. @returns why it cannot be sent, or undefined if it can */
   refusalOf(command: Command): Problem | undefined {
     return refusalOf(command, this.link.limits.textBytes);
   }
 
-  /** A keyed hash that stands for content in the log, so that nobody without the token can test a guess of that content. */
+  /** An HMAC, keyed by the token, that represents content in the log. Without the token, nobody can test guesses of the content. */
   hashOf(...parts: readonly (string | Uint8Array)[]): string {
     const hash = createHmac('sha256', this.secret);
     for (const part of parts) hash.update(part).update('\0');
@@ -213,7 +213,7 @@ export class Caller {
     if (event.type === 'welcome' || event.type === 'status') for (const wake of this.waiting) wake();
   }
 
-  /** Moves its requests from the strangers' budget to the members'. */
+  /** Moves this caller's requests from the unauthenticated budget to the members' budget. */
   private onValid(): void {
     this.isValid = true;
     this.budgets.memberBytes += this.bytes;
@@ -223,7 +223,7 @@ export class Caller {
     }
   }
 
-  /** Requests that were submitted get their outcomes from the session. */
+  /** Aborts the requests that are not yet submitted. Submitted ones get their outcomes from the session. */
   private onEnded(): void {
     const why = OF_TOKEN.includes(this.session.problem.code) ? BAD_TOKEN : this.session.problem;
     for (const request of this.requests.keys()) if (!request.isSubmitted) request.abort(why);

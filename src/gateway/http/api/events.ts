@@ -1,6 +1,6 @@
 /**
- * `GET /api/events`: all that happens in the caller's rooms and conversations, as Server-Sent Events. The id of an event is its position
- * in the log, so `Last-Event-ID` resumes at any gateway. Each stream has a session of its own, which reads no faster than its client.
+ * `GET /api/events`: streams the events of the caller's rooms and conversations as Server-Sent Events. An event's ID is its log
+ * position, so `Last-Event-ID` resumes at any gateway. Each stream has its own session, which reads no faster than its client.
  */
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
 import { deferred } from '../../../lib/deferred';
@@ -14,12 +14,12 @@ import { fromQuery, queryOf } from './input';
 import { EVENTS_FIELDS } from './operations';
 import { HttpError, tooMany } from './responses';
 
-/** How many streams one token may have, and open in a second. Opening one writes to the log. */
+/** Per-token limits on open streams, and on new streams per second. Opening a stream writes to the log. */
 const MAX_STREAMS = 32;
 const STREAMS_PER_SECOND = 5;
-/** Proxies close a connection that is silent for a minute. */
+/** The interval of keep-alive comments. Proxies close a connection that is silent for a minute. */
 export const COMMENT_MS = 15_000;
-/** With so many unsent bytes a stream pauses. It ends if that lasts for `STUCK_COMMENTS` intervals. */
+/** A stream pauses above this many unsent bytes, and is closed if that lasts for `STUCK_COMMENTS` keep-alive intervals. */
 const FULL_BYTES = 256 * 1024;
 const STUCK_COMMENTS = 8;
 
@@ -58,7 +58,7 @@ export class Streams {
     }
   }
 
-  /** @param after a position; undefined: the present end of the log */
+  /** @param after the log position after which to start; undefined: the current end of the log */
   private async stream(request: PendingRequest, caller: Caller, after: number | undefined): Promise<void> {
     const { incoming, outgoing } = request.http;
     const isFull = () => !outgoing.writableEnded && outgoing.writableLength > FULL_BYTES;
@@ -69,12 +69,12 @@ export class Streams {
     const comment = () => {
       stuck = isFull() ? stuck + 1 : 0;
       if (stuck >= STUCK_COMMENTS) end('the client does not read');
-      // With an empty line after it, httpx-sse would report an event.
+      // No empty line follows this keep-alive comment, because httpx-sse would report it as an event.
       else if (stuck === 0) outgoing.write(':\n');
     };
     const begin = (position: number) => {
       request.clearTimeout();
-      // This block has data because npm's eventsource ignores an id without any, and a name so that `onmessage` does not get it.
+      // The `ready` event has data because npm's eventsource ignores an ID without data, and a name so that `onmessage` skips it.
       const data = JSON.stringify({ type: 'ready', position });
       outgoing.writeHead(200, HEADERS).write(`retry: 1000\nevent: ready\nid: ${position}\ndata: ${data}\n\n`);
       stopComments = this.machine.timers.every(COMMENT_MS, comment);
@@ -107,7 +107,7 @@ export class Streams {
   }
 }
 
-/** The position after which a stream begins: that of `Last-Event-ID`, or else of the consumer in the query. */
+/** The position after which a stream starts: `Last-Event-ID`, or else the saved position of the consumer named in the query. */
 async function startOf(request: PendingRequest, { session }: Caller): Promise<number | undefined> {
   const { consumer } = fromQuery(EVENTS_FIELDS, queryOf(request));
   const lastId = request.http.incoming.headers['last-event-id']?.toString() ?? '';

@@ -14,7 +14,7 @@ const MAX_BODY_BYTES = 1024 * 1024;
 const MAX_FORM_BYTES = 10 * 1024 * 1024;
 const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
 const SLICE_BYTES = 16 * 1024;
-/** A longer body is read only when its token is known to be valid. A shorter one is read at once, as its sender may hang up. */
+/** Larger bodies are read only after the token is validated. Smaller ones are read at once, because the sender may hang up. */
 const EAGER_BYTES = 128 * 1024;
 /** How long a body may take to arrive. */
 export const BODY_MS = 30_000;
@@ -26,7 +26,7 @@ const FORM_TOO_LARGE: Problem = {
 
 export interface Form {
   readonly fields: Readonly<Record<string, string>>;
-  /** Without empty ones. */
+  /** The uploaded files, except empty ones. */
   readonly files: readonly { readonly name: string; readonly content: Buffer }[];
 }
 
@@ -34,7 +34,7 @@ export function queryOf({ http: { incoming } }: PendingRequest): string {
   return /\?(.*)/.exec(incoming.url ?? '')?.[1] ?? '';
 }
 
-/** The checked fields of a query string. @throws SchemaError */
+/** Parses and validates a query string. @throws SchemaError */
 export function fromQuery(fields: Fields, query: string): Readonly<Record<string, unknown>> {
   const given = new Map<string, unknown>();
   for (const [name, value] of new URLSearchParams(query)) {
@@ -80,7 +80,7 @@ export async function readBody(request: PendingRequest, caller: Caller): Promise
   return body as Buffer;
 }
 
-/** @param hold is told the size of a body that grows beyond `declared`, and throws to refuse it */
+/** @param hold called with the size whenever the body grows beyond `declared`; it throws to reject the body */
 function receive({ http: { incoming, outgoing } }: PendingRequest, declared: number, hold: (bytes: number) => void) {
   return new Promise<Buffer>((resolve, reject) => {
     let body: Buffer = Buffer.alloc(0);
@@ -141,7 +141,7 @@ export async function parseForm(body: Buffer, contentType: string): Promise<Form
       files.push({ name, parts });
       stream.on('data', (part) => parts.push(part)).on('error', stop);
     });
-    // In slices, because the parser can be stopped only between two writes.
+    // Write in slices, because the parser can be stopped only between two writes.
     const sliceAt = (_: unknown, at: number) => body.subarray(at * SLICE_BYTES, (at + 1) * SLICE_BYTES);
     await pipeline(Array.from({ length: Math.ceil(body.length / SLICE_BYTES) }, sliceAt), parser);
   } catch (error) {

@@ -1,11 +1,11 @@
-/** The descriptions of lib/schema.ts as JSON Schema. */
+/** Converts the schemas of lib/schema.ts to JSON Schema. */
 import type { Fields, Schema } from '../../../lib/schema';
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
-/** The fields of an object. Those that are JSON Schema already are required. */
+/** The fields of an object. Fields given as plain JSON Schema are always required. */
 export type Properties = Readonly<Record<string, Schema<unknown> | JsonSchema>>;
 
-/** What an `optional` holds; undefined: this is none. */
+/** The inner schema of an `optional`; undefined for any other schema. */
 function optionalIn({ holds }: Schema<unknown>): Schema<unknown> | undefined {
   const list = holds.kind === 'converted' ? holds.inner.holds : undefined;
   return list?.kind === 'list' && list.most === 1 ? list.item : undefined;

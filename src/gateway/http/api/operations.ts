@@ -1,6 +1,6 @@
 /**
- * All that the API can do. Each command and query of a feature is an operation without any code here, and so is each question of `--json`.
- * The OpenAPI document is made from this table.
+ * The table of API operations, from which the OpenAPI document is also generated. The commands and queries of chat features
+ * become operations without any code here, and so do the queries of the `--json` client.
  */
 import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../../chat/commands';
 import { MAX_ANSWERS, MAX_KEEP_MS } from '../../../chat/limits';
@@ -42,12 +42,12 @@ export interface Call {
 
 export interface Operation {
   readonly method: 'GET' | 'POST';
-  /** It is at `/api/NAME`. */
+  /** The operation is served at `/api/NAME`. */
   readonly name: string;
   readonly summary: string;
-  /** In the query of a GET, in the JSON of a POST. */
+  /** The parameters: in the query string of a GET, or in the JSON body of a POST. */
   readonly fields: Fields;
-  /** Fields that `run` checks itself. */
+  /** Additional fields that `run` validates itself. */
   readonly more?: Readonly<Record<string, JsonSchema>>;
   readonly takesKey?: true;
   readonly result: JsonSchema;
@@ -55,7 +55,7 @@ export interface Operation {
   run(call: Call, values: Values): Promise<{ readonly result: object } | Problem>;
 }
 
-/** The checked fields of a JSON object. @throws SchemaError also for a field that is not described */
+/** Validates a JSON object against `fields`. @throws SchemaError also for an unknown field */
 export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Values {
   if (typeof given !== 'object' || given === null || Array.isArray(given))
     throw new SchemaError('a JSON object is needed');
@@ -67,7 +67,7 @@ export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Val
 
 export const KEY_PATTERN = /^[!-~](?:[ -~]{0,253}[!-~])?$/;
 
-/** The key of a `once` for a request with these headers; undefined: it has no Idempotency-Key. @throws SchemaError */
+/** Turns the Idempotency-Key header into the key of a `once` command; undefined without that header. @throws SchemaError */
 export function keyOf(headers: Values, caller: Caller): { key: string; keepMs: number } | undefined {
   const given = headers['idempotency-key']?.toString();
   if (given === undefined) return undefined;
@@ -90,11 +90,11 @@ function commandOf(action: Action): PlainCommand {
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-/** In `--json`, '' stands for the room that the client is in. A request has none. */
+/** The room must not be empty. In `--json`, '' means the client's current room, but an HTTP request has no current room. */
 const ROOM = { room: textLike(/[\s\S]/, 'the name of a room') };
 const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, ...ROOM } };
 
-/** By the type of a command. */
+/** The OpenAPI summaries, by command type. */
 const SUMMARIES: Readonly<Record<string, string>> = {
   post: 'post a message in a room, or to @nick; target is the index of a message that it answers',
   read: 'mark a room as read up to a message',
@@ -114,7 +114,7 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   unlock: 'release a lock, or stop waiting for it',
 };
 
-/** @param then adds to the result, which has the `position` of the command in the log */
+/** @param then returns more fields for the result, which always has the command's log `position` */
 function command(
   form: JsonForm,
   added: Fields = {},
@@ -141,7 +141,7 @@ function command(
   };
 }
 
-/** A line that was posted earlier under the same key has to be looked up. */
+/** The room index of a posted message. A retry with the same idempotency key may miss the cache, and then queries the server. */
 async function indexOf({ indexes, session }: Caller, { room }: Values, position: number): Promise<object> {
   const index = indexes.get(position);
   if (index !== undefined) return { index };
@@ -149,7 +149,7 @@ async function indexOf({ indexes, session }: Caller, { room }: Values, position:
   return place.type === 'place' ? { index: place.index } : {};
 }
 
-/** For each token. A person cannot have more claims at once. */
+/** How many lock claims are remembered per token. A person cannot have more claims at once. */
 const REMEMBERED_CLAIMS = 100;
 
 const claimKey = ({ name, claim }: Values) => `${(name as string).toLowerCase()} ${claim}`;
@@ -159,7 +159,7 @@ async function forgetClaim({ isLostByClaim }: Caller, values: Values): Promise<o
   return {};
 }
 
-/** A log that was rolled back to an older copy may still have the claim, though the lock has changed hands since that copy. */
+/** The state of a lock claim. Claims from before a rollback are refused: the restored log may have one that had since ended. */
 async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object | Problem> {
   const key = claimKey(values);
   if (isLostByClaim.get(key))
@@ -193,7 +193,7 @@ const COMMANDS = [
 
 const ANSWER_FORMS = [POST, ...['react', 'edit', 'delete', 'topic'].map(formOf)];
 const STEP = { consumer: ConsumerName, from: count, to: count };
-/** With these, the consumer has not moved, or nobody knows. */
+/** The error codes after which the consumer has not advanced, or its position is unknown. */
 const NOT_MOVED = [
   'consumer-moved',
   'no-such-consumer',
@@ -243,7 +243,7 @@ const ADVANCE: Operation = {
 
 // ---- Links, passwords and tokens ----------------------------------------------------------------------------------
 
-/** Each makes a new secret, so none takes an Idempotency-Key. */
+/** An operation that creates a link, password or token. Every call makes a new secret, so it takes no Idempotency-Key. */
 function invitation(form: JsonForm, summary: string): Operation {
   const run: Operation['run'] = async ({ caller }, values) => {
     const action = actionOf(form, values) as Extract<Action, { readonly type: 'invite' }>;
@@ -277,7 +277,7 @@ const INVITATIONS = [
   invitation(ownSecret('add-token'), 'make one more token of your own'),
 ];
 
-// ---- Questions ----------------------------------------------------------------------------------------------------
+// ---- Queries ------------------------------------------------------------------------------------------------------
 
 function question(type: keyof typeof RESULTS, summary: string, needed: Fields = {}): Operation {
   const form = formOf(type);
@@ -310,7 +310,7 @@ const QUESTIONS = [
 ];
 
 const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row }): Operation => {
-  // Every query takes `name`. Where `--json` has a better word for it, such as `room` or `nick`, that works too.
+  // Every query takes the parameter `name`. Where `--json` has a more specific one, such as `room` or `nick`, that works too.
   const [subject = 'name'] = Object.keys(JSON_FORMS.find(({ type }) => type === what)?.fields ?? {});
   const names = subject === 'name' ? subject : `${subject} (or name)`;
   return {
@@ -326,7 +326,7 @@ const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row }): Operation
         name: String(values[subject] ?? values.name ?? ''),
       });
       if (answer.type === 'error') return answer;
-      // The session has an event of its own for read markers.
+      // Read markers arrive in a separate event type, which has `markers` instead of `rows`.
       return { result: { rows: answer.rows ?? (answer as { markers?: unknown }).markers } };
     },
   };
@@ -363,6 +363,6 @@ export const OPERATIONS: readonly Operation[] = [
   ...QUERY_OPERATIONS,
 ];
 
-/** The queries of the two routes that are no operations, as one has a stream for its answer and the other for its body. */
+/** The query parameters of `/api/events` and `/api/upload`. These routes stream, so they are not in `OPERATIONS`. */
 export const EVENTS_FIELDS = { consumer: optional(ConsumerName) };
 export const UPLOAD_FIELDS = { ...ROOM, name: text, text: optional(text), target: optional(count) };

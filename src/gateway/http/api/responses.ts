@@ -17,7 +17,7 @@ export class HttpError extends Error implements Problem {
   }
 }
 
-/** The status of each code. Any other code is a refusal of the chat that a retry would get as well: 422. */
+/** The error codes for each HTTP status. Other codes are permanent refusals by the chat: 422, or 404 for `no-such-*`. */
 const CODES: Readonly<Record<number, readonly string[]>> = {
   400: ['bad-request'],
   401: ['bad-token'],

@@ -9,7 +9,7 @@ import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib
 import { ServerGlance } from '../../../protocol/wire/client';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
 
-/** A description of each field of an event, except the omitted ones. */
+/** A schema for each field of an event, except the omitted ones. */
 type Describes<Event, Omitted extends string = 'type' | 'id'> = Record<
   Exclude<keyof Event, Omitted>,
   Properties[string]
@@ -85,7 +85,7 @@ export const PROBLEM = record({ title: text, status: count, detail: text, code: 
 
 const MESSAGES = arrayOf(ref('Message'));
 
-/** The result of each request that the session answers with an event. */
+/** The result schemas of the queries that the session answers with an event. */
 export const RESULTS = {
   history: { room: text, lines: arrayOf(ref('Event')), more: flag } satisfies Describes<events.HistoryEvent>,
   thread: { room: text, lines: MESSAGES, more: flag } satisfies Describes<events.ThreadEvent>,

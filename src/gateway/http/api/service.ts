@@ -36,7 +36,7 @@ export function apiRoutes(link: ClusterLink, requests: Requests, callers: Caller
   return new Hono<{ Bindings: Bindings }>()
     .all('/hooks/*', ({ req, env }) => {
       if (req.method !== 'POST') return wrongMethod(['POST']);
-      // Senders for Discord add a word after the token.
+      // Senders written for Discord append a path segment after the token, which is ignored.
       const [, , token = ''] = req.path.split('/');
       const post = (request: PendingRequest) =>
         callers.serve(token, request, (caller) => postWebhook(request, caller, link));
@@ -79,7 +79,7 @@ async function command(operation: Operation, request: PendingRequest, caller: Ca
   const key = keyOf(headers, caller);
   if (key && !takesKey) throw new SchemaError(`${name} takes no Idempotency-Key`);
   if (caller.isSlowed) return tooMany('this token posts too fast');
-  // A client that has given up waiting may have sent other commands since, which this one must not undo.
+  // Drop the command if the client has hung up: it may have sent newer commands since, which this one must not undo.
   if (socket.destroyed) request.abortOnHangUp();
   const post: Call['post'] = (command) =>
     caller.session.post(
@@ -89,7 +89,7 @@ async function command(operation: Operation, request: PendingRequest, caller: Ca
   return await operation.run({ caller, post }, values);
 }
 
-/** Ignores the media type, so that `curl -d` works. @throws HttpError 415, SchemaError */
+/** Parses a JSON body. Ignores the media type, so that `curl -d` works. @throws HttpError 415, SchemaError */
 function jsonOf(body: Buffer, contentType = ''): unknown {
   const text = decodeText(body, contentType);
   if (typeof text !== 'string') throw new HttpError(text);

@@ -9,7 +9,7 @@ import { encodingOf, fromQuery, isMultipart, parseForm, queryOf, readBody } from
 import { keyOf, UPLOAD_FIELDS } from './operations';
 import { HttpError, json } from './responses';
 
-/** The id of no file, and the hash of no request. */
+/** A placeholder that matches no file ID and no request hash. */
 const NONE = '0'.repeat(32);
 const READ_BYTES = 64 * 1024;
 
@@ -40,12 +40,12 @@ export async function upload(request: PendingRequest, caller: Caller, url: strin
     const posted = key ? await fileAt(position, room, caller) : { id, name };
     return json({ position, url: posted && urlOfFile(url, posted) });
   } finally {
-    // Frees the quota if the message was refused, or another attempt with this key was first. It does nothing to a posted file.
+    // Frees the quota if the message was refused, or another attempt with this key won. It has no effect on a posted file.
     if (!isRetry) void session.post({ type: 'cancel-upload', file: id });
   }
 }
 
-/** The file is the body, or the one file of a form, whose fields and file name count as parts of the query. */
+/** Finds the file: the raw body, or the single file of a form. A form's fields and file name are merged into the query. */
 async function sourceOf(request: PendingRequest, caller: Caller): Promise<{ query: string; content: FileContent }> {
   if (!isMultipart(request)) {
     await caller.until('writable', request);
@@ -61,7 +61,7 @@ async function sourceOf(request: PendingRequest, caller: Caller): Promise<{ quer
   return { query: String(query), content: inMemory(file.content) };
 }
 
-/** Asks the log with a command that is refused in any case, and so does not use up the key. @throws HttpError */
+/** Whether the idempotency key was used. Probes with a command that always fails, and so does not use up the key. @throws HttpError */
 async function isUsed(key: { key: string; keepMs: number }, request: PendingRequest, { session }: Caller) {
   const command = { type: 'share', room: '', file: NONE, name: '', text: '' } as const;
   const outcome = await request.wait(session.post({ type: 'once', ...key, request: NONE, command }));
@@ -70,7 +70,7 @@ async function isUsed(key: { key: string; keepMs: number }, request: PendingRequ
   throw new HttpError(outcome);
 }
 
-/** A retry needs no quota and sends no chunks. Its body is only read, for the hash that tells it from another file. */
+/** Reads a retry's body without storing it or using quota. Only its hash is needed, to detect a reused key with another file. */
 async function discard({ bytes, read }: FileContent, request: PendingRequest): Promise<string> {
   for (let offset = 0; offset < bytes; offset += READ_BYTES) {
     request.setTimeout(STALL_MS, STALLED);

@@ -1,6 +1,6 @@
 /**
- * Incoming webhooks (ADR 43). Most senders never retry, so a request is posted even if its sender has hung up. Two requests are merged
- * only if they have the same Idempotency-Key: equal bodies are two messages.
+ * Incoming webhooks (ADR 43). Most senders never retry, so a request is posted even if its sender has hung up. Requests are
+ * deduplicated only by Idempotency-Key: two equal bodies are two messages.
  */
 
 import { safeName } from '../../../chat/attachments';
@@ -16,19 +16,19 @@ import { type Form, isMultipart, parseForm, queryOf, readBody } from './input';
 import { keyOf } from './operations';
 import { HttpError, json, type Problem, problem, respond, statusOf } from './responses';
 
-/** The servers take any name of a room for the webhook's own. */
+/** A placeholder: the servers replace any room name from a webhook with that webhook's own room. */
 const OWN_ROOM = 'own';
 /** How long the text of a form waits for its files, which may be queued behind other uploads of this webhook. */
 export const FILES_MS = 15_000;
 const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webhook; it may have been removed' };
 const NO_ROOM: Problem = { code: 'not-in-room', message: 'this address belongs to no room; add a new webhook' };
 
-/** A webhook's token is its address, so a wrong one is 404. */
+/** The error response for a webhook. The token is part of the URL, so a wrong token is a 404 and not a 401. */
 export function webhookProblem(why: Problem): Response {
   return problem(why.code === 'bad-token' ? NO_WEBHOOK : why.code === NO_ROOM.code ? NO_ROOM : why);
 }
 
-/** A text that is longer than a message is cut. @throws HttpError, SchemaError */
+/** Posts a webhook request as a message. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
 export async function postWebhook(request: PendingRequest, caller: Caller, link: ClusterLink): Promise<Response> {
   const { textBytes } = link.limits;
   const { headers } = request.http.incoming;
@@ -39,7 +39,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller, link:
   const text = form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes);
   if (typeof text !== 'string') throw new HttpError(text);
   const key = keyOf(headers, caller);
-  // The boundaries of a form change with each attempt, so its content identifies it.
+  // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
   const content = form ? [text, ...files.flatMap((file) => [file.name, file.content])] : [body];
   const digest = key ? caller.hashOf('body', ...content) : '';
   const post = (command: PlainCommand, at: number) => {
@@ -56,7 +56,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller, link:
     const isPartlyPosted = outcomes.some(({ type }) => type === 'ack');
     throw new HttpError(isPartlyPosted ? { code: 'unconfirmed', message: failed.message } : failed);
   } finally {
-    // Frees the quota of files that got no message. It does nothing to the others.
+    // Frees the quota of files that were not posted. It has no effect on posted files.
     for (const { file } of stored) void caller.session.post({ type: 'cancel-upload', file });
   }
 }
@@ -66,8 +66,8 @@ function say(text: string): PlainCommand {
 }
 
 /**
- * @param stored gets the message for each file that the servers have
- * @returns a message for each file, the first with the text. If a file is refused or late, the text alone with a note, so that no alert is lost
+ * @param stored receives a `share` command for each file that was stored
+ * @returns one message per file, the first with the text. If a file is refused or late: the text and a note, so no alert is lost
  */
 async function storeFiles(
   request: PendingRequest,
@@ -96,7 +96,7 @@ async function storeFiles(
   }
 }
 
-/** Alertmanager wants exactly `ok`. Senders for Discord that pass `wait=true` want a message object of Discord's. */
+/** The success response. Alertmanager requires exactly `ok`. Discord senders that pass `wait=true` expect a Discord message object. */
 function confirmation(request: PendingRequest, { session }: Caller, content: string, { position }: AckEvent): Response {
   const headers = { 'synod-position': String(position) };
   if (!/(?:^|&)wait=(?:true|1)(?:&|$)/i.test(queryOf(request))) return respond('ok', 'text/plain', 200, headers);

@@ -1,4 +1,4 @@
-/** What a command of IRC is. */
+/** Types and helpers for the handlers of IRC commands. */
 
 import { conversationName } from '../../../chat/names';
 import type { ErrorEvent } from '../../../client/session/events';
@@ -15,20 +15,20 @@ export interface Call {
 }
 
 export interface CommandEntry {
-  /** How it is used, in a line, for HELP. */
+  /** A one-line usage text for HELP. */
   readonly help: string;
-  /** How many parameters it needs, at least. */
+  /** The minimum number of parameters. */
   readonly least?: number;
-  /** Whether a client may send it before it is in. */
+  /** Whether the command is allowed before registration is complete. */
   readonly early?: true;
-  /** Whether it posts lines: then the next command need not wait for the outcome. */
+  /** Whether the command posts messages. Such commands are pipelined: each can start before the previous one has an outcome. */
   readonly posts?: true;
   run(connection: Connection, call: Call): void | Promise<void>;
 }
 
 export type Commands = Readonly<Record<string, CommandEntry>>;
 
-/** The numbers that IRC has for refusals of the chat. */
+/** The IRC numeric for each error code of the chat. */
 const REFUSALS: Readonly<Record<string, string>> = {
   'bad-nick': ERR.ERRONEUSNICKNAME,
   'nick-in-use': ERR.NICKNAMEINUSE,
@@ -50,17 +50,17 @@ const REFUSALS: Readonly<Record<string, string>> = {
 /** Why the chat refused a command. */
 export type Refusal = Pick<ErrorEvent, 'code' | 'message'>;
 
-/** @param about what the command was about, as the client wrote it */
+/** Sends a chat error as a numeric reply. @param about the command's targets, as the client wrote them */
 export function refuse(reply: Reply, { code, message }: Refusal, ...about: string[]): void {
   reply.numeric(REFUSALS[code] ?? ERR.UNKNOWNERROR, ...about, message);
 }
 
-/** The parts of a list with commas. */
+/** Splits a comma-separated list, and drops empty items. */
 export function listOf(text = ''): readonly string[] {
   return text.split(',').filter((part) => part !== '');
 }
 
-/** The targets in a list, with a reply for each that is one too many. */
+/** Splits a list of targets, and sends ERR_TOOMANYTARGETS for each one beyond the limit. */
 export function targetsIn(reply: Reply, text: string, most: number): readonly string[] {
   const all = listOf(text);
   for (const target of all.slice(most)) {
@@ -69,7 +69,7 @@ export function targetsIn(reply: Reply, text: string, most: number): readonly st
   return all.slice(0, most);
 }
 
-/** The room that a client names, without the `#`; `@bob,carol` for `#bob+carol`; undefined: the name is no channel. */
+/** The room for an IRC channel: `lobby` for `#lobby`, `@bob,carol` for `#bob+carol`; undefined if the target is not a channel. */
 export function roomIn(target: string): string | undefined {
   if (/^#[^+]+(\+[^+]+)+$/.test(target)) return conversationName(target.slice(1).split('+'));
   return target.startsWith('#') && target.length > 1 ? target.slice(1) : undefined;

@@ -33,7 +33,7 @@ async function showQuery(connection: Connection, what: QueryKind, name = ''): Pr
   connection.notice(...(answer.type === 'answer' ? answerLines(answer) : [answer.message]));
 }
 
-/** A password is a device, too. So whoever has only that can get another one, and remove the old one. */
+/** A password counts as a device, so a user who has only a password can use this command to add a new one and remove the old. */
 async function devices(connection: Connection, { params }: Call): Promise<void> {
   const action = parseDevices(params.join(' '));
   if (action.type === 'problem') return connection.notice(action.message);

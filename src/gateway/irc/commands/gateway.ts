@@ -1,4 +1,4 @@
-/** The gateway itself: its greeting, and what it tells about itself. */
+/** The welcome messages, and the IRC commands about the server itself, such as PING, MOTD and VERSION. */
 
 import { MAX_WATCHED } from '../../../chat/limits';
 import { matches } from '../../../chat/names';
@@ -54,7 +54,7 @@ export const GATEWAY_COMMANDS: Commands = {
   },
 };
 
-/** What a client gets once it is in. */
+/** Sends the welcome numerics, ISUPPORT and the MOTD after registration. */
 export function showWelcome(connection: Connection): void {
   const { gateway, source, server, unlabeled: reply } = connection;
   reply.numeric(RPL.WELCOME, `Welcome to ${gateway.network}, ${source}`);

@@ -1,4 +1,4 @@
-/** The past: lines of a room or conversation, the search, which conversations there are, and how far the person has read. */
+/** The IRC commands for history, search and read markers: CHATHISTORY, SEARCH and MARKREAD. */
 
 import { fold, isConversation } from '../../../chat/names';
 import type { RoomEvent } from '../../../client/session/events';
@@ -13,11 +13,11 @@ import type { Reply } from '../reply';
 import { tagsOf } from '../tag-messages';
 import { type Call, type Commands, roomOrNickIn } from './entry';
 
-/** The most lines that a client gets at once. */
+/** The maximum number of messages in one CHATHISTORY or SEARCH response. */
 export const MAX_LINES = 500;
-/** How many lines a search gives, unless it asks for another number. */
+/** The number of search results if the client gives no limit. */
 const DEFAULT_FOUND = 100;
-/** How many conversations are looked at for TARGETS. */
+/** The maximum number of conversations that CHATHISTORY TARGETS examines. */
 const MAX_TARGETS = 200;
 
 export const HISTORY_COMMANDS: Commands = {
@@ -34,7 +34,7 @@ export const HISTORY_COMMANDS: Commands = {
   MARKREAD: { help: 'MARKREAD #room|nick [timestamp=…]: how far you have read', run: markRead },
 };
 
-/** A place in the past, as a client names it. */
+/** A CHATHISTORY reference to a point in the history: a message ID or a timestamp. */
 type Place = LogPlace | { readonly time: number };
 
 async function chatHistory(connection: Connection, { params, reply }: Call): Promise<void> {
@@ -57,7 +57,7 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
   reply.only(batchOf(connection.newBatch(), { params: ['chathistory', target] }, answers));
 }
 
-/** soju.im/search. */
+/** Implements the soju.im/search extension. */
 async function search(connection: Connection, { params, reply }: Call): Promise<void> {
   const { text = '', in: target = '', from = '', after, before, limit: max } = parseTags(params.join(' '));
   const [since = 0, through] = [after, before].map((time) => (time === undefined ? time : toDate(time).getTime()));
@@ -78,7 +78,7 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
   else for (const answer of answers) reply.send(answer);
 }
 
-/** What a client has missed in a room. In a batch, if it knows them: so bots can tell old commands from new ones. */
+/** Formats the messages that a client missed in a room. Uses a batch if supported, so bots can tell old commands from new ones. */
 export function missedAnswers(
   connection: Connection,
   room: string,
@@ -92,13 +92,13 @@ export function missedAnswers(
   return batchOf(connection.newBatch(), { params: ['chathistory', targetOf(room)] }, answers);
 }
 
-/** A line of the past, or something else that the client wants to see. */
+/** A message or room event from the history, with its IRC lines. */
 interface Entry extends LogPlace {
   readonly time: number;
   readonly answers: readonly OutgoingMessage[];
 }
 
-/** The entries that a client asks for. Reads some lines more than that: other events have the index of the line before. */
+/** Selects the entries for a CHATHISTORY query. Reads a few extra, because room events share the index of the preceding message. */
 async function select(
   connection: Connection,
   room: string,
@@ -106,7 +106,7 @@ async function select(
   [one, other]: readonly (Place | undefined)[],
   limit: number,
 ): Promise<readonly Entry[]> {
-  // Lines come with their latest text.
+  // Edit events are left out, because messages already have their latest text.
   const isWithEvents = ({ event }: RoomEvent) =>
     connection.capabilities.has('draft/event-playback') && event !== 'edit';
   const read = async (range: Range) =>
@@ -130,7 +130,7 @@ async function select(
     }
   }
   if (!other) return [];
-  // The entries next to the first place come first, on whichever side of the second one it is.
+  // BETWEEN: the limit keeps the entries nearest to the first reference, whether that is before or after the second.
   const end = await indexNear(connection, room, other);
   if ((near - end || compare(one, other)) <= 0) {
     const entries = await read({ ...upFrom(near, limit), before: Math.min(end + 1, near + limit + 2) });
@@ -150,7 +150,7 @@ function compare(one: Place, other: Place): number {
   return 'index' in one && 'index' in other ? one.index - other.index || one.position - other.position : 0;
 }
 
-/** The index of the line at a place, or of the first one after it. */
+/** The index of the message at a reference, or of the first message after it. */
 async function indexNear(connection: Connection, room: string, place: Place): Promise<number> {
   if ('index' in place) return place.index;
   const found = await connection.session.ask({ type: 'place', room, time: place.time, position: 0 });
@@ -159,12 +159,12 @@ async function indexNear(connection: Connection, room: string, place: Place): Pr
   return (lines.at(-1)?.index ?? 0) + 1;
 }
 
-/** @returns 0 if the text is no whole number */
+/** @returns 0 if the text is not a whole number */
 function numberIn(text = ''): number {
   return /^\d{1,9}$/.test(text) ? Number(text) : 0;
 }
 
-/** Reads `timestamp=…`. @returns milliseconds since the epoch; undefined: it is no time */
+/** Parses `timestamp=…`. @returns milliseconds since the epoch; undefined if it is not a valid timestamp */
 function timeIn(text = ''): number | undefined {
   const time = toDate(/^timestamp=(.+)$/.exec(text)?.[1] ?? '').getTime();
   return Number.isNaN(time) ? undefined : Math.max(0, time);
@@ -244,7 +244,7 @@ async function markRead(connection: Connection, { params: [target, place], reply
   await tellReadMarker(connection, target, reply);
 }
 
-/** The time of the last line that the person has read, or the later one that a client has named. */
+/** Sends MARKREAD with the time of the last message that the person has read, or with a later time that a client has set. */
 export async function tellReadMarker(connection: Connection, target: string, reply: Reply): Promise<void> {
   const { cache, nick, session } = connection;
   const room = roomOrNickIn(target);

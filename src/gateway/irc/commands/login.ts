@@ -1,4 +1,4 @@
-/** Coming in and leaving: what a client can do, who it is, and its password. */
+/** The IRC commands for registration, login and leaving: CAP, NICK, USER, PASS, AUTHENTICATE and QUIT. */
 
 import { badNick, fold, nickName } from '../../../chat/names';
 import { shorten } from '../../../chat/text';
@@ -11,9 +11,9 @@ import type { Reply } from '../reply';
 import { plain } from '../text';
 import { type Call, type Commands, refuse } from './entry';
 
-/** SASL sends long answers in parts of this many characters; a shorter one is the last. */
+/** SASL splits a long response into parts of this many characters. A shorter part is the last one. */
 const SASL_PART = 400;
-/** The most parts of one answer. */
+/** The maximum number of parts in one SASL response. */
 const MAX_PARTS = 8;
 const WRONG = 'The name or the password is wrong';
 const TOO_MANY = 'Too many tries from your address; try again in a minute';
@@ -72,7 +72,7 @@ async function nick(connection: Connection, { params: [wanted = ''], reply }: Ca
   const limits = connection.gateway.names;
   const name = nickName(wanted, limits);
   const word = wanted.replace(/^:| /g, '_');
-  // Whoever logs in has a nick anyway, and some programs give up at a refusal before their login.
+  // Do not reject an invalid nick yet: a login supplies its own nick, and some clients give up at an error before their login.
   if (!connection.isIn) {
     connection.wantedNick = name ?? '';
     connection.invalidNick = name === undefined ? word : '';
@@ -95,21 +95,21 @@ async function user(connection: Connection, { params, reply }: Call): Promise<vo
 
 // ---- PASS ---------------------------------------------------------------------------------------------------------
 
-/** The password is tried when the client has sent its nick, too. */
+/** Stores the password. It is checked later, once the client has also sent NICK and USER. */
 async function pass(connection: Connection, { params, reply }: Call): Promise<void> {
   if (connection.isIn) return reply.numeric(ERR.ALREADYREGISTERED, 'You are in already');
   connection.password = params.join(' ');
   return connection.enterIfReady();
 }
 
-/** Logs in with `name:password`, or with the password of the nick. Ends the connection if that fails: nobody wants to be a guest then. */
+/** Logs in with PASS, as `name:password` or as the nick's password. On failure it disconnects, and does not fall back to anonymous. */
 export async function logInByPass(connection: Connection): Promise<void> {
   const { password, wantedNick, user } = connection;
   const own = wantedNick || user;
   const [, named, rest = ''] = /^([^:]+):(.+)$/s.exec(password) ?? [];
   let name = named ?? own;
   let session = await openAccount(connection, name, named === undefined ? password : rest);
-  // The colon may be part of the password.
+  // The colon may be part of the password, so retry with the whole text.
   if (session === WRONG && fold(name) !== fold(own)) {
     name = own;
     session = await openAccount(connection, name, password);
@@ -165,9 +165,9 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   });
 }
 
-/** @returns the session, or why there is none */
+/** @returns the open session, or an error message for the client */
 async function openAccount(connection: Connection, name: string, password: string): Promise<ChatSession | string> {
-  // Wrong passwords are counted by name, so it must not be any text.
+  // Failures are counted per name, so reject invalid names before they become keys of that table.
   if (nickName(name, connection.gateway.names) === undefined) return WRONG;
   let opened: ChatSession | undefined;
   const verdict = await connection.gateway.guesses.attempt(fold(name), connection.address, async () => {
@@ -175,7 +175,7 @@ async function openAccount(connection: Connection, name: string, password: strin
     const credentials = await connection.gateway.authenticator.login(name, password);
     const session = connection.openSession(credentials);
     if ((await connection.opening(session)).type !== 'welcome') return 'wrong';
-    // Others see the name as the account, and such a password works with any.
+    // A token or generated password works with any name. Others see the name as the account, so it must match the real nick.
     if (credentials.code !== undefined && fold(name) !== fold(session.nick)) {
       void session.close();
       return 'wrong';
@@ -186,7 +186,7 @@ async function openAccount(connection: Connection, name: string, password: strin
   return opened ?? (verdict === 'too-many' ? TOO_MANY : WRONG);
 }
 
-/** `authzid NUL name NUL password` in base64 (RFC 4616); undefined: it is none, or somebody else's name is asked for. */
+/** Parses SASL PLAIN, `authzid NUL name NUL password` in base64 (RFC 4616); undefined if malformed, or if authzid is another user. */
 function readPlain(text: string): { readonly name: string; readonly password: string } | undefined {
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(text)) return undefined;
   const parts = Buffer.from(text, 'base64').toString('utf8').split('\0');

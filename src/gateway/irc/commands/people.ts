@@ -1,4 +1,4 @@
-/** People: who somebody is, who is here, and being away. */
+/** The IRC commands about people and presence, such as WHO, WHOIS, AWAY and MONITOR. */
 
 import type { PersonRow } from '../../../chat/features/membership';
 import { MAX_WATCHED } from '../../../chat/limits';
@@ -54,7 +54,7 @@ async function who(connection: Connection, { params: [mask = '*', asked = ''], r
   reply.numeric(RPL.ENDOFWHO, mask, 'End of WHO');
 }
 
-/** What WHO tells of somebody, by the letters of WHOX and in the order that it prescribes. */
+/** The fields of a WHO reply, keyed by their WHOX letters, in the order that WHOX prescribes. */
 function whoFields(connection: Connection, row: PersonRow, room: string | undefined) {
   const { name, online, away, operator } = row;
   const { cache, server, capabilities } = connection;
@@ -115,7 +115,7 @@ async function away(connection: Connection, { params: [styled = ''], reply }: Ca
   reply.numeric(code, words);
 }
 
-/** Real names are known to the clients of this gateway only. */
+/** Changes the real name. It is not stored in the log, so only the clients of this gateway see it. */
 function setName(connection: Connection, { params: [name = ''], reply }: Call): void {
   const { gateway, cache, nick, me, source } = connection;
   if (name.trim() === '') return reply.fail('SETNAME', 'INVALID_REALNAME', 'The name is empty');
@@ -173,7 +173,7 @@ async function tellPresence(connection: Connection, nicks: readonly string[], re
   }
 }
 
-/** Who has a nick, and whether they are away; undefined: they are not here. */
+/** Looks up the owner of a nick and whether they are away; undefined if they are offline or unknown. */
 async function stateOf(
   connection: Connection,
   nick: string,

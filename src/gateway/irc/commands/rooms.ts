@@ -24,7 +24,7 @@ import { tellReadMarker } from './history';
 
 /** How many rooms one command may name. */
 export const MAX_ROOMS = 16;
-/** `NAMES` without a room lists those of so many rooms. */
+/** `NAMES` without an argument lists at most this many rooms. */
 const MAX_LISTED = 100;
 
 const USER_MODES: Readonly<Record<string, Partial<Profile>>> = {
@@ -49,7 +49,7 @@ export const ROOM_COMMANDS: Commands = {
   },
 };
 
-/** The topic of a room and who is there, as a client gets it when it joins. */
+/** Sends a room's topic, member list and read marker, as after a JOIN. */
 export async function showRoom(connection: Connection, room: string, reply = connection.unlabeled): Promise<void> {
   const [found, rows] = await Promise.all([connection.session.query('rooms', room), learnMembers(connection, room)]);
   const target = targetOf(room);
@@ -60,10 +60,10 @@ export async function showRoom(connection: Connection, room: string, reply = con
   reply.numeric(RPL.ENDOFNAMES, target, 'End of /NAMES');
 }
 
-/** Asks who is in a room, and notes it for all connections. */
+/** Queries the members of a room, and stores them in the cache that all connections share. */
 async function learnMembers({ session, cache }: Connection, room: string): Promise<readonly PersonRow[]> {
   const rows = await session.query('names', room);
-  // Others have other names for a conversation, and the same name for other ones.
+  // Conversations are not cached: their names (`@nick`) are relative to the viewer, so they cannot be shared keys.
   if (!rows || isConversation(room)) return rows ?? [];
   cache.setMembers(
     room,
@@ -91,13 +91,13 @@ function sendNames(connection: Connection, target: string, rows: readonly Person
   reply.list(RPL.NAMREPLY, ['=', target], entries);
 }
 
-/** `@` for operators of a room, `+` for speakers. @param all whether to show both */
+/** The nick prefix: `@` for a room's moderators, `+` for speakers (voice). @param all whether to show both */
 export function prefixOf({ operator, speaker }: PersonRow, all: boolean): string {
   const both = `${operator ? '@' : ''}${speaker ? '+' : ''}`;
   return all ? both : both.slice(0, 1);
 }
 
-/** All rooms at once, so that they are joined in one round. */
+/** Joins all the named rooms concurrently, so that the joins can be committed in one round. */
 async function join(connection: Connection, { params: [targets = ''], reply }: Call): Promise<void> {
   const named = targetsIn(reply, targets, MAX_ROOMS);
   await connection.gateway.turnstile.pass('in', () =>
@@ -121,7 +121,7 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
   const outcome = await connection.session.post({ type: 'join', room });
   if (outcome.type === 'error') refuse(reply, outcome, target);
   else {
-    // The person was in the room already, so no event will come.
+    // The person was already in the room, so no join event will arrive. Answer the JOIN here.
     if (connection.unasked.has(key))
       connection.enterRoom(connection.rooms.get(key) ?? room, connection.session.time, true);
     await showRoom(connection, await joined.promise, reply);
@@ -140,7 +140,7 @@ async function joinGroup(connection: Connection, group: string, reply: Reply): P
 async function part(connection: Connection, { params: [targets = '', text = ''], reply }: Call): Promise<void> {
   for (const target of targetsIn(reply, targets, MAX_ROOMS)) {
     const room = roomIn(target);
-    // Nobody leaves a conversation. Its next line opens the channel again.
+    // A group conversation cannot be left. PART only closes its channel, and the next message reopens it.
     if (room && isGroup(room) && connection.leaveRoom(room, text)) continue;
     const outcome = await connection.postExpecting({ type: 'leave', room: room ?? target, text: plain(text) }, reply);
     if (outcome.type === 'error') refuse(reply, outcome, target);
@@ -184,7 +184,7 @@ async function list(connection: Connection, { params: [wanted = ''], reply }: Ca
   reply.numeric(RPL.LISTEND, 'End of /LIST');
 }
 
-/** `>5`, `<5`, `#mask`, `!#mask`: more or fewer people, such a name, another name. */
+/** Applies a LIST filter: `>5` and `<5` compare the member count, `#mask` matches the name, and `!#mask` excludes it. */
 function isListed(wish: string, name: string, people: number): boolean {
   if (/^[<>]\d+$/.test(wish))
     return wish.startsWith('>') ? people > Number(wish.slice(1)) : people < Number(wish.slice(1));
@@ -205,7 +205,7 @@ async function kick(
 }
 
 async function invite(connection: Connection, { params: [nick, target = ''], reply }: Call): Promise<void> {
-  // Nobody keeps a list of invitations: they are lines of a conversation.
+  // The invite list is always empty, because invitations are stored only as direct messages.
   if (nick === undefined) return reply.numeric(RPL.ENDOFINVITELIST, 'End of /INVITE');
   const room = roomIn(target);
   if (room === undefined) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
@@ -216,7 +216,7 @@ async function invite(connection: Connection, { params: [nick, target = ''], rep
   refuse(reply, outcome, ...about);
 }
 
-/** IRC tells apart whether the room, the person or their place in it is missing. */
+/** Sends the error for a KICK or MODE. IRC has separate numerics for an unknown room, an unknown nick and a non-member. */
 async function refuseIn(connection: Connection, reply: Reply, target: string, who: string, refusal: Refusal) {
   if (refusal.code === 'not-in-room') {
     const found = await connection.session.query('rooms', roomIn(target) ?? target);
@@ -242,7 +242,7 @@ async function roomMode(connection: Connection, { params, reply }: Call): Promis
       on = letter === '+';
       continue;
     }
-    // There are no masks of users that are banned from a room. Clients ask for the list.
+    // Ban masks are not supported, but clients request the ban list, so send an empty one.
     if (letter === 'b') {
       if (people.length === 0) reply.numeric(RPL.ENDOFBANLIST, target, 'End of ban list');
       else reply.numeric(ERR.UNKNOWNMODE, letter, 'Use KICK, and make the room invite-only');
@@ -264,9 +264,9 @@ async function roomMode(connection: Connection, { params, reply }: Call): Promis
   }
 }
 
-/** The chat lets operators name people who are not in the room. In IRC that is a mistake, mostly of the nick. */
+/** Rejects +o or +v for a non-member. The chat would allow it, but on IRC it is usually a mistyped nick. @returns whether rejected */
 async function refusesStranger(connection: Connection, reply: Reply, target: string, who: string): Promise<boolean> {
-  // Whoever is not there gets the reason from the chat.
+  // If the sender is not in the room, let the server refuse the command with its own error.
   if (!connection.rooms.has(fold(target.slice(1)))) return false;
   const found = await connection.session.query('whois', who);
   if (found?.[0]?.rooms.some((room) => fold(`#${room}`) === fold(target))) return false;
@@ -286,7 +286,7 @@ async function showModes(connection: Connection, target: string, reply: Reply): 
   const found = await connection.session.query('rules', roomIn(target) ?? '');
   if (!found) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
   const set = MODES.filter(({ rule, when }) => found.some(({ name }) => name === rule) === when);
-  // Only people in a room can post there.
+  // Mode +n is always set: only members can post in a room.
   reply.numeric(RPL.CHANNELMODEIS, target, `+n${set.map(({ mode }) => mode).join('')}`);
 }
 
@@ -297,7 +297,7 @@ async function showInvited(connection: Connection, target: string, reply: Reply)
   reply.numeric(RPL.ENDOFINVEXLIST, target, 'End of invitations; KICK withdraws one');
 }
 
-/** `i`: WHOIS does not tell strangers in which rooms they are. `B`: a bot, which one of the chat always is. */
+/** User modes. `i` makes WHOIS hide the user's rooms from non-members. `B` marks a bot, and is always set for bot accounts. */
 async function userMode(connection: Connection, { params: [target = '', changes], reply }: Call): Promise<void> {
   const { cache, nick, me, source } = connection;
   if (fold(target) !== fold(nick)) {

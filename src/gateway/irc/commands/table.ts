@@ -1,4 +1,4 @@
-/** All commands of IRC that the gateway knows. */
+/** The table of all supported IRC commands. */
 
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';

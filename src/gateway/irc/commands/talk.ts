@@ -1,4 +1,4 @@
-/** Saying something: to rooms, to people, over several lines, and tags by themselves. */
+/** The IRC commands that send and delete messages: PRIVMSG, NOTICE, TAGMSG, multiline BATCH and REDACT. */
 
 import { safeName } from '../../../chat/attachments';
 import type { Command } from '../../../chat/commands';
@@ -18,22 +18,22 @@ import { plain, readText } from '../text';
 import { type Call, type Commands, listOf, refuse, roomIn, roomOrNickIn, targetsIn } from './entry';
 import { HOW_TO_LOG_IN } from './login';
 
-/** A text of several lines that a client is still sending. */
+/** A multiline batch that the client is still sending. */
 export interface OpenBatch {
   readonly id: string;
   readonly target: string;
   readonly tags: Tags;
-  /** The reply to the BATCH that opened it. It gets the outcome. */
+  /** The reply to the opening BATCH command. The outcome of the post is sent through it. */
   readonly reply: Reply;
   /** The offsets in `text` at which a line continues the one before it. */
   readonly joints: number[];
-  /** How many lines came so far. */
+  /** The number of lines received so far. */
   lines: number;
   kind: 'message' | 'notice';
   text: string;
 }
 
-/** How many people and rooms one line can go to. */
+/** The maximum number of targets (nicks and rooms) of one message. */
 export const MAX_TARGETS = 8;
 const MULTILINE = 'draft/multiline';
 const REDACT_FAILURES: Readonly<Record<string, string>> = {
@@ -65,10 +65,10 @@ export const TALK_COMMANDS: Commands = {
 function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'action'>): void {
   const { params, tags, reply } = call;
   const [targets = '', text = ''] = params;
-  // Clients answer by themselves with a NOTICE.
+  // A NOTICE does not count as user activity, because clients send them automatically.
   if (kind === 'message') connection.onActive();
   if (tags.batch !== undefined) return addToBatch(connection, call, kind);
-  // By the RFCs nothing answers a NOTICE. But programs send alerts that way, and a line that is lost must not look delivered.
+  // The RFCs forbid replies to a NOTICE, but programs post alerts with it, and a lost alert must not look delivered.
   if (listOf(targets).length === 0) return reply.numeric(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
   if (text === '') return reply.numeric(ERR.NOTEXTTOSEND, 'There is no text');
   const read = readText(text, kind);
@@ -76,7 +76,7 @@ function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'actio
   post(connection, call, targetsIn(reply, targets, MAX_TARGETS), read);
 }
 
-/** Posts a text, and ends the reply when each has its outcome. */
+/** Posts a text to each target, and ends the reply when all posts have an outcome. */
 function post(
   connection: Connection,
   { tags, reply }: Pick<Call, 'tags' | 'reply'>,
@@ -85,7 +85,7 @@ function post(
 ): void {
   const own = connection.capabilities.has('message-tags') ? clientTags(tags) : {};
   const marks = formatTags(own);
-  // The line matters more than its tags.
+  // If the tags are not acceptable, post the message without them.
   const unfit = marks === '' ? undefined : refuseTags(marks, connection.gateway);
   if (targets.length > 1) reply.begin();
   const outcomes = targets.map(async (target) => {
@@ -111,13 +111,13 @@ function post(
   connection.onPosted(reply, outcomes);
 }
 
-/** The first link of a file in a text. If that is the client's own upload, the line is the one that keeps it. */
+/** Finds the first file link in a text. If the file is the client's own upload, posting this message makes the servers keep it. */
 function uploadIn(text: string): { readonly file: string; readonly name: string } | undefined {
   const [, file, name = ''] = /\/files\/([0-9a-f]{32})\/([\w.%~-]+)/.exec(text) ?? [];
   return file === undefined ? undefined : { file, name: safeName(new URLSearchParams(`n=${name}`).get('n') ?? '') };
 }
 
-/** Posts an edit. Its event is the answer. */
+/** Posts an edit. The resulting edit event serves as the reply. */
 async function change(connection: Connection, command: Command, reply: Reply, target: string): Promise<void> {
   const outcome = await connection.postExpecting(command, reply);
   if (outcome.type === 'error') refuseLine(connection, reply, target, outcome);
@@ -173,7 +173,7 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
 function postBatch(connection: Connection, { target, tags, reply, joints, kind, text }: OpenBatch): void {
   if (text.trim() === '') return failBatch(connection, reply, 'MULTILINE_INVALID', 'There is no text');
   const joined = { ...tags, [JOINTS]: joints.join('.') };
-  // The tags of the client matter more than where it has split its lines.
+  // Omit the line split offsets if adding them would get the client's own tags rejected.
   const fits = joints.length > 0 && !refuseTags(formatTags(joined), connection.gateway);
   post(connection, { tags: fits ? joined : tags, reply }, [target], { text, kind });
 }
