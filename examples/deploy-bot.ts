@@ -36,13 +36,13 @@ function placeOf({ text, room, isNotice, isFromBot, edited }: Message): string |
 
 /** The request that this 👍 approves, as the chat has it now; undefined: it is done, was changed, or is no longer approved. */
 async function approvedBy({ room, target = 0, author: approver }: ChatEvent): Promise<Message | undefined> {
-  const [line] = await chat.history(room, { before: target + 1, limit: 1 });
-  if (line?.index !== target || !placeOf(line) || line.author === approver) return undefined;
-  const marks = (line.reactions ?? []).flatMap(({ emoji, by }) => by.map((who) => ({ emoji, ...who })));
+  const [message] = await chat.history(room, { before: target + 1, limit: 1 });
+  if (message?.index !== target || !placeOf(message) || message.author === approver) return undefined;
+  const marks = (message.reactions ?? []).flatMap(({ emoji, by }) => by.map((who) => ({ emoji, ...who })));
   if (marks.some(({ emoji, nick }) => nick === chat.nick && (emoji === DONE || emoji === FAILED))) return undefined;
   if (!marks.some(({ emoji, author }) => author === approver && emoji.startsWith('👍'))) return undefined;
   const members = (await chat.query('names', room)).filter(({ bot, guest }) => !bot && !guest);
-  return [line.author, approver].every((one) => members.some(({ person }) => person === one)) ? line : undefined;
+  return [message.author, approver].every((one) => members.some(({ person }) => person === one)) ? message : undefined;
 }
 
 async function onApproval(approval: ChatEvent): Promise<void> {

@@ -131,7 +131,7 @@ async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
   await chat.stop();
   return {
     ...figures,
-    'lines missing': missing,
+    'messages missing': missing,
     'doubled, misdelivered or out of order': wrong,
     'people cut off': cutOff,
   };
@@ -153,7 +153,7 @@ async function chatter(chat: Chat, { size }: CrowdSettings): Promise<() => Figur
   })();
   return () => {
     isOver = true;
-    return quantilesOf('a line of others meanwhile', all.flat());
+    return quantilesOf('a message of others meanwhile', all.flat());
   };
 }
 

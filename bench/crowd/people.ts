@@ -104,7 +104,7 @@ export class People {
 
   /** @throws Error if lines stay missing */
   async settle(): Promise<void> {
-    if (!(await until(() => this.faults.missing === 0))) throw new Error(`${this.faults.missing} lines are missing`);
+    if (!(await until(() => this.faults.missing === 0))) throw new Error(`${this.faults.missing} messages are missing`);
   }
 
   /** Posts at random times, whether the chat keeps up or not. @returns gets the milliseconds of each delivery */

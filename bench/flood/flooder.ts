@@ -18,7 +18,7 @@ import { newSigner } from '../lib/signer';
 import { FLOODS, type FloodKind } from './floods';
 
 /** What it says before, so that there are pages to read: lines, and their bytes. */
-const SAID = { lines: 150, bytes: 3500 };
+const SAID = { messages: 150, bytes: 3500 };
 /** Questions that one who reads keeps under way. */
 const ASKED = 32;
 /** Posts that it is ahead of the last acknowledgement, and in one frame. */
@@ -87,9 +87,9 @@ const client = new Client({
   },
 });
 client.post({ type: 'join', room: ROOM });
-for (let line = 0; line < SAID.lines; line += 1) {
+for (let index = 0; index < SAID.messages; index += 1) {
   const text = randomBytes(SAID.bytes / 2).toString('hex');
-  client.post({ type: 'say', room: ROOM, text, kind: 'message' }, String(line));
+  client.post({ type: 'say', room: ROOM, text, kind: 'message' }, String(index));
 }
 process.on('message', begin);
 // It has no other end than that of whoever started it.
@@ -113,7 +113,7 @@ function heard([route, payload]: Frames): Promise<void> | undefined {
 
 function begin(): void {
   flooding = true;
-  acked = 1 + SAID.lines;
+  acked = 1 + SAID.messages;
   const act = { nothing: compute, posts: posts(), unread: ask, pages: () => {}, frames, garbage: garbage() }[kind];
   if (kind === 'pages') {
     const askMany = () => {

@@ -12,7 +12,7 @@ import { temporaryFolder } from '../lib/folders';
 import { fill, SECRET } from './fill';
 
 const ROOM = 'room-0';
-const PAGE_LINES = 100;
+const PAGE_MESSAGES = 100;
 /** Of the lines of a changed page, every so many is edited, and as many others get a reaction. */
 const CHANGED_EVERY = 10;
 const TURNS = 600;
@@ -20,7 +20,7 @@ const PAGE_PAUSE_MS = 3;
 
 const { messages } = new Options('bench:erase')
   .description('Measures erasing and changed pages, on a cluster of its own on this machine.')
-  .option('--messages <n>', 'how many lines follow the one that is erased', Number, 1_000_000)
+  .option('--messages <n>', 'how many messages follow the one that is erased', Number, 1_000_000)
   .parse()
   .opts<{ messages: number }>();
 
@@ -52,7 +52,7 @@ async function measure(cluster: BenchCluster): Promise<void> {
     });
   const does = (command: Command) => next('ack', () => client.post(command, 'id'));
   // The third page of the room is changed, and the fifth is not.
-  for (let index = 2 * PAGE_LINES + 1; index <= 3 * PAGE_LINES; index += CHANGED_EVERY) {
+  for (let index = 2 * PAGE_MESSAGES + 1; index <= 3 * PAGE_MESSAGES; index += CHANGED_EVERY) {
     await does({ type: 'edit', room: ROOM, index, text: 'x'.repeat(100) });
     await does({ type: 'react', room: ROOM, index: index + 1, emoji: '👍', on: true });
   }
@@ -74,7 +74,7 @@ async function measure(cluster: BenchCluster): Promise<void> {
       ['plain', 5],
       ['changed', 3],
     ] as const) {
-      const question = { type: 'history', room: ROOM, before: page * PAGE_LINES + 1, limit: PAGE_LINES } as const;
+      const question = { type: 'history', room: ROOM, before: page * PAGE_MESSAGES + 1, limit: PAGE_MESSAGES } as const;
       times[which].push(await next('history', () => client.ask(question)));
       await sleep(PAGE_PAUSE_MS);
     }
@@ -82,8 +82,8 @@ async function measure(cluster: BenchCluster): Promise<void> {
   client.dispose();
   const [plain, changed] = [figure(times.plain, 2).median, figure(times.changed, 2).median];
   process.stdout.write(
-    `a line ${messages.toLocaleString('en')} lines back: erased on 3 servers after ${(erasedMs / 1000).toFixed(1)} s; ` +
+    `a line ${messages.toLocaleString('en')} messages back: erased on 3 servers after ${(erasedMs / 1000).toFixed(1)} s; ` +
       `each wrote ${writtenMb.toFixed(1)} MB\n` +
-      `a page of ${PAGE_LINES} lines that far back: ${plain} ms; with 10 edits and 10 reactions: ${changed} ms, ratio ${(changed / plain).toFixed(2)}\n`,
+      `a page of ${PAGE_MESSAGES} messages that far back: ${plain} ms; with 10 edits and 10 reactions: ${changed} ms, ratio ${(changed / plain).toFixed(2)}\n`,
   );
 }

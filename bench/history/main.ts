@@ -25,7 +25,7 @@ const PAGE_PAUSE_MS = 5;
 const FIRST_PAGES = 300;
 /** How often everything else is done: the median counts. */
 const TURNS = 3;
-const PAGE_LINES = 100;
+const PAGE_MESSAGES = 100;
 const CLIENTS = 8;
 const WINDOW = 128;
 const WARM_UP_MS = 1000;
@@ -137,13 +137,13 @@ async function readPages(cluster: BenchCluster, messages: number): Promise<reado
   const times: number[] = [];
   for (let page = 0; page < FIRST_PAGES + PAGES; page += 1) {
     const room = `room-${page % ROOMS}`;
-    const before = 1 + PAGE_LINES + Math.floor(((page % PAGES) / PAGES) * (messages / ROOMS - PAGE_LINES));
+    const before = 1 + PAGE_MESSAGES + Math.floor(((page % PAGES) / PAGES) * (messages / ROOMS - PAGE_MESSAGES));
     const startedAt = performance.now();
     await new Promise<void>((resolve) => {
       onHistory = (event) => {
         if (event.type === 'history') resolve();
       };
-      client.ask({ type: 'history', room, before, limit: PAGE_LINES });
+      client.ask({ type: 'history', room, before, limit: PAGE_MESSAGES });
     });
     if (page >= FIRST_PAGES) times.push(performance.now() - startedAt);
     // As one who turns pages: who asks for more than its share a second waits for it.

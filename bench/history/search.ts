@@ -22,7 +22,7 @@ const LOAD_TURNS = 3;
 
 const { messages, servers } = new Options('bench:search')
   .description('Measures the search and files, on a cluster of its own on this machine.')
-  .option('--messages <n>', 'how many lines there are, in 100 rooms', Number, 1_000_000)
+  .option('--messages <n>', 'how many messages there are, in 100 rooms', Number, 1_000_000)
   .option('--servers <n>', 'how many servers; each builds its own index', Number, 3)
   .parse()
   .opts<{ messages: number; servers: number }>();
@@ -56,7 +56,7 @@ async function run(): Promise<void> {
     // Each index is asked for by a search, or is due by itself.
     while ((await search(asker, 'tulip')).indexed !== undefined) progress('building the index');
     say(
-      `${messages.toLocaleString('en')} lines: the index is built after ${((performance.now() - startedMs) / 1000).toFixed(0)} s`,
+      `${messages.toLocaleString('en')} messages: the index is built after ${((performance.now() - startedMs) / 1000).toFixed(0)} s`,
     );
     for (let cpuMs = -1000; cluster.cpuMs().servers > cpuMs + 300; await sleep(2000)) cpuMs = cluster.cpuMs().servers;
     const two = sample.split(' ').slice(1, 3).reverse().join(' ');
@@ -95,7 +95,7 @@ async function measureSearches(asker: ChatSession, file: string, queries: Record
       await sleep(2 * (own.at(-1) ?? 0) + 10);
     }
     const ripgrep = hasRipgrep ? `; ripgrep ${quantile(theirs, 0.5).toFixed(1)} ms` : '';
-    say(`${what}: ${(await search(asker, text)).lines.length} lines in ${quantile(own, 0.5).toFixed(1)} ms${ripgrep}`);
+    say(`${what}: ${(await search(asker, text)).messages.length} messages in ${quantile(own, 0.5).toFixed(1)} ms${ripgrep}`);
   }
 }
 

@@ -7,7 +7,7 @@ import { freePorts } from '../lib/ports';
 import { gatewayCommandOf } from '../lib/real-cluster';
 import { Tally } from '../lib/tally';
 import { cpuMsOf, familyOf } from '../lib/usage';
-import { linesOf } from '../lib/verify';
+import { messagesOf } from '../lib/verify';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import { write } from './writers';
 
@@ -64,8 +64,8 @@ function addBot(cluster: BenchCluster): Promise<string> {
 async function verified(cluster: BenchCluster, { sum: confirmed }: Tally): Promise<number> {
   await cluster.untilEqual();
   const found = new Tally();
-  for await (const lines of linesOf(cluster, [ROOM])) {
-    for (const { text, position } of lines) found.add(Number.parseInt(text, 10), position);
+  for await (const messages of messagesOf(cluster, [ROOM])) {
+    for (const { text, position } of messages) found.add(Number.parseInt(text, 10), position);
   }
   const { count, digest } = found.sum;
   if (count !== confirmed.count)

@@ -14,9 +14,9 @@ import { freePorts } from '../lib/ports';
 import { residentMbOf } from '../lib/usage';
 
 const TURNS = 20;
-const LINES_A_TURN = 25;
+const MESSAGES_A_TURN = 25;
 /** Lines before the first one that counts: a process that has just started is slow. */
-const FIRST_LINES = 200;
+const FIRST_MESSAGES = 200;
 endWith(run());
 
 async function run(): Promise<void> {
@@ -38,14 +38,14 @@ type Say = (text: string) => Promise<void>;
 
 async function compareLatency(cluster: BenchCluster, overIrc: Say): Promise<void> {
   const pairs = [overIrc, await chatPair(cluster)] as const;
-  for (const say of pairs) for (let line = 0; line < FIRST_LINES; line += 1) await say(`first ${line}`);
+  for (const say of pairs) for (let index = 0; index < FIRST_MESSAGES; index += 1) await say(`first ${index}`);
   const times: readonly number[][] = [[], []];
   for (let turn = 0; turn < TURNS; turn += 1) {
     progress(`latency, turn ${turn + 1} of ${TURNS}`);
     for (const [which, say] of pairs.entries()) {
-      for (let line = 0; line < LINES_A_TURN; line += 1) {
+      for (let index = 0; index < MESSAGES_A_TURN; index += 1) {
         const startMs = performance.now();
-        await say(`line ${turn} ${line}`);
+        await say(`line ${turn} ${index}`);
         times[which]?.push(performance.now() - startMs);
       }
     }
@@ -59,7 +59,7 @@ async function compareLatency(cluster: BenchCluster, overIrc: Say): Promise<void
   progress('');
   const ratio = (irc / chat).toFixed(2);
   process.stdout.write(
-    `a line: ${irc.toFixed(2)} ms between IRC clients, ${chat.toFixed(2)} ms without the gateway, ${ratio} times\n`,
+    `a message: ${irc.toFixed(2)} ms between IRC clients, ${chat.toFixed(2)} ms without the gateway, ${ratio} times\n`,
   );
 }
 
@@ -100,16 +100,16 @@ async function chatPair(cluster: BenchCluster): Promise<Say> {
 async function measureAbuse(gateway: ChildProcess, port: number, say: Say): Promise<void> {
   const report = async (what: string) => {
     const times: number[] = [];
-    for (let line = 0; line < 200; line += 1) {
+    for (let index = 0; index < 200; index += 1) {
       await sleep(20);
       const startMs = performance.now();
-      await say(`${what} ${line}`);
+      await say(`${what} ${index}`);
       times.push(performance.now() - startMs);
     }
     times.sort((a, b) => a - b);
     const [p50, p99] = [0.5, 0.99].map((share) => quantile(times, share).toFixed(1));
     process.stdout.write(
-      `${what}: a line of others p50 ${p50} ms, p99 ${p99} ms; ${residentMbOf(gateway.pid as number).toFixed(0)} MB\n`,
+      `${what}: a message of others p50 ${p50} ms, p99 ${p99} ms; ${residentMbOf(gateway.pid as number).toFixed(0)} MB\n`,
     );
   };
   await report('calm');

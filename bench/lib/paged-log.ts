@@ -2,11 +2,11 @@
 
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent, HistoryEvent, MessageEvent } from '../../src/client/session/events';
-import { MAX_PAGE_LINES } from '../../src/client/session/limits';
+import { MAX_PAGE_MESSAGES } from '../../src/client/session/limits';
 import type { NewClient } from './client';
 
 /** Some at a time, each once; those of a room from the last to the first page. */
-export async function* pagedLines(
+export async function* pagedMessages(
   newClient: NewClient,
   rooms: readonly string[],
 ): AsyncGenerator<readonly MessageEvent[], void> {
@@ -17,9 +17,9 @@ export async function* pagedLines(
       const page = await pageOf(client, room, before, (heard) => {
         onEvent = heard;
       });
-      const lines = page.lines.filter((line) => line.type === 'message');
-      yield lines;
-      before = lines[0]?.index ?? 0;
+      const messages = page.messages.filter((message) => message.type === 'message');
+      yield messages;
+      before = messages[0]?.index ?? 0;
       more = page.more && before > 0;
     }
   }
@@ -35,8 +35,8 @@ function pageOf(
   return new Promise((resolve, reject) => {
     listen((event) => {
       if (event.type === 'history') resolve(event);
-      if (event.type === 'error') reject(new Error(`the lines of ${room} cannot be read: ${event.message}`));
+      if (event.type === 'error') reject(new Error(`the messages of ${room} cannot be read: ${event.message}`));
     });
-    client.ask({ type: 'history', room, before, limit: MAX_PAGE_LINES });
+    client.ask({ type: 'history', room, before, limit: MAX_PAGE_MESSAGES });
   });
 }

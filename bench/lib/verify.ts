@@ -1,7 +1,7 @@
 /** Whether every post that was acknowledged is in the log once, where it was said to be, and no other post of its client. */
 import type { BenchCluster } from './cluster';
 import { type Figure, figure } from './figures';
-import { pagedLines } from './paged-log';
+import { pagedMessages } from './paged-log';
 import { storedEvents } from './stored-log';
 import { Tally, type TallySum } from './tally';
 
@@ -25,8 +25,8 @@ export async function verified(
   // A server that was killed may have caught up a moment ago: whichever is asked has everything.
   await cluster.untilEqual();
   const found = new Map(sessions.map(({ session }) => [session, new Tally()]));
-  for await (const lines of linesOf(cluster, rooms)) {
-    for (const { session, seq, position } of lines) found.get(session)?.add(seq, position);
+  for await (const messages of messagesOf(cluster, rooms)) {
+    for (const { session, seq, position } of messages) found.get(session)?.add(seq, position);
   }
   let posted = 0;
   for (const { session, posts } of sessions) {
@@ -40,7 +40,7 @@ export async function verified(
   return figure([posted]);
 }
 
-interface Line {
+interface Message {
   readonly session: string;
   readonly seq: number;
   readonly position: number;
@@ -48,9 +48,9 @@ interface Line {
 }
 
 /** Ends the servers, where they have their log on disk. */
-export async function* linesOf(cluster: BenchCluster, rooms: readonly string[]): AsyncGenerator<readonly Line[], void> {
+export async function* messagesOf(cluster: BenchCluster, rooms: readonly string[]): AsyncGenerator<readonly Message[], void> {
   const { config } = cluster;
-  if (config.storage === 'memory') return yield* pagedLines(cluster.client, rooms);
+  if (config.storage === 'memory') return yield* pagedMessages(cluster.client, rooms);
   await Promise.all(config.servers.map(({ id }) => cluster.signal(`server ${id}`, 'SIGTERM')));
   const [first] = config.servers;
   if (!first) return;

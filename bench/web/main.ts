@@ -16,19 +16,19 @@ import { firstLoadBytes, PAGE } from './first-load';
 
 const SLOWER = 6;
 const STARTS = 5;
-const HISTORY_LINES = 20_000;
-const LINES_A_MINUTE = 5000;
+const HISTORY_MESSAGES = 20_000;
+const MESSAGES_A_MINUTE = 5000;
 /** Clicks on "Join" at once. Notes when the input and the lines are first there, and how long keys wait. */
 const WATCH = `window.seen = { waits: [] };
   new MutationObserver(() => {
     document.querySelector('.ending button')?.click();
     if (!seen.input && document.querySelector('textarea')) seen.input = performance.now();
-    if (!seen.lines && document.querySelector('.message')) seen.lines = performance.now();
+    if (!seen.messages && document.querySelector('.message')) seen.messages = performance.now();
   }).observe(document, { childList: true, subtree: true });
   addEventListener('keydown', ({ timeStamp }) => seen.waits.push(performance.now() - timeStamp));`;
 
 /** Milliseconds since the page was asked for. */
-type Start = Readonly<Record<'input' | 'lines', number>>;
+type Start = Readonly<Record<'input' | 'messages', number>>;
 
 const print = (text: string) => process.stdout.write(`${text}\n`);
 const rounded = (all: readonly number[], share: number) =>
@@ -57,11 +57,11 @@ async function run(): Promise<void> {
   cluster.start('gateway', ['gateway', '--port', '0', '--web-port', String(port)]);
   try {
     const writer = cluster.client('writer', () => {});
-    let lines = 0;
+    let messages = 0;
     const post = () =>
-      writer.post({ type: 'say', room: 'lobby', kind: 'message', text: `line ${++lines}.`.padEnd(100, ' and so on') });
+      writer.post({ type: 'say', room: 'lobby', kind: 'message', text: `line ${++messages}.`.padEnd(100, ' and so on') });
     writer.post({ type: 'join', room: 'lobby' });
-    while (lines < HISTORY_LINES) post();
+    while (messages < HISTORY_MESSAGES) post();
     while (writer.unconfirmed > 0) await sleep(1000);
     let readers = 0;
     const link = () => {
@@ -88,14 +88,14 @@ async function open(browser: Browser, link: () => string, slower: number, viewpo
   await sleep(2000);
   await devTools.send('Emulation.setCPUThrottlingRate', { rate: slower });
   await page.goto(address, { waitUntil: 'commit' });
-  await untilLines(page);
+  await untilMessages(page);
   return { page, devTools };
 }
 
 /** It seldom looks, as that takes the page's time. */
-async function untilLines(page: Page): Promise<void> {
+async function untilMessages(page: Page): Promise<void> {
   do await sleep(2000);
-  while (!(await page.evaluate('seen.lines')));
+  while (!(await page.evaluate('seen.messages')));
 }
 
 async function measureStart(browser: Browser, link: () => string, slower: number): Promise<void> {
@@ -104,7 +104,7 @@ async function measureStart(browser: Browser, link: () => string, slower: number
     const { page } = await open(browser, link, slower);
     visits.first.push(await page.evaluate('seen'));
     await page.reload({ waitUntil: 'commit' });
-    await untilLines(page);
+    await untilMessages(page);
     visits.next.push(await page.evaluate('seen'));
     await page.close();
   }
@@ -114,31 +114,31 @@ async function measureStart(browser: Browser, link: () => string, slower: number
         starts.map((start) => start[what]),
         0.5,
       )} ms`;
-    print(`${visit} visit, CPU slowed ${slower} times: one can write ${after('input')}, and read ${after('lines')}`);
+    print(`${visit} visit, CPU slowed ${slower} times: one can write ${after('input')}, and read ${after('messages')}`);
   }
 }
 
 async function measureHistory(browser: Browser, link: () => string): Promise<void> {
   const { page, devTools } = await open(browser, link, 1, { width: 1440, height: 900 });
-  const scrollUp = `{ const pane = document.querySelector('.lines'); pane.scrollTop = 0; pane.textContent.includes('line 1.') }`;
+  const scrollUp = `{ const pane = document.querySelector('.messages'); pane.scrollTop = 0; pane.textContent.includes('line 1.') }`;
   while (!(await page.evaluate(scrollUp))) await sleep(20);
   await devTools.send('HeapProfiler.collectGarbage');
   const { usedSize, embedderHeapUsedSize } = await devTools.send('Runtime.getHeapUsage');
   print(
-    `scrolled back ${HISTORY_LINES} lines: ${((usedSize + embedderHeapUsedSize) / 1e6).toFixed(0)} MB for scripts and the document`,
+    `scrolled back ${HISTORY_MESSAGES} messages: ${((usedSize + embedderHeapUsedSize) / 1e6).toFixed(0)} MB for scripts and the document`,
   );
   await page.close();
 }
 
 async function measureFlood(browser: Browser, link: () => string, post: () => void): Promise<void> {
   const { page } = await open(browser, link, SLOWER);
-  const flood = setInterval(post, 60_000 / LINES_A_MINUTE);
+  const flood = setInterval(post, 60_000 / MESSAGES_A_MINUTE);
   const typed = 'the quick brown fox '.repeat(10);
   await page.keyboard.type(typed, { delay: 80 });
   clearInterval(flood);
   const result = (await page.inputValue('textarea')) === typed ? 'none was dropped' : 'SOME WERE DROPPED';
   const waits = await page.evaluate<number[]>('seen.waits');
   print(
-    `${LINES_A_MINUTE} lines a minute, CPU slowed ${SLOWER} times: of ${typed.length} keys ${result}; they wait p50 ${rounded(waits, 0.5)} ms, p99 ${rounded(waits, 0.99)} ms`,
+    `${MESSAGES_A_MINUTE} messages a minute, CPU slowed ${SLOWER} times: of ${typed.length} keys ${result}; they wait p50 ${rounded(waits, 0.5)} ms, p99 ${rounded(waits, 0.99)} ms`,
   );
 }

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { spawn } from '@lydell/node-pty';
 import { Command } from 'commander';
-import { MAX_LINES_SCROLLED } from '../../src/client/model/messages';
+import { MAX_ENTRIES_SCROLLED } from '../../src/client/model/messages';
 import { BenchCluster } from '../lib/cluster';
 import { endWith, progress } from '../lib/command';
 import { Load } from '../lib/load';
@@ -20,7 +20,7 @@ const TARGET_MS = 50;
 /** What a draw ends with. */
 const DRAWN = '\u001b[?25h';
 /** As much of the past as a window keeps, and as much again, is said before. */
-const EARLIER = 2 * MAX_LINES_SCROLLED;
+const EARLIER = 2 * MAX_ENTRIES_SCROLLED;
 const FILL_WINDOW = 256;
 const LOOK_MS = 20;
 /** Both hear all that is said in the room, as the window does. */

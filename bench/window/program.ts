@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { statusKeys } from '../../src/cli/security';
-import { MAX_LINES_SCROLLED } from '../../src/client/model/messages';
+import { MAX_ENTRIES_SCROLLED } from '../../src/client/model/messages';
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import { showWindow } from '../../src/client/terminal/window';
@@ -25,12 +25,12 @@ const SETTLE_MS = 500;
 const HISTORY = 100;
 
 /** What came to the window so far. */
-const seen = { messages: 0, earlierLines: 0, isOnline: false };
+const seen = { messages: 0, earlierMessages: 0, isOnline: false };
 const handled: number[] = [];
 
 function watch(event: ClientEvent): void {
   if (event.type === 'message') seen.messages += 1;
-  if (event.type === 'history') seen.earlierLines += event.lines.length;
+  if (event.type === 'history') seen.earlierMessages += event.messages.length;
   if (event.type === 'status') seen.isOnline = event.state === 'online';
 }
 
@@ -59,8 +59,8 @@ async function run(): Promise<void> {
   process.stdin.on('data', () => handled.push(performance.now()));
   while (!seen.isOnline) await sleep(LOOK_MS);
   await sleep(SETTLE_MS);
-  await phase('open room', 'lines', forSeconds);
-  await phase('as long again', 'lines', forSeconds);
+  await phase('open room', 'messages', forSeconds);
+  await phase('as long again', 'messages', forSeconds);
   await phase('paging back', 'back', untilBack);
   await phase('scrolled back', 'pages', forSeconds);
   await phase('resizes', 'resizes', forSeconds);
@@ -92,7 +92,7 @@ async function phase(name: string, typing: Typing, until: () => Promise<unknown>
       keys,
       longestGapMs: rounded(quantile(sorted, 1)),
       p99GapMs: rounded(quantile(sorted, 0.99)),
-      earlierLines: seen.earlierLines,
+      earlierMessages: seen.earlierMessages,
       heapMb: rounded(process.memoryUsage().heapUsed / 1e6),
       residentMb: rounded(residentMbOf(process.pid)),
     },
@@ -105,7 +105,7 @@ function forSeconds(): Promise<unknown> {
 
 /** As many lines are there as a window keeps. */
 async function untilBack(): Promise<void> {
-  while (seen.earlierLines < MAX_LINES_SCROLLED) await sleep(LOOK_MS);
+  while (seen.earlierMessages < MAX_ENTRIES_SCROLLED) await sleep(LOOK_MS);
 }
 
 function tell(signal: Signal): void {

@@ -1,7 +1,7 @@
 /** What the measured window tells of itself: escape sequences between those that it paints with. */
 
 /** What is typed during a phase. */
-export type Typing = 'lines' | 'back' | 'pages' | 'resizes';
+export type Typing = 'messages' | 'back' | 'pages' | 'resizes';
 
 export interface PhaseReport {
   readonly phase: string;
@@ -12,7 +12,7 @@ export interface PhaseReport {
   readonly longestGapMs: number;
   readonly p99GapMs: number;
   /** Lines of the past that the cluster gave so far. */
-  readonly earlierLines: number;
+  readonly earlierMessages: number;
   /** Once the garbage is collected, megabytes. */
   readonly heapMb: number;
   readonly residentMb: number;

@@ -5,7 +5,7 @@ import type { Typing } from './signals';
 const KEY_MS = 10;
 const PAGE_UP = '\u001b[5~';
 const PAGE_DOWN = '\u001b[6~';
-const LINE = 'a line that somebody types\r';
+const MESSAGE = 'a message that somebody types\r';
 export const FIRST_SIZE = { cols: 120, rows: 40 };
 const SIZES = [
   { cols: 80, rows: 24 },
@@ -48,8 +48,8 @@ export class Typist {
     if (typing === 'back') return this.pty.write(PAGE_UP);
     // Three up, one down, and letters between them.
     const page = typed % 8 === 6 ? PAGE_DOWN : PAGE_UP;
-    if (typing !== 'lines') this.pty.write(typed % 2 === 0 ? page : 'x');
-    else this.pty.write(LINE[typed % LINE.length] as string);
+    if (typing !== 'messages') this.pty.write(typed % 2 === 0 ? page : 'x');
+    else this.pty.write(MESSAGE[typed % MESSAGE.length] as string);
     if (typing !== 'resizes' || typed % RESIZE_EACH !== 0) return;
     const { cols, rows } = SIZES[(typed / RESIZE_EACH) % SIZES.length] ?? FIRST_SIZE;
     this.pty.resize(cols, rows);

@@ -1,4 +1,4 @@
-# One job is one cluster. critical: people cannot chat, or lines are in danger. warning: it can wait for the morning.
+# One job is one cluster. critical: people cannot chat, or messages are in danger. warning: it can wait for the morning.
 groups:
   - name: synod
     rules:
@@ -82,7 +82,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} is nearly full. Free space, or keep fewer lines with /retain."
+          summary: "The disk of {{ $labels.instance }} is nearly full. Free space, or keep fewer messages with /retain."
 
       - alert: SynodClockWrong
         expr: synod_server_clock_ahead_seconds != 0

@@ -112,7 +112,7 @@ export class Backup {
     if (label.round > round) throw refusal('has more than the cluster');
     const earlier = await openStored(this.files, label.snapshot);
     if ('bad' in earlier || areOfOneLog(earlier.chat, chat)) return;
-    throw refusal('has lines that the cluster lost when it was put back to older copies');
+    throw refusal('has messages that the cluster lost when it was put back to older copies');
   }
 
   /** Writes the events that are in no volume yet. */
@@ -148,7 +148,7 @@ export class Backup {
     const { damaged, holes, problems } = await checkVolumes(snapshot, this.files);
     const [problem] = [
       ...damaged.map(({ name }) => `${name} is missing or damaged`),
-      ...holes.map(({ room, from, to }) => `${room}: lines ${from} to ${to} are missing`),
+      ...holes.map(({ room, from, to }) => `${room}: messages ${from} to ${to} are missing`),
       ...problems,
     ];
     if (problem) throw damage(problem);

@@ -3,7 +3,7 @@
 import { keyOfFile } from './attachments';
 import { payerOf } from './budgets';
 import type { Erasure } from './erasure';
-import type { Applied, CheckedLine, Closed, EventRun, Gap, Happening, Opened, Outcome } from './events';
+import type { Applied, CheckedMessage, Closed, EventRun, Gap, Happening, Opened, Outcome } from './events';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
 import { type EditablePerson, endMembership, GUEST_MS, isBot, type Person } from './people';
@@ -35,8 +35,8 @@ export interface Request {
   readonly state: ChatState;
   readonly person: EditablePerson;
   readonly author: Author;
-  /** The lines that the commands of its group are about (`aboutLine`). */
-  readonly checked: readonly CheckedLine[];
+  /** The lines that the commands of its group are about (`aboutMessage`). */
+  readonly checked: readonly CheckedMessage[];
   /** Adds an event by this command to a room. */
   emit(room: Room, happening: Happening): undefined;
 }
@@ -49,7 +49,7 @@ export interface Releasing extends Table {
 
 /** What an application needs to know about the events of all features (kinds.ts). */
 interface EventRules {
-  readonly lines: ReadonlySet<EventRun['kind']>;
+  readonly messageKinds: ReadonlySet<EventRun['kind']>;
   encodeDetails(happening: Happening): string | undefined;
 }
 
@@ -95,9 +95,9 @@ export class Application implements Applied {
     details?: string,
   ): void {
     const { state, round, time, steady } = this;
-    const isLine = this.events.lines.has(kind);
+    const isMessage = this.events.messageKinds.has(kind);
     const position = state.position + 1;
-    const index = isLine ? room.lines + 1 : room.lines;
+    const index = isMessage ? room.messages + 1 : room.messages;
     // Nobody can limit what a conversation keeps.
     const hasMarks = !isConversation(room.key);
     const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
@@ -108,7 +108,7 @@ export class Application implements Applied {
       room.lastPosition = state.position;
       room.lastTime = steady;
       room.bytes += size;
-      if (isLine) room.lines += 1;
+      if (isMessage) room.messages += 1;
     }
     const { session, seq, nick, number } = author;
     const { key } = room;
@@ -227,8 +227,8 @@ export class Application implements Applied {
   end(session: EditableSession, refusal: Refusal = SESSION_GONE): void {
     this.goOffline(session);
     this.state.removeSession(session.id);
-    if (session.lines > 0 && this.state.people.has(session.person))
-      this.state.editPerson(session.person).lines += session.lines;
+    if (session.messages > 0 && this.state.people.has(session.person))
+      this.state.editPerson(session.person).messages += session.messages;
     this.closed.push({ session: session.id, refusal });
     // If it was opened in this round, its client gets the refusal instead of a welcome.
     this.opened.forEach((one, at) => {

@@ -29,7 +29,7 @@ const PROCESS_CHARS = 8;
 
 const PUT_BACK: Refusal = {
   code: 'log-put-back',
-  message: 'the servers were put back to an older copy of the log; later lines are lost',
+  message: 'the servers were put back to an older copy of the log; later messages are lost',
 };
 
 /** For the commands of a session that only reads. */

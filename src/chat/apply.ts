@@ -18,11 +18,11 @@ import {
   type PlainCommand,
   type Touch,
 } from './commands';
-import type { CheckedLine, Outcome } from './events';
+import type { CheckedMessage, Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import type { CommandDescription, Result } from './feature';
 import { applyExpire } from './features/locks';
-import { applyLines } from './features/messages';
+import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyPiece } from './features/uploads';
@@ -44,7 +44,7 @@ import { clipped, Texts } from './text';
 /** The longest message of a refusal, in UTF-16 units. Sessions keep them with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;
 const ONLY_POSTS: Refusal = { code: 'not-allowed', message: 'a hook only posts into its room' };
-const NO_LINES: readonly CheckedLine[] = [];
+const NO_MESSAGES: readonly CheckedMessage[] = [];
 
 /** @see ChatMachine.apply */
 export function applyBatch(application: Application, batch: Batch): void {
@@ -70,11 +70,11 @@ function applyEntry(application: Application, entry: Entry): void {
   if (!isBorn(state.birth) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
-      return applyGroup(application, entry, NO_LINES);
+      return applyGroup(application, entry, NO_MESSAGES);
     case 'checked':
       return isStale(state, entry)
         ? skipStale(application, entry.group)
-        : applyGroup(application, entry.group, entry.lines);
+        : applyGroup(application, entry.group, entry.messages);
     case 'piece':
       return applyPiece(application, entry);
     case 'expire':
@@ -116,7 +116,7 @@ function applyEntry(application: Application, entry: Entry): void {
  * its posts would be lost. Outcomes are dropped once the client has them, or when there are too many; a repeated
  * command then gets none. Commands for which the round has no room are deferred.
  */
-function applyGroup(application: Application, group: Group, checked: readonly CheckedLine[]): void {
+function applyGroup(application: Application, group: Group, checked: readonly CheckedMessage[]): void {
   const { session: id, firstSeq, settled, commands } = group;
   const { state, outcomes, work, deferred, round, steady } = application;
   const known = state.sessions.get(id);
@@ -212,7 +212,7 @@ function applyNewCommand(
   command: GroupCommand,
   repeated: number,
   outcomes: Outcome[],
-  checked: readonly CheckedLine[],
+  checked: readonly CheckedMessage[],
 ): void {
   const { state, runs, work, round } = application;
   const { id } = session;
@@ -234,11 +234,11 @@ function applyNewCommand(
     if (isEnd) application.end(session);
   } else if (session.person === HOST_ADMIN && !HOST_ADMIN_COMMANDS.has(command.type)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, NOT_A_MEMBER);
-  } else if (command.type === 'lines') {
+  } else if (command.type === 'messages') {
     const { type, room, texts, kind, tags, target } = command;
     // Copying field by field is much faster than spreading.
-    const lines = { type, room, texts: texts.slice(repeated, texts.count), kind, tags, target };
-    for (const { count, refusal } of applyLines(application, session, lines)) {
+    const messages = { type, room, texts: texts.slice(repeated, texts.count), kind, tags, target };
+    for (const { count, refusal } of applyMessages(application, session, messages)) {
       addOutcome(count, refusal ? position : position + 1, refusal);
       if (!refusal) position += count;
     }
@@ -262,8 +262,8 @@ const FEATURE_COMMANDS = new Map<string, unknown>(GroupCommand.members.map((one)
 function applyCommand(
   application: Application,
   session: EditableSession,
-  command: Exclude<GroupCommand, { readonly type: 'lines' }>,
-  checked: readonly CheckedLine[],
+  command: Exclude<GroupCommand, { readonly type: 'messages' }>,
+  checked: readonly CheckedMessage[],
 ): Result | number {
   const { state } = application;
   const person = state.editPerson(session.person);
@@ -273,7 +273,7 @@ function applyCommand(
   const request = { application, state, person, author, checked, emit };
   const run = (one: PlainCommand): Result => {
     if (one.type === 'say')
-      return applyLines(application, session, { ...one, type: 'lines', texts: Texts.of([one.text]) })[0]?.refusal;
+      return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
     if (person.role === 'hook' && !isForWebhooks(state, one)) return ONLY_POSTS;
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
   };

@@ -29,15 +29,15 @@ export function roomOrConversation(state: ChatState, person: Person, name: strin
 }
 
 /** The index of the line that a command names, if the room keeps it. 0 names the last one. */
-export function lineIn(room: Room, name: string, index: number): number | Refusal {
-  const found = index || room.lines;
-  if (found === 0 || found > room.lines) return noSuchLine(room, name, found || 1);
+export function messageIn(room: Room, name: string, index: number): number | Refusal {
+  const found = index || room.messages;
+  if (found === 0 || found > room.messages) return noSuchMessage(room, name, found || 1);
   if (found > room.floor.index) return found;
-  return { code: 'no-such-line', message: `line ${found} of ${excerpt(name)} was deleted` };
+  return { code: 'no-such-message', message: `message ${found} of ${excerpt(name)} was deleted` };
 }
 
-export function noSuchLine({ lines }: Pick<Room, 'lines'>, name: string, index: number): Refusal {
-  return { code: 'no-such-line', message: `${excerpt(name)} has ${lines} lines so far; there is no line ${index}` };
+export function noSuchMessage({ messages }: Pick<Room, 'messages'>, name: string, index: number): Refusal {
+  return { code: 'no-such-message', message: `${excerpt(name)} has ${messages} messages so far; there is no message ${index}` };
 }
 
 /** The room that a query names, if whoever asks may read it. */

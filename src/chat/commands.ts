@@ -23,12 +23,12 @@ import {
 import { AccessRules } from './access';
 import { MAX_MEMBERS, MemberChange } from './cluster';
 import { seen } from './epochs';
-import { CheckedLine } from './events';
+import { CheckedMessage } from './events';
 import { describeAdvance, describeOnce } from './exactly-once';
 import { numbered } from './feature';
 import { FEATURES } from './features';
 import { Expire } from './features/locks';
-import { type Lines, Say } from './features/messages';
+import { type Messages, Say } from './features/messages';
 import { Rescue } from './features/people';
 import { Active } from './features/push';
 import { Piece } from './features/uploads';
@@ -44,7 +44,7 @@ const OF_FEATURES = numbered(FEATURES.map(({ commands }): readonly FeatureComman
 type FeatureCommand = (typeof FEATURES)[number]['commands'][number];
 
 /** A command of a feature, with a `say` for each line. */
-export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Lines>;
+export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Messages>;
 /** What a consumer can answer with. None of these causes more than one event. */
 export const ANSWERS = ['say', 'direct', 'react', 'edit', 'delete', 'topic'] as const;
 export type AnswerCommand = Extract<PlainCommand, { readonly type: (typeof ANSWERS)[number] }>;
@@ -53,7 +53,7 @@ function withSay<One extends TypedSchema<{ readonly type: string }>>(
   commands: ReadonlyMap<number, One>,
   isWanted: (type: string) => boolean,
 ): Schema<unknown> {
-  const all = Array.from(commands, ([number, one]) => [number, one.type === 'lines' ? Say : one] as const);
+  const all = Array.from(commands, ([number, one]) => [number, one.type === 'messages' ? Say : one] as const);
   return numberedUnion(new Map(all.filter(([, { type }]) => isWanted(type))));
 }
 
@@ -76,7 +76,7 @@ export const GroupCommand = numberedUnion(COMMANDS);
 export type GroupCommand = Of<typeof GroupCommand>;
 
 /** What a person or a bot asks for. Its place in a group gives it a sequence number within its session. */
-export type Command = Of<typeof Say> | Exclude<GroupCommand, Lines>;
+export type Command = Of<typeof Say> | Exclude<GroupCommand, Messages>;
 /** As on the wire, but with a `say` for each line. */
 export const Command = withSay(COMMANDS, () => true) as Schema<Command>;
 
@@ -96,12 +96,12 @@ export function carriedBy<One extends Command | GroupCommand>(
 
 /** Whether a command was refused only because it lacks `confirmed`. The message then says what it would do. */
 export function asksForConfirmation(code: string): boolean {
-  return code === 'deletes-lines' || code === 'needs-confirmation';
+  return code === 'deletes-messages' || code === 'needs-confirmation';
 }
 
 /** How many sequence numbers a command of a group takes. */
 export function countOf(command: GroupCommand): number {
-  return command.type === 'lines' ? command.texts.count : 1;
+  return command.type === 'messages' ? command.texts.count : 1;
 }
 
 /** How many sequence numbers all commands of a group take. */
@@ -118,12 +118,12 @@ export function toGroupCommands(commands: readonly Command[]): readonly GroupCom
       together.push(command);
       return;
     }
-    const { room, text: line, kind, tags, target } = command;
-    texts.push(line);
+    const { room, text: messageText, kind, tags, target } = command;
+    texts.push(messageText);
     const next = commands[at + 1];
     const isSame = next?.type === 'say' && next.room === room && next.kind === kind;
     if (isSame && (tags ?? target ?? next.tags ?? next.target) === undefined) return;
-    together.push({ type: 'lines', room, texts: Texts.of(texts), kind, tags, target });
+    together.push({ type: 'messages', room, texts: Texts.of(texts), kind, tags, target });
     texts = [];
   });
   return together;
@@ -149,11 +149,11 @@ export const Group = checked(
 );
 export type Group = Of<typeof Group>;
 
-const ABOUT_LINE = new Set<string>(GroupCommand.members.flatMap((one) => ('isAboutLine' in one ? [one.type] : [])));
+const ABOUT_MESSAGE = new Set<string>(GroupCommand.members.flatMap((one) => ('isAboutMessage' in one ? [one.type] : [])));
 
 /** The lines of which the commands of a group need to know who wrote them. */
-export function linesAskedBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {
-  return commands.flatMap(carriedBy).flatMap((one) => (ABOUT_LINE.has(one.type) && 'index' in one ? [one] : []));
+export function messagesAskedBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {
+  return commands.flatMap(carriedBy).flatMap((one) => (ABOUT_MESSAGE.has(one.type) && 'index' in one ? [one] : []));
 }
 
 const SINCE = new Map<string, number | undefined>(
@@ -243,7 +243,7 @@ export const Entry = union(
   /** It counts only while the audit room has so many lines. It adds one there, so a late copy does nothing. */
   typed('rescue', { rescue: Rescue, audited: count }),
   /** A group, and the lines that its commands are about, as its server has found them after the erasure at round `erasedAt`. No client can send this. */
-  typed('checked', { group: Group, lines: listOf(CheckedLine, MAX_GROUP_COMMANDS), erasedAt: count }),
+  typed('checked', { group: Group, messages: listOf(CheckedMessage, MAX_GROUP_COMMANDS), erasedAt: count }),
   /** After this round every server erases all that was deleted so far (erasure.ts). */
   typed('erase', {}),
   Piece,

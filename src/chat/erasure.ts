@@ -12,8 +12,8 @@ const Floor = record({ position: count, index: count });
 export type Floor = Of<typeof Floor>;
 
 /** `by`: the number of whoever deleted it. */
-const DeletedLine = record({ room: text, index: count, position: count, by: count });
-type DeletedLine = Of<typeof DeletedLine>;
+const DeletedMessage = record({ room: text, index: count, position: count, by: count });
+type DeletedMessage = Of<typeof DeletedMessage>;
 const MovedFloor = record({ room: text, from: Floor, to: Floor });
 export type MovedFloor = Of<typeof MovedFloor>;
 
@@ -24,7 +24,7 @@ type DeletedFile = Of<typeof DeletedFile>;
 const ANY_NUMBER = Number.POSITIVE_INFINITY;
 
 export const StoredErasure = record({
-  lines: listOf(DeletedLine, ANY_NUMBER),
+  messages: listOf(DeletedMessage, ANY_NUMBER),
   floors: listOf(MovedFloor, ANY_NUMBER),
   /** All that these people wrote, up to a position. */
   authors: listOf(record({ author: count, through: count }), ANY_NUMBER),
@@ -47,9 +47,9 @@ export const NEVER_ERASED: LastErasure = { round: 0, position: 0, steady: 0 };
 
 export class Erasure {
   /** By room and index. */
-  private readonly linesByRoom = new Map<string, Map<number, DeletedLine>>();
+  private readonly messagesByRoom = new Map<string, Map<number, DeletedMessage>>();
   private readonly countsByDeleter = new Map<number, number>();
-  lineCount = 0;
+  messageCount = 0;
   private readonly floorsByRoom = new Map<string, MovedFloor>();
   private readonly authors = new Map<number, number>();
   private readonly filesByKey = new Map<string, DeletedFile>();
@@ -57,7 +57,7 @@ export class Erasure {
   hasCopies = false;
 
   constructor(stored?: StoredErasure) {
-    for (const line of stored?.lines ?? []) this.addLine(line);
+    for (const message of stored?.messages ?? []) this.addMessage(message);
     for (const floor of stored?.floors ?? []) this.addFloor(floor);
     for (const { author, through } of stored?.authors ?? []) this.addAuthor(author, through);
     for (const file of stored?.files ?? []) this.addFile(file);
@@ -67,11 +67,11 @@ export class Erasure {
   /** A copy that later changes leave alone. */
   get stored(): StoredErasure {
     const authors = Array.from(this.authors, ([author, through]) => ({ author, through }));
-    return { lines: this.lines, floors: this.floors, authors, files: this.files, hasCopies: this.hasCopies };
+    return { messages: this.messages, floors: this.floors, authors, files: this.files, hasCopies: this.hasCopies };
   }
 
-  get lines(): readonly DeletedLine[] {
-    return [...this.linesByRoom.values()].flatMap((lines) => [...lines.values()]);
+  get messages(): readonly DeletedMessage[] {
+    return [...this.messagesByRoom.values()].flatMap((messages) => [...messages.values()]);
   }
 
   get floors(): readonly MovedFloor[] {
@@ -91,7 +91,7 @@ export class Erasure {
   }
 
   get isEmpty(): boolean {
-    return this.lineCount + this.floorsByRoom.size + this.filesByKey.size === 0 && !this.hasAuthors && !this.hasCopies;
+    return this.messageCount + this.floorsByRoom.size + this.filesByKey.size === 0 && !this.hasAuthors && !this.hasCopies;
   }
 
   /** How many of the lines a person has deleted. @param by their number */
@@ -99,11 +99,11 @@ export class Erasure {
     return this.countsByDeleter.get(by) ?? 0;
   }
 
-  addLine(line: DeletedLine): void {
-    const { room, index, by } = line;
-    this.linesByRoom.set(room, (this.linesByRoom.get(room) ?? new Map()).set(index, line));
+  addMessage(message: DeletedMessage): void {
+    const { room, index, by } = message;
+    this.messagesByRoom.set(room, (this.messagesByRoom.get(room) ?? new Map()).set(index, message));
     this.countsByDeleter.set(by, (this.countsByDeleter.get(by) ?? 0) + 1);
-    this.lineCount += 1;
+    this.messageCount += 1;
   }
 
   addFloor({ room, from, to }: MovedFloor): void {
@@ -124,13 +124,13 @@ export class Erasure {
     return this.filesByKey.has(key);
   }
 
-  hasLine(room: string, index: number): boolean {
-    return this.linesByRoom.get(room)?.has(index) ?? false;
+  hasMessage(room: string, index: number): boolean {
+    return this.messagesByRoom.get(room)?.has(index) ?? false;
   }
 
   /** Whether any event of a room may change. */
   concerns(room: string): boolean {
-    return this.hasAuthors || this.linesByRoom.has(room) || this.floorsByRoom.has(room);
+    return this.hasAuthors || this.messagesByRoom.has(room) || this.floorsByRoom.has(room);
   }
 
   /** The floor that a room has now, if it has moved. */

@@ -76,7 +76,7 @@ export const Outcome = record({
 export type Outcome = Of<typeof Outcome>;
 
 /** A line of the history. `room`: its key. `author`: 0 if nobody wrote it. `isText`: it is a message, an action or a notice. */
-export const CheckedLine = record({
+export const CheckedMessage = record({
   room: text,
   index: count,
   position: count,
@@ -84,7 +84,7 @@ export const CheckedLine = record({
   isText: flag,
   isDeleted: flag,
 });
-export type CheckedLine = Of<typeof CheckedLine>;
+export type CheckedMessage = Of<typeof CheckedMessage>;
 
 /** A group that overtook earlier commands: none of it was applied. The session continues with `expectedSeq`. */
 export interface Gap {
@@ -175,7 +175,7 @@ export function sliceRun<Run extends EventRun>(run: Run, from: number, to: numbe
  * @param changeOf what changes in the line with this index; undefined: nothing
  * @returns the run itself, alone, if nothing changes
  */
-export function changeLines(
+export function changeMessages(
   run: EventRun,
   changeOf: (index: number) => Partial<EventRun> | undefined,
 ): readonly EventRun[] {

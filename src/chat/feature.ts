@@ -45,7 +45,7 @@ export interface CommandDescription<Type extends string, Described extends Field
   /** Whether programs send it as it is, in `--json` and with the library. */
   readonly isPublic: IsPublic;
   /** Whether the server looks up the line that its `room` and `index` name. */
-  readonly isAboutLine?: true;
+  readonly isAboutMessage?: true;
   /** The protocol version that introduced it. */
   readonly since?: number;
   apply(request: Request, command: ValuesOf<Described>): Result;
@@ -68,10 +68,10 @@ export function internal<Type extends string, Described extends Fields>(
 }
 
 /** A command that needs to know who wrote a line. Applying cannot read the history, so `Request.checked` has that. */
-export function aboutLine<Type extends string, Described extends Fields>(
+export function aboutMessage<Type extends string, Described extends Fields>(
   described: CommandDescription<Type, Described, true>,
 ): CommandDescription<Type, Described, true> {
-  return { ...described, isAboutLine: true };
+  return { ...described, isAboutMessage: true };
 }
 
 /** A command that older servers cannot decode. No server proposes it until the log has switched this version on (ADR 26). */
@@ -101,19 +101,19 @@ export interface EventDescription<Kind extends string, Details extends Fields, M
   /** Single values, or `nested` ones. They travel as JSON, so a client ignores those that it does not know. */
   readonly details: Details;
   /** A line has an index of its own. One that is `posted` is the only event of its command, and acknowledges it. */
-  readonly line?: 'posted' | 'written';
+  readonly asMessage?: 'posted' | 'written';
   /** Whether it has any bytes in place of a text. */
   readonly isBinary?: true;
   /** One sentence, for wherever it has no form of its own. */
   words(event: Happened & ValuesOf<Details>): string;
   /** What it changes in the line that is its target. Such an event is shown there, and not by itself. */
-  onTarget?(line: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
+  onTarget?(message: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
   /** Whether it stays when its target is erased. Then it must have nothing that somebody wrote. */
   readonly outlivesTarget?: true;
   /** Whether its text goes when its author is erased. The event itself stays. */
   readonly isTextErased?: true;
   /** What windows show below a line that such events have changed. */
-  badges?(line: Partial<Marks>, reader: BadgeReader): readonly Badge[];
+  badges?(message: Partial<Marks>, reader: BadgeReader): readonly Badge[];
 }
 
 /** Who looks at a line. */
@@ -136,7 +136,7 @@ export interface Badge {
 /** Something that happens in a room, and is no line. */
 export function event<const Kind extends string, const Details extends Fields = None, Marks extends object = None>(
   kind: Kind,
-  description: Omit<EventDescription<Kind, Details, Marks>, 'kind' | 'details' | 'line'> & {
+  description: Omit<EventDescription<Kind, Details, Marks>, 'kind' | 'details' | 'asMessage'> & {
     readonly details?: Details;
   },
 ): NoInfer<EventDescription<Kind, Details, Marks>> {
@@ -144,12 +144,12 @@ export function event<const Kind extends string, const Details extends Fields = 
 }
 
 /** A kind of line. A client that does not know it shows its text. */
-export function line<const Kind extends string, const Details extends Fields>(
+export function messageKind<const Kind extends string, const Details extends Fields>(
   kind: Kind,
   how: 'posted' | 'written',
   details: Details,
-): EventDescription<Kind, Details, None> & { readonly line: typeof how } {
-  return { kind, details, line: how, words: ({ text }: Happened) => text };
+): EventDescription<Kind, Details, None> & { readonly asMessage: typeof how } {
+  return { kind, details, asMessage: how, words: ({ text }: Happened) => text };
 }
 
 // ---- Queries ------------------------------------------------------------------------------------------------------

@@ -1,4 +1,5 @@
 /** The kinds of events of all features: their numbers, their details, and what they mean for the line that is their target. */
+import { STORED_DETAIL_KEYS } from '../lib/legacy-names';
 import { count, type Fields, fromJson, type Schema, SchemaError, type ValuesOf } from '../lib/schema';
 import { type Badge, type BadgeReader, type EventDescription, type Happened, numbered } from './feature';
 import { FEATURES } from './features';
@@ -12,9 +13,9 @@ export type EventKind = Described['kind'] | 'unknown';
 /** A kind with its details. */
 export type Detailed = WithDetails<Described>;
 /** The same, of the kinds that are no lines. */
-export type DetailedOther = WithDetails<Exclude<Described, { readonly line: string }>>;
+export type DetailedOther = WithDetails<Exclude<Described, { readonly asMessage: string }>>;
 /** All that later events may add to a line. */
-export type LineMarks = MarksOf<Described> extends (marks: infer All) => void ? Partial<All> : never;
+export type MessageMarks = MarksOf<Described> extends (marks: infer All) => void ? Partial<All> : never;
 
 declare module './events' {
   interface DeclaredEvents {
@@ -27,7 +28,7 @@ type Description = EventDescription<EventKind, Fields, object>;
 /** The number of a line's kind is odd. So a client counts lines right, even if it does not know them. */
 const BY_NUMBER = new Map(
   Array.from(numbered(FEATURES.map(({ events }) => events as readonly unknown[] as Description[])), ([place, one]) => {
-    return [2 * place + (one.line ? 1 : 0), one];
+    return [2 * place + (one.asMessage ? 1 : 0), one];
   }),
 );
 const NUMBERS = new Map(Array.from(BY_NUMBER, ([number, { kind }]) => [kind, number]));
@@ -37,19 +38,19 @@ export const KINDS: ReadonlyMap<EventKind, Description> = new Map(
 );
 
 /** The kinds that count as lines of a room: they have an index and can be paged through. */
-export const LINES = kindsThat(({ line }) => line !== undefined);
+export const ALL_MESSAGE_KINDS = kindsThat(({ asMessage }) => asMessage !== undefined);
 /** The kinds with a text that a search can find. */
-export const SEARCHED: typeof LINES = new Set([...LINES, 'edit']);
+export const SEARCHED: typeof ALL_MESSAGE_KINDS = new Set([...ALL_MESSAGE_KINDS, 'edit']);
 export const BINARY = kindsThat(({ isBinary }) => isBinary === true);
 export const WITH_ERASED_TEXT = kindsThat(({ isTextErased }) => isTextErased === true);
-const POSTED = kindsThat(({ line }) => line === 'posted');
+const POSTED = kindsThat(({ asMessage }) => asMessage === 'posted');
 
 function kindsThat(is: (one: Description) => boolean): ReadonlySet<EventKind> {
   return new Set([...KINDS.values()].filter(is).map(({ kind }) => kind));
 }
 
 /** Whether these are lines that a person posted. Its author gets each of them too, which acknowledges its command. */
-export function isPostedLine({ kind }: { readonly kind: EventKind }): boolean {
+export function isPostedMessage({ kind }: { readonly kind: EventKind }): boolean {
   return POSTED.has(kind);
 }
 
@@ -78,7 +79,7 @@ export const EventKind: Schema<EventKind> = {
 /** The details of an event as a JSON object; undefined: it has none. */
 export function encodeDetails(happening: Detailed): string | undefined {
   const names = Object.keys(KINDS.get(happening.kind)?.details ?? {});
-  const json = JSON.stringify(Object.fromEntries(names.map((name) => [name, happening[name as keyof Detailed]])));
+  const json = JSON.stringify(Object.fromEntries(names.map((name) => [STORED_DETAIL_KEYS.get(name) ?? name, happening[name as keyof Detailed]])));
   return json === '{}' ? undefined : json;
 }
 
@@ -86,7 +87,9 @@ export function encodeDetails(happening: Detailed): string | undefined {
 export function decodeDetails(kind: EventKind, json = '{}'): object | undefined {
   try {
     const described = KINDS.get(kind);
-    return described && fromJson(described.details, Object(JSON.parse(json)));
+    const details = Object(JSON.parse(json));
+    for (const [name, key] of STORED_DETAIL_KEYS) if (key in details) details[name] = details[key];
+    return described && fromJson(described.details, details);
   } catch (error) {
     if (error instanceof SchemaError || error instanceof SyntaxError) return undefined;
     throw error;
@@ -110,14 +113,14 @@ export function outlivesTarget(kind: string): boolean {
 }
 
 /** A line after an event that has it as its target. @param event with its details */
-export function amended<Line extends Happened & LineMarks>(line: Line, kind: string, event: Happened): Line {
-  if (line.deleted && !outlivesTarget(kind)) return line;
-  return { ...line, ...KINDS.get(kind as EventKind)?.onTarget?.(line, event as never) };
+export function amended<Message extends Happened & MessageMarks>(message: Message, kind: string, event: Happened): Message {
+  if (message.deleted && !outlivesTarget(kind)) return message;
+  return { ...message, ...KINDS.get(kind as EventKind)?.onTarget?.(message, event as never) };
 }
 
 /** What is shown below a line. */
-export function badgesOf(line: LineMarks, reader: BadgeReader): readonly Badge[] {
-  return WITH_BADGES.flatMap((one) => one.badges?.(line, reader) ?? []);
+export function badgesOf(message: MessageMarks, reader: BadgeReader): readonly Badge[] {
+  return WITH_BADGES.flatMap((one) => one.badges?.(message, reader) ?? []);
 }
 
 const WITH_BADGES = [...KINDS.values()].filter(({ badges }) => badges);

@@ -14,7 +14,7 @@ import { Erasure } from './erasure';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
 import { isOverdue } from './forgetting';
 import type { PersonKey } from './ids';
-import { encodeDetails, LINES } from './kinds';
+import { encodeDetails, ALL_MESSAGE_KINDS } from './kinds';
 import { PresentLimits } from './limits';
 import type { Edited } from './log-state';
 import { withoutWording } from './outcomes';
@@ -30,7 +30,7 @@ import type { Table } from './table';
 const LEADERS_DIFFER_MS = 1000;
 /** The chain before the first batch. */
 const EMPTY_CHAIN = new Digest().hex();
-const EVENT_RULES = { lines: LINES, encodeDetails };
+const EVENT_RULES = { messageKinds: ALL_MESSAGE_KINDS, encodeDetails };
 
 export class ChatMachine extends ChatState {
   /** A hash chain over the results of all batches, without the texts of events. */
@@ -124,7 +124,7 @@ export class ChatMachine extends ChatState {
     const floor = this.roomsByKey.get(room)?.floor;
     if (!floor || position <= this.floorOf(room)) return false;
     // Other events have the index of the line before them.
-    return LINES.has(kind) ? index > floor.index : index >= floor.index;
+    return ALL_MESSAGE_KINDS.has(kind) ? index > floor.index : index >= floor.index;
   }
 
   /**

@@ -66,7 +66,7 @@ const facts = {
   /** Names the person in events. Nobody else ever has it. 0 until `ChatState.addPerson` gives one. */
   number: count,
   /** How many lines they have posted in sessions that have ended. */
-  lines: count,
+  messages: count,
 };
 
 /** The fields of a person that are not lists. */
@@ -130,7 +130,7 @@ export function newPerson(key: PersonKey, nick: string): Person {
     codeBy: '',
     inviter: '',
     number: 0,
-    lines: 0,
+    messages: 0,
   };
   return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...nothing, ...lists, consumers: [] };
 }
@@ -142,7 +142,7 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
   return {
     key,
     number,
-    lines: person.lines,
+    messages: person.messages,
     nick,
     role,
     state,

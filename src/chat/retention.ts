@@ -42,7 +42,7 @@ export interface RetainedRoom {
   readonly retention: Retention;
   readonly floor: Mark;
   readonly marks: readonly Mark[];
-  readonly lines: number;
+  readonly messages: number;
   readonly lastPosition: number;
   readonly lastTime: number;
   readonly bytes: number;
@@ -100,9 +100,9 @@ export function markBefore(room: Growing, time: number, size: number, isNeeded: 
  */
 export function dueFloor(room: RetainedRoom, time: number): Mark | undefined {
   if (!isLimited(room.retention)) return undefined;
-  const { retention, floor, marks, lines } = room;
+  const { retention, floor, marks, messages } = room;
   const mark = [...marks, endOf(room)].findLast((one) => isExpired(room, one, time)) ?? floor;
-  const more = retention.count > 0 ? lines - retention.count - mark.index : 0;
+  const more = retention.count > 0 ? messages - retention.count - mark.index : 0;
   const due = more > 0 ? { ...mark, position: mark.position + more, index: mark.index + more } : mark;
   return due.position > floor.position ? due : undefined;
 }
@@ -123,19 +123,19 @@ export function forecast(before: RetainedRoom, retention: Retention, time: numbe
   markBefore(room, time, size, true);
   Object.assign(room, { lastPosition: room.lastPosition + 1, lastTime: time, bytes: room.bytes + size });
   const floor = dueFloor(room, time) ?? room.floor;
-  const following = { ...floor, index: room.lines, time: floor.nextTime, bytes: floor.bytes + floor.nextBytes };
+  const following = { ...floor, index: room.messages, time: floor.nextTime, bytes: floor.bytes + floor.nextBytes };
   const next = room.marks.find(({ position }) => position > floor.position) ?? floor;
   return { through: floor.index, later: isExpired(room, following, time) ? next.index - floor.index : 0 };
 }
 
 /** The mark after the last event. */
-export function endOf({ lastPosition, lines, lastTime, bytes }: RetainedRoom, nextTime = 0, nextBytes = 0): Mark {
-  return { position: lastPosition, index: lines, time: lastTime, bytes, nextTime, nextBytes };
+export function endOf({ lastPosition, messages, lastTime, bytes }: RetainedRoom, nextTime = 0, nextBytes = 0): Mark {
+  return { position: lastPosition, index: messages, time: lastTime, bytes, nextTime, nextBytes };
 }
 
-function isMarkDue({ retention, lines, bytes }: RetainedRoom, last: Mark, time: number): boolean {
+function isMarkDue({ retention, messages, bytes }: RetainedRoom, last: Mark, time: number): boolean {
   const age = time - last.time;
-  const count = lines - last.index;
+  const count = messages - last.index;
   const size = bytes - last.bytes;
   if (!isLimited(retention)) return count >= SPACING.count || size >= SPACING.bytes || age >= SPACING.ageMs;
   return (
@@ -146,10 +146,10 @@ function isMarkDue({ retention, lines, bytes }: RetainedRoom, last: Mark, time: 
 }
 
 /** Whether everything up to the mark is beyond a limit. */
-function isExpired({ retention, lines, bytes }: RetainedRoom, mark: Mark, time: number): boolean {
+function isExpired({ retention, messages, bytes }: RetainedRoom, mark: Mark, time: number): boolean {
   return (
     (retention.ageMs > 0 && mark.time < time - retention.ageMs) ||
-    (retention.count > 0 && mark.index <= lines - retention.count) ||
+    (retention.count > 0 && mark.index <= messages - retention.count) ||
     (retention.bytes > 0 && mark.bytes <= bytes - retention.bytes)
   );
 }
@@ -183,9 +183,9 @@ function gapByLimits({ retention: { count, bytes, ageMs } }: RetainedRoom, from:
 }
 
 /** The size of a gap relative to its distance from the end. */
-function gapByDistance({ lines, lastTime, bytes }: RetainedRoom, from: Mark, to: Mark): number {
+function gapByDistance({ messages, lastTime, bytes }: RetainedRoom, from: Mark, to: Mark): number {
   return (
-    (to.index - from.index) / (lines - from.index + SPACING.count) +
+    (to.index - from.index) / (messages - from.index + SPACING.count) +
     (to.bytes - from.bytes) / (bytes - from.bytes + SPACING.bytes) +
     (to.time - from.time) / (lastTime - from.time + SHORT_MS)
   );
@@ -205,11 +205,11 @@ const SIZES = [
 ] as const;
 
 /** In words: "30 days", "1000 lines", "30 days, 10 MB", "for ever". */
-export function retentionText({ ageMs, count, bytes }: Retention): string {
+export function retentionText({ ageMs, count, bytes }: Retention, noun = 'message'): string {
   const limits: string[] = [];
   const age = AGES.find(([ms]) => ageMs % ms === 0);
   if (ageMs > 0 && age) limits.push(counted(ageMs / age[0], age[1]));
-  if (count > 0) limits.push(counted(count, 'line'));
+  if (count > 0) limits.push(counted(count, noun));
   const size = SIZES.find(([unit]) => bytes % unit === 0);
   if (bytes > 0) limits.push(size ? `${bytes / size[0]} ${size[1]}` : counted(bytes, 'byte'));
   return limits.join(', ') || 'for ever';

@@ -44,7 +44,7 @@ const facts = {
   name: text,
   topic: text,
   /** The number of lines so far, which is the index of the last one. */
-  lines: count,
+  messages: count,
   /** The position of the last event; 0: there was none. */
   lastPosition: count,
   /** The time of the last event on the log's steady clock. */
@@ -115,7 +115,7 @@ export function newRoom(key: string, name: string, log: { readonly position: num
     founder: founder ? shareOf(founder, key) : '',
     since: log.position,
     topic: '',
-    lines: 0,
+    messages: 0,
     lastPosition: 0,
     lastTime: 0,
     bytes: 0,
@@ -142,7 +142,7 @@ export function shareOf({ key, role }: Person, room: string): string {
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
 export function editableRoom(room: Room, edition: number): EditableRoom {
-  const { key, name, topic, lines, lastPosition, lastTime, bytes, members, retention, floor } = room;
+  const { key, name, topic, messages, lastPosition, lastTime, bytes, members, retention, floor } = room;
   const { marks, pauseMs, recentPosts, operators, quiet, rules, speakers, invited, founder, since } = room;
   return {
     key,
@@ -150,7 +150,7 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
     founder,
     since,
     topic,
-    lines,
+    messages,
     lastPosition,
     lastTime,
     bytes,
@@ -176,8 +176,8 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
  * Only a conversation with a forgotten person ends all the same, as its key is never used again (forgetting.ts).
  * @param steady now, on the log's steady clock
  */
-export function isAbandoned({ lines, members, rules, lastTime }: Room, steady: number): boolean {
-  return lines === 0 && members.length === 0 && !rules.includes('auto-join') && lastTime < steady - ABANDONED_MS;
+export function isAbandoned({ messages, members, rules, lastTime }: Room, steady: number): boolean {
+  return messages === 0 && members.length === 0 && !rules.includes('auto-join') && lastTime < steady - ABANDONED_MS;
 }
 
 /** The folded names that lead to a room. */

@@ -1,7 +1,7 @@
 /** Removes from events what an erasure has deleted (ADR 37). */
 import type { Erasure } from './erasure';
-import { changeLines, type EventRun, sliceRun } from './events';
-import { isPostedLine, LINES, outlivesTarget, WITH_ERASED_TEXT } from './kinds';
+import { changeMessages, type EventRun, sliceRun } from './events';
+import { isPostedMessage, ALL_MESSAGE_KINDS, outlivesTarget, WITH_ERASED_TEXT } from './kinds';
 import { Texts } from './text';
 
 const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as const;
@@ -16,10 +16,10 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room): readonl
   const { position, index, texts, target = 0, author } = run;
   const floor = erasure.floorOf(room) ?? { position: 0, index: 0 };
   const isOfErased = position <= erasure.erasedThrough(author);
-  if (!LINES.has(run.kind)) {
+  if (!ALL_MESSAGE_KINDS.has(run.kind)) {
     // Events from an index have the index 0.
     const isBelow = position <= floor.position || (index < floor.index && (index > 0 || target === 0));
-    const losesTarget = target > 0 && (isOfErased || target <= floor.index || erasure.hasLine(room, target));
+    const losesTarget = target > 0 && (isOfErased || target <= floor.index || erasure.hasMessage(room, target));
     if (isBelow || (losesTarget && !outlivesTarget(run.kind))) return [];
     const losesText = isOfErased && WITH_ERASED_TEXT.has(run.kind) && texts.bytes.length > 0;
     return [losesText ? { ...run, texts: BLANK.texts } : run];
@@ -27,8 +27,8 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room): readonl
   const below = Math.max(0, floor.index + 1 - index);
   if (below >= texts.count) return [];
   const kept = sliceRun(run, below, texts.count);
-  if (!isPostedLine(run) || run.kind === 'deleted') return [kept];
-  return changeLines(kept, (line) => (isOfErased || erasure.hasLine(room, line) ? BLANK : undefined));
+  if (!isPostedMessage(run) || run.kind === 'deleted') return [kept];
+  return changeMessages(kept, (index) => (isOfErased || erasure.hasMessage(room, index) ? BLANK : undefined));
 }
 
 /** What readers get of these runs. */

@@ -28,7 +28,7 @@ const facts = {
   /** The time of its last command, or when it last came or went, on the log's steady clock. */
   lastActive: count,
   /** How many lines it has posted. Its person gets them when it ends. */
-  lines: count,
+  messages: count,
 };
 
 /** The fields of a session that are not lists. */
@@ -50,7 +50,7 @@ export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
 ): Session {
   // The spread comes last, or each session would get a hidden class of its own (findings/node-spread-classes.sh).
-  return { server: 0, attachment: '', online: false, lastSeq: 0, lines: 0, outcomes: new OutcomeList(), ...opened };
+  return { server: 0, attachment: '', online: false, lastSeq: 0, messages: 0, outcomes: new OutcomeList(), ...opened };
 }
 
 /** A copy that can be changed without changing the original. */
@@ -68,7 +68,7 @@ export function editableSession(session: Session, edition: number): EditableSess
     online,
     lastSeq,
     lastActive,
-    lines: session.lines,
+    messages: session.messages,
     outcomes: new OutcomeList(outcomes, outcomes.droppedThrough),
     edition,
   };

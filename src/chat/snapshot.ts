@@ -222,7 +222,7 @@ class Consistency implements SnapshotCheck {
   private readonly seen = new Map<string, Set<string>>();
   /** Rooms that have a member and were not seen yet, each with the nick of one member. */
   private readonly awaited = new Map<string, string>();
-  private readonly lines = new Map<string, number>();
+  private readonly messages = new Map<string, number>();
 
   addPerson({ key, nick, devices, revoked, code, rooms }: Person): void {
     this.once('person', key);
@@ -241,11 +241,11 @@ class Consistency implements SnapshotCheck {
   }
 
   addRoom(room: Of<typeof StoredRoom>): void {
-    const { key, lines, lastPosition } = room;
-    if (this.lines.has(key)) throw twice('room');
+    const { key, messages, lastPosition } = room;
+    if (this.messages.has(key)) throw twice('room');
     for (const name of namesOf(room)) this.once('name of a room', name);
     if (lastPosition > this.position) throw new SchemaError(`room ${key} is ahead of the snapshot`);
-    this.lines.set(key, lines);
+    this.messages.set(key, messages);
     this.awaited.delete(key);
   }
 
@@ -253,8 +253,8 @@ class Consistency implements SnapshotCheck {
     for (const [room, nick] of this.awaited) throw new SchemaError(`${nick} is in ${room}, which does not exist`);
   }
 
-  linesOf(room: string): number {
-    return this.lines.get(room) ?? 0;
+  messagesOf(room: string): number {
+    return this.messages.get(room) ?? 0;
   }
 
   isPerson(key: PersonKey): boolean {

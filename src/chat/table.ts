@@ -30,7 +30,7 @@ export interface Table<Row = unknown> {
   onPersonForgotten?(person: PersonKey): void;
   /** All that the person with this number wrote was deleted. */
   onPersonErased?(author: number): void;
-  onLineDeleted?(room: string, index: number): void;
+  onMessageDeleted?(room: string, index: number): void;
   /** All events of the room up to the floor were deleted. */
   onFloorMoved?(room: string, floor: Mark): void;
   /** Somebody deleted the room. It stays in the state, and its floor was moved to its end before. */
@@ -60,7 +60,7 @@ export interface TableFormat<Row = unknown> {
 export interface SnapshotCheck {
   isPerson(key: PersonKey): boolean;
   /** How many lines a room has; 0 if it does not exist. */
-  linesOf(room: string): number;
+  messagesOf(room: string): number;
   /** @param what completes `the snapshot has a … twice` @throws SchemaError if it was called with the same arguments before */
   once(what: string, key: string): void;
 }

@@ -155,7 +155,7 @@ function botCommands(program: Command): void {
     bot: program.command('bot').description('make a bot, and print its token'),
   };
   ownOptions(groups.hook.command('add <room>').description('join the room, and print an address that posts into it'))
-    .option('--name <nick>', 'what its lines are signed with (default: the name of the room and -hook)')
+    .option('--name <nick>', 'what its messages are signed with (default: the name of the room and -hook)')
     .option('--url <address>', URL)
     .action(async (room, flags) => (await load()).addHook(room, flags));
   ownOptions(groups.bot.command('add <nick>').description('print the token of a new bot'))
@@ -169,7 +169,7 @@ function botCommands(program: Command): void {
     const renew = add('renew <nick>', `print a new ${secret}; the old one stops working`);
     if (kind === 'hook') renew.option('--url <address>', URL);
     renew.action(async (nick, flags) => (await load()).renew(kind, nick, flags));
-    add('remove <nick>', `end its ${secret}; its lines stay`).action(async (nick, flags) =>
+    add('remove <nick>', `end its ${secret}; its messages stay`).action(async (nick, flags) =>
       (await load()).remove(nick, flags),
     );
     add(
@@ -287,7 +287,7 @@ function peopleCommands(people: Command): void {
     )
     .addOption(bots(['serverKey']))
     .action(async (nick, flags) => (await load()).recover(nick, flags));
-  add('remove <nick> [why...]', 'put somebody out at once; their lines and their nick stay')
+  add('remove <nick> [why...]', 'put somebody out at once; their messages and their nick stay')
     .addOption(bots(['withInvitees']))
     .option('--url <address>', `with --bots rotate: ${URL}`)
     .option('--with-invitees', 'also remove everybody whom they invited, and all their bots and webhooks; asks first')
@@ -391,7 +391,7 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .action(async (folder, flags) => say(await (await import('./data/backup')).restore(folder, flags)));
   program
     .command('export')
-    .description('print the people, rooms and lines of a backup as JSON Lines')
+    .description('print the people, rooms and messages of a backup as JSON Lines')
     .argument('<folder>', 'what synod backup made')
     .action(async (folder) => onEnd(await (await import('./data/transfer')).exportChat(folder)));
   program

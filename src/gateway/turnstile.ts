@@ -41,9 +41,9 @@ export class Turnstile {
     const { out, in: known, new: strangers } = this.waiting;
     this.turns += 1;
     const isNewcomers = known.size === 0 || (strangers.size > 0 && this.turns % NEW_EVERY === 0);
-    const line = out.size > 0 ? out : isNewcomers ? strangers : known;
-    const [next] = line;
+    const queue = out.size > 0 ? out : isNewcomers ? strangers : known;
+    const [next] = queue;
     if (!next) this.running -= 1;
-    else if (line.delete(next)) next();
+    else if (queue.delete(next)) next();
   }
 }

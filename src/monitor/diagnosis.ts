@@ -181,7 +181,7 @@ function ofDisk(name: string, disk: DiskCheck | undefined, electionTimeoutMs: nu
     verdicts.push((syncMs > electionTimeoutMs ? problem : warning)(`${name}: ${sync}`, advice));
   }
   if (freeBytes < LOW_SHARE * sizeBytes) {
-    const advice = 'a server stops when its disk is full: free space, or keep fewer lines with /retain';
+    const advice = 'a server stops when its disk is full: free space, or keep fewer messages with /retain';
     verdicts.push((freeBytes < GIB ? problem : warning)(`${name}: only ${free}`, advice));
   }
   return orElse(verdicts, `${name}: ${sync}, ${free}`);

@@ -9,7 +9,7 @@ import { lastPositionOf } from '../chat/events';
 import { levelRows } from '../chat/features/attention';
 import { listOwnRooms } from '../chat/features/read-markers';
 import type { PersonKey, SessionId } from '../chat/ids';
-import { isPostedLine } from '../chat/kinds';
+import { isPostedMessage } from '../chat/kinds';
 import { hasDevice } from '../chat/people';
 import { COMMAND_BYTES } from '../chat/work';
 import { invariant } from '../lib/assert';
@@ -87,7 +87,7 @@ export class Applier {
     this.parts.logClock.onApplied(this.parts.chat);
     this.parts.history.onApplied(result);
     this.indexer.onApplied(result, erasedAt);
-    for (const run of result.runs) if (isPostedLine(run)) this.parts.counters.posts += run.texts.count;
+    for (const run of result.runs) if (isPostedMessage(run)) this.parts.counters.posts += run.texts.count;
     for (const opened of result.opened) this.onOpened(opened);
     for (const closed of result.closed) this.cutOff(closed);
     this.acknowledge(result);
@@ -181,13 +181,13 @@ export class Applier {
   private acknowledge({ outcomes, runs: events }: Applied): void {
     const now = this.parts.options.clock.monotonicMs();
     const told = new Map<AttachedClient, Outcome[]>();
-    const linesOf = linesBySession(events);
+    const postedBy = messagesBySession(events);
     for (const outcome of outcomes) {
       const { session, firstSeq, count, refusal } = outcome;
       this.parts.pending.settle(session, firstSeq + count - 1, now);
       const client = this.parts.clients.ofSession(session);
       if (!client) continue;
-      if (!refusal && client.live && countPosted(linesOf.get(session) ?? [], outcome) === count) continue;
+      if (!refusal && client.live && countPosted(postedBy.get(session) ?? [], outcome) === count) continue;
       const earlier = told.get(client);
       if (earlier) earlier.push(outcome);
       else told.set(client, [outcome]);
@@ -242,21 +242,21 @@ export class Applier {
 }
 
 /** The lines that each session posted. */
-function linesBySession(runs: readonly EventRun[]): ReadonlyMap<SessionId, readonly EventRun[]> {
-  const lines = new Map<SessionId, EventRun[]>();
+function messagesBySession(runs: readonly EventRun[]): ReadonlyMap<SessionId, readonly EventRun[]> {
+  const messages = new Map<SessionId, EventRun[]>();
   for (const run of runs) {
-    if (!isPostedLine(run)) continue;
-    const earlier = lines.get(run.session);
+    if (!isPostedMessage(run)) continue;
+    const earlier = messages.get(run.session);
     if (earlier) earlier.push(run);
-    else lines.set(run.session, [run]);
+    else messages.set(run.session, [run]);
   }
-  return lines;
+  return messages;
 }
 
 /** How many of these commands are among the session's lines. The answers of a consumer are one command. */
-function countPosted(lines: readonly EventRun[], { firstSeq, count }: Outcome): number {
-  return lines.reduce((sum, { seq, texts }, at) => {
-    if (at > 0 && lines[at - 1]?.seq === seq) return sum;
+function countPosted(messages: readonly EventRun[], { firstSeq, count }: Outcome): number {
+  return messages.reduce((sum, { seq, texts }, at) => {
+    if (at > 0 && messages[at - 1]?.seq === seq) return sum;
     const [from, to] = [Math.max(seq, firstSeq), Math.min(seq + texts.count, firstSeq + count)];
     return sum + Math.max(0, to - from);
   }, 0);

@@ -10,7 +10,7 @@
 
 import { isExempt } from '../chat/budgets';
 import type { Tip } from '../chat/epochs';
-import { auditedLines, type Rescue, refuseRescue } from '../chat/features/people';
+import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/people';
 import { maySend } from '../chat/features/push';
 import { Files } from '../chat/features/uploads';
 import { ChatMachine } from '../chat/machine';
@@ -262,7 +262,7 @@ export class ServerCore {
   /** Whoever has the key of a server asks for this, again and again until `rescueReport` says that it is done. */
   proposeRescue(rescue: Rescue): readonly ServerEffect[] {
     const { chat, propose } = this.parts;
-    if (!refuseRescue(chat, rescue)) propose([encodeEntry({ type: 'rescue', rescue, audited: auditedLines(chat) })]);
+    if (!refuseRescue(chat, rescue)) propose([encodeEntry({ type: 'rescue', rescue, audited: auditedMessages(chat) })]);
     return this.take();
   }
 

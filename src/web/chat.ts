@@ -7,7 +7,7 @@ import { changeList } from '../client/model/changes';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
-import { logLineBefore, type NoticeLine } from '../client/model/messages';
+import { loggedEntryBefore, type NoticeEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
 import { onPreferenceSet, withPreferences } from '../client/model/preferences';
@@ -68,7 +68,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
 };
 /** How many lines a screen reader may be behind. */
 const MAX_SPOKEN = 20;
-const HISTORY_LINES = 50;
+const HISTORY_MESSAGES = 50;
 const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
 
 export class Chat {
@@ -82,7 +82,7 @@ export class Chat {
   /** What stands between the person and the chat, or what they should know about it. */
   banner: Banner | undefined;
   /** How many lines of the room the browser showed when it was last scrolled. */
-  visibleLines = 1;
+  visibleEntries = 1;
   readonly toasts = new Toasts(() => this.redraw());
   readonly navigation = new Navigation(
     (room) => this.showAgain(room),
@@ -144,10 +144,10 @@ export class Chat {
       afterChange(this.model, next, this.visibleMessages, cause),
     );
     this.model = { ...model, notices: [] };
-    const { name, lines, draft, draftId } = model.current;
+    const { name, entries, draft, draftId } = model.current;
     if (name !== before.current.name && draftId !== before.current.draftId) this.onOtherRoom(before, cause);
     if (draft !== before.current.draft || draftId !== before.current.draftId) this.writing.showAtOnce();
-    const last = name === before.current.name && lines.at(-1) !== before.current.lines.at(-1) && lines.at(-1);
+    const last = name === before.current.name && entries.at(-1) !== before.current.entries.at(-1) && entries.at(-1);
     if (last && last.type === 'failed') this.speak(this.inWords(last.reason));
     this.tell(model.notices ?? [], cause);
     for (const effect of effects) this.carryOut(effect, cause);
@@ -168,7 +168,7 @@ export class Chat {
   }
 
   /** A list that the person has asked for, or a secret, stays until it is closed. */
-  private tell(notices: readonly NoticeLine[], cause: ClientEvent | undefined): void {
+  private tell(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
     if (notices.length === 0) return;
     const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
     const isError = notices.some((one) => one.isError);
@@ -182,9 +182,9 @@ export class Chat {
     return sentence(notice, this.writing.hasTypedCommand);
   }
 
-  private readonly visibleMessages: VisibleMessages = ({ current: { lines } }, { below }) => {
-    const indexAbove = (count: number) => logLineBefore(lines, lines.length - count)?.index ?? 0;
-    return [indexAbove(below + this.visibleLines) + 1, indexAbove(below)];
+  private readonly visibleMessages: VisibleMessages = ({ current: { entries } }, { below }) => {
+    const indexAbove = (count: number) => loggedEntryBefore(entries, entries.length - count)?.index ?? 0;
+    return [indexAbove(below + this.visibleEntries) + 1, indexAbove(below)];
   };
 
   /** Shows a room or a conversation. Joins the room if need be. @param create whether to make it */
@@ -280,7 +280,7 @@ export class Chat {
       device: deviceName(navigator.userAgent),
       code,
       wayIn: () => `${new URL('.', location.href)}${transport.wayIn}`,
-      history: HISTORY_LINES,
+      history: HISTORY_MESSAGES,
       limits,
       transport,
       transportHasHeartbeat: true,
@@ -302,7 +302,7 @@ export class Chat {
       ({ key }) => key === 'preferences' && this.act((model) => ({ ...model, preferences: savedPreferences() })),
     );
     addEventListener('beforeunload', (event) => {
-      const isUnsaved = this.client.unconfirmedLines > 0 && this.client.savedIn === '';
+      const isUnsaved = this.client.unconfirmedMessages > 0 && this.client.savedIn === '';
       if (isUnsaved || this.model.uploads.length > 0) event.preventDefault();
     });
     addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault());
@@ -377,7 +377,7 @@ export class Chat {
 
   /** A line was deleted. What was read aloud may have it, and so may a notification or the viewer of pictures. */
   private forgetCopies(event: RoomEvent): void {
-    this.navigation.closeAll((layer) => 'line' in layer && changeList([layer.line], event)[0]?.deleted === true);
+    this.navigation.closeAll((layer) => 'message' in layer && changeList([layer.message], event)[0]?.deleted === true);
     this.spoken = this.spoken.map(([number]) => [number, '']);
     withPush((push) => push.closeDeleted(event));
   }
@@ -418,7 +418,7 @@ export class Chat {
       case 'set-preference':
         return void this.prefer(effect.key, effect.text);
       case 'notify':
-        return withPush((push) => cause?.type === 'message' && push.showLine(this, cause));
+        return withPush((push) => cause?.type === 'message' && push.showMessage(this, cause));
       case 'help':
         return this.act((model) => notice(model, helpLines(effect.operators ? 'operators' : '', 'window').join('\n')));
       case 'copy':

@@ -1,11 +1,12 @@
 /** Keeps what the page has last seen (last-seen.ts) in the browser, and shows it while the first connection is missing. */
 import type { ClientEvent } from '../client/session/events';
+import { LEGACY_LAST_SEEN } from '../lib/legacy-names';
 import type { Chat } from './chat';
 import { type LastSeen, lastSeenOf, withLastSeen, withoutLastSeen } from './last-seen';
 import { load, save } from './storage';
 
 /** Gets another number when `LastSeen` changes, as a new page may find what an old one has kept. */
-const NAME = 'last seen 1';
+const NAME = 'last seen 2';
 /** A connection that is there so soon needs no picture of the past. Milliseconds. */
 const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
@@ -25,6 +26,8 @@ export class LastSeenStore {
   private saving: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly chat: Pick<Chat, 'model' | 'act'>) {
+    // An old copy would keep messages that are deleted later.
+    save(LEGACY_LAST_SEEN, undefined);
     for (const type of ['visibilitychange', 'pagehide']) addEventListener(type, () => this.saving && this.save());
   }
 

@@ -4,19 +4,19 @@
  */
 import { fold, isConversation } from '../chat/names';
 import { List } from '../client/model/list';
-import type { Line } from '../client/model/messages';
+import type { RoomEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { asPast, isJoined, type RoomModel } from '../client/model/room';
 import { changeRoom, changeRooms, findRoom, inOrder, roomsOf } from '../client/model/rooms';
 
 /** The most lines of a room, and the most UTF-16 units of all. The browser's storage is small, and unsent posts need it more. */
-const MAX_LINES = 30;
+const MAX_MESSAGES = 30;
 const MAX_UNITS = 400_000;
 /** What a line takes besides its text. */
-const LINE_UNITS = 100;
+const MESSAGE_UNITS = 100;
 
 interface SeenRoom extends Pick<RoomModel, 'name' | 'topic' | 'isPrivate' | 'level'> {
-  readonly lines: readonly Line[];
+  readonly entries: readonly RoomEntry[];
 }
 
 export interface LastSeen {
@@ -26,20 +26,20 @@ export interface LastSeen {
 
 export function lastSeenOf(model: ChatModel): LastSeen {
   const own = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
-  const rooms = own.map(({ name, topic, isPrivate, level, lines }) => {
-    return { name, topic, isPrivate, level, lines: lastMessages(lines, MAX_UNITS / own.length) };
+  const rooms = own.map(({ name, topic, isPrivate, level, entries }) => {
+    return { name, topic, isPrivate, level, entries: lastMessages(entries, MAX_UNITS / own.length) };
   });
   return { nick: model.nick, rooms };
 }
 
-function lastMessages(lines: List<Line>, units: number): readonly Line[] {
-  const last: Line[] = [];
-  for (let [at, left] = [lines.length - 1, units]; at >= 0 && last.length < MAX_LINES; at -= 1) {
-    const line = lines.at(at);
-    if (line?.type !== 'message' || line.deleted) continue;
-    left -= LINE_UNITS + line.text.length;
+function lastMessages(entries: List<RoomEntry>, units: number): readonly RoomEntry[] {
+  const last: RoomEntry[] = [];
+  for (let [at, left] = [entries.length - 1, units]; at >= 0 && last.length < MAX_MESSAGES; at -= 1) {
+    const entry = entries.at(at);
+    if (entry?.type !== 'message' || entry.deleted) continue;
+    left -= MESSAGE_UNITS + entry.text.length;
     if (left < 0) break;
-    last.unshift(asPast(line));
+    last.unshift(asPast(entry));
   }
   return last;
 }
@@ -53,7 +53,7 @@ export function withLastSeen(model: ChatModel, { nick, rooms }: LastSeen): ChatM
   const defaultRoom = names.some(isDefault) ? undefined : model.defaultRoom;
   const filled = rooms.reduce(
     (next, seen) =>
-      changeRoom(next, seen.name, (room) => ({ ...room, ...seen, lines: List.of([...seen.lines, ...room.lines]) })),
+      changeRoom(next, seen.name, (room) => ({ ...room, ...seen, entries: List.of([...seen.entries, ...room.entries]) })),
     { ...model, nick, defaultRoom, assumedRooms: [...model.assumedRooms, ...assumed] } as ChatModel,
   );
   const listed = rooms.flatMap(({ name }) => findRoom(filled, name) ?? []);
@@ -63,7 +63,7 @@ export function withLastSeen(model: ChatModel, { nick, rooms }: LastSeen): ChatM
 export function withoutLastSeen(model: ChatModel): ChatModel {
   return changeRooms(model, (room) => ({
     ...room,
-    lines: List.of([...room.lines].filter(({ type }) => type !== 'past')),
+    entries: List.of([...room.entries].filter(({ type }) => type !== 'past')),
     scrolled: undefined,
   }));
 }

@@ -14,8 +14,8 @@ export type Panel = { readonly type: 'thread' | 'search' | 'inbox' | 'members' }
 export type Overlay =
   | { readonly type: 'sidebar' | 'switcher' | 'new-conversation' | 'keys' }
   | { readonly type: 'sheet'; readonly sheet: Sheet }
-  | { readonly type: 'picture' | 'delete'; readonly line: MessageEvent }
-  | { readonly type: 'line-menu'; readonly line: MessageEvent; readonly near: DOMRect }
+  | { readonly type: 'picture' | 'delete'; readonly message: MessageEvent }
+  | { readonly type: 'message-menu'; readonly message: MessageEvent; readonly near: DOMRect }
   | { readonly type: 'levels' | 'settings'; readonly near: DOMRect }
   | { readonly type: 'emoji'; readonly choose: (emoji: string) => void; readonly near: DOMRect }
   | { readonly type: 'text'; readonly text: string };
@@ -100,7 +100,7 @@ export class Navigation {
     if (this.isSteppingBack) return;
     const { earlier } = this;
     const isNoted = room === undefined || (earlier.at(-1) as Left | undefined)?.room === room;
-    const kept = this.layers.filter((layer) => layer.type !== 'thread' && !('line' in layer));
+    const kept = this.layers.filter((layer) => layer.type !== 'thread' && !('message' in layer));
     this.change(kept, isNoted ? earlier : [...earlier, { type: 'left', room }]);
   }
 

@@ -128,10 +128,10 @@ async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSub
 }
 
 /** The worker shows it, as only that knows what other tabs and pushes have shown. Safari would show its push as well. */
-export async function showLine(chat: Chat, line: MessageEvent): Promise<void> {
+export async function showMessage(chat: Chat, message: MessageEvent): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
   if (state === 'on' && isOfSafari(endpoint)) return;
-  (await navigator.serviceWorker.ready).active?.postMessage(noteOf(line, chat.model.nick));
+  (await navigator.serviceWorker.ready).active?.postMessage(noteOf(message, chat.model.nick));
 }
 
 /** A line was deleted, or all lines of a person. */

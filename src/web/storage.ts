@@ -5,7 +5,7 @@ import { fromRow, toRow } from '../lib/schema';
 
 const OUTBOX = 'outbox ';
 const NOT_SAVED =
-  'the storage of this browser is full or turned off: keep this page open until the clocks beside your lines are gone';
+  'the storage of this browser is full or turned off: keep this page open until the clocks beside your messages are gone';
 
 /** The key of this browser, made now if it has none. Scripts can sign with it, but not read it. @throws Error with what to do */
 export async function deviceKey(): Promise<DeviceKey> {

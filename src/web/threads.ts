@@ -4,11 +4,11 @@ import { fold } from '../chat/names';
 import { answeredBy, changeList } from '../client/model/changes';
 import { ask } from '../client/model/effects';
 import type { ClientEvent, MessageEvent, RoomEvent, ThreadEvent } from '../client/session/events';
-import { MAX_THREAD_LINES } from '../client/session/limits';
+import { MAX_THREAD_MESSAGES } from '../client/session/limits';
 import { isInSameRoom } from '../client/text/recent';
 import type { Chat } from './chat';
 
-export type Thread = Pick<ThreadEvent, 'lines' | 'more'>;
+export type Thread = Pick<ThreadEvent, 'messages' | 'more'>;
 type Later = MessageEvent | RoomEvent;
 
 /** How many changes are kept for a thread that is being fetched. */
@@ -24,22 +24,22 @@ export class Threads {
 
   /** Whether the panel is open, and has this line. */
   has(index: number | undefined): boolean {
-    return this.chat.navigation.panel === 'thread' && this.shown?.lines.some((line) => line.index === index) === true;
+    return this.chat.navigation.panel === 'thread' && this.shown?.messages.some((message) => message.index === index) === true;
   }
 
   /** Shows the lines that are loaded at once, and asks for the others. */
-  open(line: MessageEvent): void {
+  open(message: MessageEvent): void {
     const room = this.chat.model.current;
-    const found = new Map<number, MessageEvent | undefined>([[line.index, line]]);
+    const found = new Map<number, MessageEvent | undefined>([[message.index, message]]);
     for (const one of found.values()) {
       for (const target of [one?.target ?? [], one?.replies ?? []].flat())
         if (!found.has(target)) found.set(target, answeredBy(room, { target }));
     }
-    const lines = [...found.values()].filter((one) => one !== undefined).sort((a, b) => a.index - b.index);
-    this.show(atMost(lines, false));
-    const id = `thread ${line.position}`;
-    this.asked = lines.length < found.size ? { id, meanwhile: [] } : undefined;
-    const question = ask({ type: 'thread', room: room.name, index: line.index }, id);
+    const messages = [...found.values()].filter((one) => one !== undefined).sort((a, b) => a.index - b.index);
+    this.show(atMost(messages, false));
+    const id = `thread ${message.position}`;
+    this.asked = messages.length < found.size ? { id, meanwhile: [] } : undefined;
+    const question = ask({ type: 'thread', room: room.name, index: message.index }, id);
     if (this.asked) this.chat.act((model) => ({ model, effects: [question] }));
   }
 
@@ -68,17 +68,17 @@ export class Threads {
 }
 
 function after(thread: Thread, event: Later): Thread {
-  const lines = changeList(thread.lines, event);
+  const messages = changeList(thread.messages, event);
   const isAnswer =
     event.type === 'message' &&
-    lines.some((line) => line.index === event.target && isInSameRoom(line, event)) &&
-    !lines.some((line) => line.index === event.index);
-  if (isAnswer) return atMost([...lines, event], thread.more);
-  return lines === thread.lines ? thread : { lines, more: thread.more };
+    messages.some((message) => message.index === event.target && isInSameRoom(message, event)) &&
+    !messages.some((message) => message.index === event.index);
+  if (isAnswer) return atMost([...messages, event], thread.more);
+  return messages === thread.messages ? thread : { messages, more: thread.more };
 }
 
 /** Keeps the first line and the latest ones. */
-function atMost(lines: readonly MessageEvent[], more: boolean): Thread {
-  const dropped = lines.length - MAX_THREAD_LINES;
-  return dropped > 0 ? { lines: lines.toSpliced(1, dropped), more: true } : { lines, more };
+function atMost(messages: readonly MessageEvent[], more: boolean): Thread {
+  const dropped = messages.length - MAX_THREAD_MESSAGES;
+  return dropped > 0 ? { messages: messages.toSpliced(1, dropped), more: true } : { messages, more };
 }

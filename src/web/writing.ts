@@ -118,7 +118,7 @@ export class Writing {
   }
 
   private get first(): MessageEvent | undefined {
-    return this.chat.threads.shown?.lines[0];
+    return this.chat.threads.shown?.messages[0];
   }
 
   /** @returns false if it is too long */

@@ -11,7 +11,7 @@ import { say, World } from '../chat/world';
 import { createTestTransport } from '../protocol/transport/limits';
 import { PATIENCE_MS } from '../protocol/transport/until';
 import { LocalCluster } from '../server/local-cluster';
-import { backupOf, damage, linesIn, load, newFolder } from './folders';
+import { backupOf, damage, messagesIn, load, newFolder } from './folders';
 
 type Message = PeerEnvelope['message'];
 /** Stands between the backup and a server. undefined: no answer. */
@@ -71,7 +71,7 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
   );
 }
 
-const textsIn = async (folder: string) => (await linesIn(folder)).map(({ text }) => text);
+const textsIn = async (folder: string) => (await messagesIn(folder)).map(({ text }) => text);
 
 test('a later backup gets only volumes that are new or damaged, and keeps nothing that it does not need', async () => {
   const folder = newFolder();

@@ -35,8 +35,8 @@ export function exported(folder: string): Promise<readonly WrittenRecord[]> {
   });
 }
 
-export async function linesIn(folder: string) {
-  return (await exported(folder)).filter((record) => record.type === 'line');
+export async function messagesIn(folder: string) {
+  return (await exported(folder)).filter((record) => record.type === 'message');
 }
 
 export function damage(folder: string, name = ''): void {

@@ -23,7 +23,7 @@ function talked(): World {
   const world = World.withTwo();
   world.join(ALICE, 'short');
   world.does(ALICE, { type: 'retain', room: 'short', ageMs: 0, count: 2, bytes: 0, confirmed: true });
-  for (let line = 0; line < 6; line += 1) for (const room of ['lobby', 'short']) world.say(ALICE, room, `${line}`);
+  for (let index = 0; index < 6; index += 1) for (const room of ['lobby', 'short']) world.say(ALICE, room, `${index}`);
   world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
   const tickets = [{ id: 9, disk: id(1), process: id(2) }];
   world.apply({ type: 'version', version: 14 }, { type: 'members', change: { generation: 1, tickets } });

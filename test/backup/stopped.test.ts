@@ -7,7 +7,7 @@ import { type Events, writeVolume } from '../../src/store/history/segment';
 import { finish } from '../../src/store/journal/work';
 import { BALLOT, played, roundsOf, STATE } from '../server/rounds';
 import { storageOn } from '../server/storage';
-import { linesIn, newFolder } from './folders';
+import { messagesIn, newFolder } from './folders';
 
 /** Round r has the text `line r-1`. */
 const rounds = roundsOf(30);
@@ -43,7 +43,7 @@ test.each([
 ])('with the rounds before %s, a backup has those that the server accepted, up to %i', async (before, end) => {
   const folder = newFolder();
   expect((await copy(folder, before)).round).toBe(end);
-  expect((await linesIn(folder)).map(({ text }) => text)).toEqual(
+  expect((await messagesIn(folder)).map(({ text }) => text)).toEqual(
     Array.from({ length: end - 3 }, (_, at) => `line ${at + 2}`),
   );
 });

@@ -84,7 +84,7 @@ export class HttpClient {
     for (let lastId = String(after); ; this.resumptions += 1) {
       const stream = await this.open(lastId);
       let [id, data, count] = [lastId, '', 0];
-      for await (const line of stream ? linesOf(stream) : []) {
+      for await (const line of stream ? messagesOf(stream) : []) {
         if (line.startsWith('id: ')) id = line.slice('id: '.length);
         if (line.startsWith('data: ')) data = line.slice('data: '.length);
         if (line !== '') continue;
@@ -113,7 +113,7 @@ function isPassing(status: number): boolean {
 }
 
 /** Until the stream ends or breaks. */
-async function* linesOf(stream: IncomingMessage): AsyncIterable<string> {
+async function* messagesOf(stream: IncomingMessage): AsyncIterable<string> {
   let rest = '';
   try {
     for await (const piece of stream.setEncoding('utf8')) {

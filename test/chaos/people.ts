@@ -101,7 +101,7 @@ export class People {
       this.all.flatMap(({ nick, waiting, seen }) => {
         const late = [...waiting].find((text) => due.has(text));
         if (late) return [`${late} is not acknowledged`];
-        return seen < posts ? [`${nick} has seen ${seen} of ${posts} lines`] : [];
+        return seen < posts ? [`${nick} has seen ${seen} of ${posts} messages`] : [];
       }),
     );
   }
@@ -195,7 +195,7 @@ async function withWindow(person: Person, { config, folder }: Cluster): Promise<
   window.terminal.parser.registerEscHandler({ final: '8' }, () => {
     const screen = window.text;
     for (const text of waiting) if (screen.includes(`✓ ${nick}: ${text}`)) person.ack(text);
-    if (/✗|LINES MISSING/.test(screen)) person.fail(`the window shows\n${screen}`);
+    if (/✗|MESSAGES MISSING/.test(screen)) person.fail(`the window shows\n${screen}`);
     return false;
   });
   follow(path.join(folder, `home-${nick}`, 'lines'), (text) => {

@@ -30,7 +30,7 @@ import { code, groupOf, id, restored, say, verdicts, World } from './world';
 
 const COMMANDS = `
                   operator  owner  member  outsider  guest  bot  hook  reader  invited  removed  lost  stranger
-  lines              R..     RP.    RP.      R..      R..   .P.  RPC   ...    ...      ...    ...     ...
+  messages           R..     RP.    RP.      R..      R..   .P.  RPC   ...    ...      ...    ...     ...
   tags               R.C     RPC    RPC      R.C      R.C   .PC  ...   ...    ...      ...    ...     ...
   upload             R.C     RPC    RPC      R.C      R.C   .PC  RP.   ...    ...      ...    ...     ...
   share              R.C     RPC    RPC      R.C      R.C   .PC  RP.   ...    ...      ...    ...     ...
@@ -204,7 +204,7 @@ const WHOLE = {
   type: '',
   after: 0,
   room: '',
-  line: 0,
+  messageIndex: 0,
   until: 1e15,
 };
 
@@ -296,7 +296,7 @@ const namesIn = (table: string) => new Set([...rowsOf(table).keys()].map((name) 
 /** @param own the nick of whoever sends them @param from where their consumer is */
 function commandsFor(room: string, own: string, from: number): Readonly<Record<string, Command>> {
   const [who, nick, text, on, hash] = ['dora', 'dora', 'text', true, { code: code('another') }];
-  const line = { type: 'say', room, text, kind: 'message' } as const;
+  const message = { type: 'say', room, text, kind: 'message' } as const;
   const all: readonly Command[] = [
     ...(['tags', 'leave', 'topic'] as const).map((type) => ({ type, room, text })),
     ...(['appoint', 'silence', 'let-speak'] as const).map((type) => ({ type, room, who, on })),
@@ -341,16 +341,16 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'take-over-bot', nick: 'bot' },
     { type: 'set-bot-budget', nick: 'bot', own: true },
     { type: 'remove-with-invitees', who, text, confirmed: true },
-    { type: 'once', key: hash.code, request: hash.code, keepMs: 1, command: line },
+    { type: 'once', key: hash.code, request: hash.code, keepMs: 1, command: message },
     ...(['add-consumer', 'remove-consumer'] as const).map((type) => ({ type, name: 'other' })),
-    { type: 'advance', consumer: 'main', from, to: from + 1, answers: [line] },
+    { type: 'advance', consumer: 'main', from, to: from + 1, answers: [message] },
     lock('new', room, text),
     { type: 'renew', name: `of-${room || own}`, claim: '' },
     { type: 'unlock', name: `of-${room || own}`, claim: '', nick: '' },
   ];
   return {
     ...Object.fromEntries(all.map((command) => [command.type, command])),
-    lines: line,
+    messages: message,
     'set-rule:archive': { type: 'set-rule', room, rule: 'archived', on },
     'set-rule:start': { type: 'set-rule', room, rule: 'auto-join', on },
   };
@@ -390,14 +390,14 @@ describe('the command', () => {
         state.resolveRoom(own?.person ?? '', place),
         state.people.get(writer ?? '')?.number,
       ];
-      const lines = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
+      const messages = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
       const file = { ...WHOLE, id: idOfSecret(secretOf('whole')), author };
       state.table(Files).set(file);
       state.table(Pushes).setSender({ session: '', vapid: VAPID, position: 0 });
       const applied = state.apply(world.round, {
         time: 0,
         steady: 0,
-        entries: [{ type: 'checked', group, lines, erasedAt: 0 }],
+        entries: [{ type: 'checked', group, messages, erasedAt: 0 }],
       });
       const isDone = name.startsWith('cancel-upload')
         ? !state.table(Files).get(file.id)

@@ -2,7 +2,7 @@
 
 import type { Command, Entry } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
-import { auditedLines } from '../../src/chat/features/people';
+import { auditedMessages } from '../../src/chat/features/people';
 import { MAX_DEVICES_EVER, newPerson } from '../../src/chat/people';
 import { keyFor } from '../people';
 import { ask, listMembers } from './queries';
@@ -58,7 +58,7 @@ describe('somebody who is removed', () => {
       ...['nick-in-use', 'nick-in-use', 'no-such-nick'],
       ...Array(3).fill('no-such-person'),
     ]);
-    expect(ask(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', lines: 1 }]);
+    expect(ask(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', messages: 1 }]);
   });
 
   test('while they post has the lines from before that, and none from after', () => {
@@ -179,7 +179,7 @@ describe('the key of a server', () => {
   const rescue = ({ state }: World, nick: string): Entry => ({
     type: 'rescue',
     rescue: { nick, ...LINK },
-    audited: auditedLines(state),
+    audited: auditedMessages(state),
   });
 
   test.each([
@@ -208,7 +208,7 @@ describe('the key of a server', () => {
 
   test("makes a first operator only until one has come in, and takes nobody's account for that", () => {
     const first = (world: World, nick: string, link = LINK) =>
-      world.apply({ type: 'rescue', rescue: { nick, ...link, isFirst: true }, audited: auditedLines(world.state) });
+      world.apply({ type: 'rescue', rescue: { nick, ...link, isFirst: true }, audited: auditedMessages(world.state) });
     const world = new World();
     world.open(BOB, 'bob');
     expect(first(world, 'bob')).toMatchObject({ events: [], closed: [] });

@@ -8,7 +8,7 @@ import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
 import { GUEST_MS } from '../../src/chat/people';
 import { missedRanges } from '../../src/chat/visibility';
-import { backupOf, linesIn } from '../backup/folders';
+import { backupOf, messagesIn } from '../backup/folders';
 import { keyFor } from '../people';
 import { ask } from './queries';
 import { ALICE, BOB, code, id, say, verdicts, World } from './world';
@@ -55,7 +55,7 @@ test.each([true, false])('whoever comes with the same key and nick inherits noth
   expect([state.conversations(now), missedRanges(state, now, 0)]).toEqual([[], []]);
   expect(verdicts(world.join(GUEST, room))).toEqual(['invite-only']);
   // Bob can still read what was written to him.
-  expect(ask(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, lines: 1 }]);
+  expect(ask(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, messages: 1 }]);
   expect(verdicts(world.does(BOB, direct(state.nickOf(before))))).toEqual(['no-such-nick']);
 });
 
@@ -115,9 +115,9 @@ test('guests who come, talk and go do not make the state grow', () => {
 test('a backup with lines of a conversation that has ended is whole, and does not export them', async () => {
   const world = withGuests();
   enter(world, GUEST, 'gus');
-  for (let line = 0; line < 8; line += 1) world.does(GUEST, direct('gus'));
+  for (let index = 0; index < 8; index += 1) world.does(GUEST, direct('gus'));
   world.does(GUEST, DEPART);
-  expect((await linesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
+  expect((await messagesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
 });
 
 test('a sweep forgets at most 2,000 guests, and the next ones the others', () => {

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
 import type { SessionId } from '../../src/chat/ids';
-import { decodeDetails, LINES } from '../../src/chat/kinds';
+import { decodeDetails, ALL_MESSAGE_KINDS } from '../../src/chat/kinds';
 import type { ChatMachine } from '../../src/chat/machine';
 import { GUEST_MS } from '../../src/chat/people';
 import { keyFor } from '../people';
@@ -157,13 +157,13 @@ test('positions and the indexes of a room have no gap, and time does not go back
   fc.assert(
     fc.property(steps, (all) => {
       const { history } = play(all, () => {});
-      const lines = new Map<string, number>();
+      const messages = new Map<string, number>();
       let time = 0;
       history.forEach(({ position, kind, room: of, index, time: at }, before) => {
         expect(position).toBe(before + 1);
-        const expected = (lines.get(of) ?? 0) + (LINES.has(kind) ? 1 : 0);
+        const expected = (messages.get(of) ?? 0) + (ALL_MESSAGE_KINDS.has(kind) ? 1 : 0);
         expect(index).toBe(expected);
-        lines.set(of, index);
+        messages.set(of, index);
         expect(at).toBeGreaterThanOrEqual(time);
         time = at;
       });

@@ -36,13 +36,13 @@ test('a client continues after all servers restarted', () => {
 test.each([
   ['ends before what was seen', 0],
   ['has grown past what was seen', 9],
-])('a copy that %s ends the session and tells its client', (_, lines) => {
+])('a copy that %s ends the session and tells its client', (_, messages) => {
   const world = World.withTwo();
   const copy = copyOf(world);
   for (const text of ['one', 'two', 'three']) world.does(BOB, say('lobby', text));
   const seen = seenIn(world);
   const next = restarted(world, copy);
-  for (let line = 0; line < lines; line += 1) next.say(BOB, 'lobby', 'after it');
+  for (let index = 0; index < messages; index += 1) next.say(BOB, 'lobby', 'after it');
   const refused = comeBack(next, seen);
   expect(refused.opened[0]?.refusal?.code).toBe('log-put-back');
   expect(refused.closed.map(({ session, refusal }) => [session, refusal.code])).toEqual([[ALICE, 'log-put-back']]);

@@ -58,7 +58,7 @@ describe('a key', () => {
       'ok',
       'ok',
     ]);
-    expect(world.state.roomNamed('garden')?.lines).toBe(1);
+    expect(world.state.roomNamed('garden')?.messages).toBe(1);
   });
 
   test('counts for as long as was asked, and is swept later', () => {
@@ -206,7 +206,7 @@ test('the deepest and the fullest entry that a server can make of them is decode
     isLink: true,
   } as const;
   const commands = [once(share), ...new Array(127).fill(advance(1, 2, ...new Array(MAX_ANSWERS).fill(reply)))];
-  const lines = new Array(128).fill({ room: 'a', index: 1, position: 1, author: 1, isText: true, isDeleted: false });
-  const entry: Entry = { type: 'checked', group: groupOf(BOB, 1, 0, commands), lines, erasedAt: 0 };
+  const messages = new Array(128).fill({ room: 'a', index: 1, position: 1, author: 1, isText: true, isDeleted: false });
+  const entry: Entry = { type: 'checked', group: groupOf(BOB, 1, 0, commands), messages, erasedAt: 0 };
   expect(decodeBatch(encodeBatch({ time: 0, steady: 0 }, [encodeEntry(entry)]))).toMatchObject({ passedOver: 0 });
 });

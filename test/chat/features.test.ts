@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { GroupCommand, PUBLIC_COMMANDS } from '../../src/chat/commands';
 import { eventsOf, runOf } from '../../src/chat/events';
 import { FEATURES } from '../../src/chat/features';
-import { type Detailed, encodeDetails, KINDS, LINES } from '../../src/chat/kinds';
+import { type Detailed, encodeDetails, KINDS, ALL_MESSAGE_KINDS } from '../../src/chat/kinds';
 import { parseJsonInput } from '../../src/client/commands/input';
 import { eventOf } from '../../src/client/session/rooms';
 import { fromRow, record, toRow } from '../../src/lib/schema';
@@ -51,7 +51,7 @@ test.each([...KINDS.values()])(
         expect(received).toEqual(event);
         const given = JSON.parse(JSON.stringify(values));
         expect(eventOf(received)).toMatchObject({
-          type: LINES.has(kind) ? 'message' : 'presence',
+          type: ALL_MESSAGE_KINDS.has(kind) ? 'message' : 'presence',
           author: 7,
           target: 2,
           ...given,

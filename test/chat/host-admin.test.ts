@@ -1,6 +1,6 @@
 /** What an operator does with the key of a server, without an account. */
 import type { Command, Entry } from '../../src/chat/commands';
-import { auditedLines } from '../../src/chat/features/people';
+import { auditedMessages } from '../../src/chat/features/people';
 import { HOST_TOKEN_MS } from '../../src/chat/host-admin';
 import { HOST_ADMIN } from '../../src/chat/ids';
 import { HOST_ADMIN_NICK } from '../../src/chat/names';
@@ -12,7 +12,7 @@ import { ALICE, audited, BOB, code, id, restored, say, verdicts, World } from '.
 const [HOST, OTHER, NEW] = [id(1), id(2), id(3)];
 
 function grant({ state }: World, secret: string): Entry {
-  return { type: 'rescue', rescue: { nick: HOST_ADMIN_NICK, code: code(secret) }, audited: auditedLines(state) };
+  return { type: 'rescue', rescue: { nick: HOST_ADMIN_NICK, code: code(secret) }, audited: auditedMessages(state) };
 }
 
 function withHostAdmin(world = World.withTwo({ offlineAfterMs: 1e12 }).governedBy(ALICE, { mode: 'closed' })): World {

@@ -10,8 +10,8 @@ function afterErasure() {
   const position = world.say(ALICE, 'lobby', 'the secret').events[0]?.position ?? 0;
   const author = world.state.people.get(keyFor(ALICE))?.number ?? 0;
   const checked = (command: Command, isDeleted: boolean, erasedAt: number) => {
-    const lines = [{ room: 'lobby', index: 1, position, author, isText: true, isDeleted }];
-    return { type: 'checked', group: world.group(ALICE, command), lines, erasedAt } as const;
+    const messages = [{ room: 'lobby', index: 1, position, author, isText: true, isDeleted }];
+    return { type: 'checked', group: world.group(ALICE, command), messages, erasedAt } as const;
   };
   world.apply(checked({ type: 'delete', room: 'lobby', index: 1 }, false, 0), { type: 'erase' });
   return { world, checked };
@@ -25,6 +25,6 @@ test('is looked up again if it was looked up before, and its text is erased as w
 
 test('is refused if it was looked up afterwards, and its text is erased as well', () => {
   const { world, checked } = afterErasure();
-  expect(verdicts(world.apply(checked(edit, true, world.state.lastErasure.round)))).toEqual(['no-such-line']);
+  expect(verdicts(world.apply(checked(edit, true, world.state.lastErasure.round)))).toEqual(['no-such-message']);
   expect(world.state.unerased.isEmpty).toBe(false);
 });

@@ -33,7 +33,7 @@ function withBot(limits = {}): World {
 }
 
 /** The holder, then those who wait. */
-const line = ({ state }: World) => ask(state, keyFor(ALICE), 'locks', 'staging')?.map(({ nick }) => nick);
+const queue = ({ state }: World) => ask(state, keyFor(ALICE), 'locks', 'staging')?.map(({ nick }) => nick);
 const fence = ({ state }: World) => state.table(Locks).byName.get('staging')?.claims[0]?.fence ?? 0;
 const seen = ({ events }: Done) =>
   events.map(({ room, kind, nick, details = '{}', text }) =>
@@ -80,7 +80,7 @@ describe('taking and giving up', () => {
       world.group(CAROL, lock(), lock({ wait: false })),
       world.group(ALICE, lock({ wait: false })),
     );
-    expect([verdicts(again), again.events, line(world)]).toEqual([
+    expect([verdicts(again), again.events, queue(world)]).toEqual([
       ['ok', 'ok', 'ok', 'locked', 'locked'],
       [],
       ['bob', 'carol'],
@@ -136,7 +136,7 @@ describe('taking and giving up', () => {
         ...many(SHARE_OF_QUEUE, (at) => lock({ claim: `${at}` })),
       );
     }
-    expect([line(world)?.length, verdicts(world.does(CAROL, lock()))]).toEqual([MAX_QUEUE, ['list-full']]);
+    expect([queue(world)?.length, verdicts(world.does(CAROL, lock()))]).toEqual([MAX_QUEUE, ['list-full']]);
     for (let number = 0x100; world.state.table(Locks).byName.size < MAX_LOCKS; number += 1) {
       world.open(id(number), `n${number}`);
       world.does(
@@ -171,7 +171,7 @@ describe('a lease', () => {
     world.does(BOB, lock(LEASE));
     const end = expiry(world, BOB);
     world.apply(world.group(BOB, ...commands), end);
-    expect(line(world)).toEqual(['bob']);
+    expect(queue(world)).toEqual(['bob']);
   });
 
   test('is not confirmed to somebody who counts with another length', () => {
@@ -191,9 +191,9 @@ describe('a lease', () => {
     world.does(CAROL, lock());
     expect(seen(world.does(who, command))).toContain('lobby stopping bob');
     expect(verdicts(world.does(BOB, RENEW, lock(LEASE)))).not.toContain('ok');
-    expect([seen(world.does(ALICE, unlockOf('bob'))), line(world)]).toEqual([[], ['bob', 'carol']]);
+    expect([seen(world.does(ALICE, unlockOf('bob'))), queue(world)]).toEqual([[], ['bob', 'carol']]);
     world.apply(expiry(world, BOB));
-    expect(line(world)).toEqual(['carol']);
+    expect(queue(world)).toEqual(['carol']);
   });
 
   test('is not ended in a round that has no room left', () => {
@@ -201,7 +201,7 @@ describe('a lease', () => {
     world.does(BOB, lock(LEASE));
     const long: Command = { type: 'say', room: 'lobby', text: 'x'.repeat(100), kind: 'message' };
     world.apply(world.group(CAROL, ...new Array(12).fill(long)), expiry(world, BOB));
-    expect(line(world)).toEqual(['bob']);
+    expect(queue(world)).toEqual(['bob']);
   });
 });
 
@@ -235,7 +235,7 @@ describe('the claims of others', () => {
     world.does(BOB, lock());
     world.does(CAROL, lock());
     const done = world.does(ALICE, unlock(), unlockOf('bob'), unlockOf('bob'), unlockOf('nobody'));
-    expect([verdicts(done), line(world)]).toEqual([['nick-needed', 'ok', 'no-claim', 'no-such-person'], ['carol']]);
+    expect([verdicts(done), queue(world)]).toEqual([['nick-needed', 'ok', 'no-claim', 'no-such-person'], ['carol']]);
     expect(verdicts(world.does(BOB, unlockOf('carol')))).toEqual(['not-operator']);
   });
 
@@ -248,7 +248,7 @@ describe('the claims of others', () => {
       'no-claim',
       'ok',
     ]);
-    expect([[...world.state.table(Locks).byName.keys()], line(world)]).toEqual([['staging'], ['carol']]);
+    expect([[...world.state.table(Locks).byName.keys()], queue(world)]).toEqual([['staging'], ['carol']]);
   });
 
   test('somebody who is removed gets no lock on their way out', () => {
@@ -316,6 +316,6 @@ describe('who sees what', () => {
     expect(ask(world.state, keyFor(CAROL), 'locks')).toEqual([]);
     world.join(CAROL, 'staff');
     expect(verdicts(world.does(CAROL, unlock()))).toEqual(['not-operator']);
-    expect([seen(world.does(BOB, unlock('mine'))), line(world)]).toEqual([[], []]);
+    expect([seen(world.does(BOB, unlock('mine'))), queue(world)]).toEqual([[], []]);
   });
 });

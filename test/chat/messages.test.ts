@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { toGroupCommands } from '../../src/chat/commands';
-import type { Lines } from '../../src/chat/features/messages';
+import type { Messages } from '../../src/chat/features/messages';
 import { BUDGETS_VERSION } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
 import { Texts } from '../../src/chat/text';
@@ -44,8 +44,8 @@ function worldOf({ before }: Case): World {
 }
 
 function bobs(world: World, texts: readonly string[], room: string, firstSeq: number): Done {
-  const lines: Lines = { type: 'lines', room, texts: Texts.of(texts), kind: 'message' };
-  return world.apply({ type: 'group', session: BOB, firstSeq, settled: 0, commands: [lines] });
+  const messages: Messages = { type: 'messages', room, texts: Texts.of(texts), kind: 'message' };
+  return world.apply({ type: 'group', session: BOB, firstSeq, settled: 0, commands: [messages] });
 }
 
 /** The lobby and Bob's last sequence afterwards. */
@@ -98,8 +98,8 @@ test('accepted lines in a row share one outcome; each refused one has its own', 
 test('events do not keep the bytes of refused or repeated lines in memory', () => {
   const world = World.withTwo({ textBytes: 60_000 });
   const refused = 'a bell \u0007'.repeat(5000);
-  const lines = (texts: readonly string[]): Lines => {
-    return { type: 'lines', room: 'lobby', texts: Texts.of(texts), kind: 'message' };
+  const messages = (texts: readonly string[]): Messages => {
+    return { type: 'messages', room: 'lobby', texts: Texts.of(texts), kind: 'message' };
   };
   const group = { type: 'group', session: BOB, firstSeq: 2, settled: 0 } as const;
   const kept: number[] = [];
@@ -107,7 +107,7 @@ test('events do not keep the bytes of refused or repeated lines in memory', () =
     ['x', refused],
     ['x', refused, 'y'],
   ]) {
-    const commands = [lines(texts)];
+    const commands = [messages(texts)];
     const { runs } = world.state.apply(world.round + kept.length, {
       time: 0,
       steady: 0,
@@ -139,8 +139,8 @@ test('other commands and actions between lines keep their place', () => {
 });
 
 test('a line with tags is a command of its own, even if they are empty', () => {
-  const lines = [undefined, '', '', undefined].map(
+  const messages = [undefined, '', '', undefined].map(
     (tags) => ({ type: 'say', room: 'lobby', text: 'x', kind: 'message', tags }) as const,
   );
-  expect(toGroupCommands(lines)).toHaveLength(4);
+  expect(toGroupCommands(messages)).toHaveLength(4);
 });

@@ -56,8 +56,8 @@ describe('a nick', () => {
     const world = World.withTwo().governedBy(ALICE, { guests: true });
     world.open(CAROL, 'carol', { guest: true });
     world.join(CAROL, 'lobby');
-    const lines = [ALICE, BOB, CAROL].flatMap((who) => world.say(who, 'lobby', 'hi').events);
-    const now = () => lines.map((line) => world.state.nickNow(line));
+    const messages = [ALICE, BOB, CAROL].flatMap((who) => world.say(who, 'lobby', 'hi').events);
+    const now = () => messages.map((message) => world.state.nickNow(message));
     world.does(ALICE, { type: 'nick', nick: 'ALICE' });
     world.does(CAROL, { type: 'depart', text: '' });
     expect(now()).toEqual([undefined, undefined, undefined]);
@@ -272,8 +272,8 @@ describe('operators', () => {
       'alice kicked bob from #lobby',
       'alice muted bob',
     ]);
-    const lines = world.history.filter(({ kind }) => kind === 'audit');
-    expect(lines.map(({ index, author }) => [index, author])).toEqual([
+    const messages = world.history.filter(({ kind }) => kind === 'audit');
+    expect(messages.map(({ index, author }) => [index, author])).toEqual([
       [1, 0],
       [2, 1],
       [3, 1],

@@ -5,7 +5,7 @@ import { ACCESS_MODES } from '../../src/chat/access';
 import { idOfSecret } from '../../src/chat/attachments';
 import type { AnswerCommand, Command, Entry, Open } from '../../src/chat/commands';
 import { Locks } from '../../src/chat/features/locks';
-import { auditedLines } from '../../src/chat/features/people';
+import { auditedMessages } from '../../src/chat/features/people';
 import { Pushes } from '../../src/chat/features/push';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { LEVELS } from '../../src/chat/levels';
@@ -260,5 +260,5 @@ export function timed(state: ChatState, entry: Entry): Entry {
       ? { ...entry, person: lease.person, claim: lease.id, round: Math.max(0, lease.round - entry.round) }
       : entry;
   }
-  return entry.type === 'rescue' ? { ...entry, audited: Math.max(0, auditedLines(state) - entry.audited) } : entry;
+  return entry.type === 'rescue' ? { ...entry, audited: Math.max(0, auditedMessages(state) - entry.audited) } : entry;
 }

@@ -48,7 +48,7 @@ export function brokenPromises(state: ChatState): readonly string[] {
   for (const { name, claims } of state.table(Locks).byName.values()) {
     for (const [at, { person, id, room, why, fence, leaseMs, isRevoked }] of claims.entries()) {
       once(`the claim ${id} of ${person} to ${name}`);
-      promise(fence > 0 === (at === 0), `only the first in line holds ${name}`);
+      promise(fence > 0 === (at === 0), `only the first in the queue holds ${name}`);
       promise(!isRevoked || (at === 0 && leaseMs > 0 && why === ''), `only a lease on ${name} waits for its end`);
       promise(isRevoked || state.people.get(person)?.state === 'active', `whoever claims ${name} is in the chat`);
       promise(

@@ -13,27 +13,27 @@ const react = (emoji: string, more = {}): Command => ({
   ...more,
 });
 
-function withLine(): World {
+function withMessage(): World {
   const world = World.withTwo();
   world.say(ALICE, 'lobby', 'one');
   return world;
 }
 
 /** The first line, as a page has it. */
-function lineOf({ history }: World): MessageEvent {
-  const [line] = history.filter(({ kind }) => kind === 'message').map(eventOf);
-  return withLater(line as MessageEvent, history);
+function messageOf({ history }: World): MessageEvent {
+  const [message] = history.filter(({ kind }) => kind === 'message').map(eventOf);
+  return withLater(message as MessageEvent, history);
 }
 
-const titles = (world: World, ...ignored: string[]) => badgesFor(lineOf(world), ignored).map(({ title }) => title);
+const titles = (world: World, ...ignored: string[]) => badgesFor(messageOf(world), ignored).map(({ title }) => title);
 
 test('a person counts once for each emoji, whatever they are called, and takes back only their own', () => {
-  const world = withLine();
+  const world = withMessage();
   world.does(BOB, react('❤️'), react('👍'), { type: 'nick', nick: 'rob' }, react('👍'));
   world.does(ALICE, react('❤'), react('👍', { on: false }));
   expect(titles(world)).toEqual(['❤️ bob, alice', '👍 bob']);
   expect(titles(world, 'bob')).toEqual(['❤️ alice']);
-  expect(badgesFor(lineOf(world), [], 1).map(({ label, command }) => [label, command?.on])).toEqual([
+  expect(badgesFor(messageOf(world), [], 1).map(({ label, command }) => [label, command?.on])).toEqual([
     ['❤️ 2', false],
     ['👍 1', true],
   ]);
@@ -42,14 +42,14 @@ test('a person counts once for each emoji, whatever they are called, and takes b
 });
 
 test('a ninth reaction of one person replaces one of theirs, and those of others stay', () => {
-  const world = withLine();
+  const world = withMessage();
   world.does(ALICE, react('a'));
   world.does(BOB, ...[...'abcdefghi'].map((emoji) => react(emoji)));
   expect(titles(world)).toEqual(['a alice', ...[...'bcdefghi'].map((emoji) => `${emoji} bob`)]);
 });
 
 test('it is no line, and the index 0 names the last one', () => {
-  const world = withLine();
+  const world = withMessage();
   world.say(BOB, 'lobby', 'two');
   world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
   const { events, audiences } = world.does(ALICE, react('x', { index: 0 }), react('x', { room: '@bob' }));
@@ -61,15 +61,15 @@ test('it is no line, and the index 0 names the last one', () => {
 });
 
 test('it needs a line that is kept, in a room in which one may post', () => {
-  const world = withLine();
+  const world = withMessage();
   world.open(id(3), 'carol');
   expect(verdicts(world.does(id(3), react('x'), react('x', { room: '@bob' })))).toEqual(['not-in-room', 'not-in-room']);
   const wrong = [react('x', { index: 2 }), react(' '), react('a\nb'), react('\u001b')];
-  expect(verdicts(world.does(BOB, ...wrong))).toEqual(['no-such-line', 'bad-text', 'bad-text', 'bad-text']);
+  expect(verdicts(world.does(BOB, ...wrong))).toEqual(['no-such-message', 'bad-text', 'bad-text', 'bad-text']);
   world.does(ALICE, { type: 'silence', room: 'lobby', who: 'bob', on: true });
   expect(verdicts(world.does(BOB, react('x')))).toEqual(['muted']);
   world.say(ALICE, 'lobby', 'two');
   world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true });
   world.sweep(5);
-  expect(verdicts(world.does(ALICE, react('x'), react('x', { index: 2 })))).toEqual(['no-such-line', 'ok']);
+  expect(verdicts(world.does(ALICE, react('x'), react('x', { index: 2 })))).toEqual(['no-such-message', 'ok']);
 });

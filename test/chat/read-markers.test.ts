@@ -71,7 +71,7 @@ test('a marker beyond the last line, or in a room that one is not in, is refused
     read('nowhere', 1),
     read('@me', 1),
   );
-  expect(verdicts(done)).toEqual(['no-such-line', 'not-in-room', 'not-in-room', 'not-in-room', 'not-in-room']);
+  expect(verdicts(done)).toEqual(['no-such-message', 'not-in-room', 'not-in-room', 'not-in-room', 'not-in-room']);
   // The internal key of a conversation does not work either.
   const key = conversationKey(keyFor(ALICE), keyFor(BOB));
   expect(verdicts(world.does(LAPTOP, read(key, 1)))).toEqual(['not-in-room']);

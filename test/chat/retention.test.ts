@@ -32,7 +32,7 @@ function kept(world: World, key = 'lobby'): readonly ChatEvent[] {
   return world.history.filter((event) => event.room === key && world.state.keeps(event));
 }
 
-function linesOf(events: readonly ChatEvent[]): number {
+function messagesOf(events: readonly ChatEvent[]): number {
   return events.filter(({ kind }) => kind === 'message').length;
 }
 
@@ -40,8 +40,8 @@ function bytesOf(events: readonly ChatEvent[]): number {
   return events.reduce((sum, { text, details = '' }) => sum + EVENT_BYTES + utf8Length(text + details), 0);
 }
 
-function talk(world: World, lines: number, text = 'x', everyMs = 0): void {
-  for (let line = 0; line < lines; line += 1) {
+function talk(world: World, messages: number, text = 'x', everyMs = 0): void {
+  for (let index = 0; index < messages; index += 1) {
     world.timeMs += everyMs;
     world.say(ALICE, 'lobby', text);
   }
@@ -55,11 +55,11 @@ describe('the command', () => {
     [{ ageMs: 36 * HOUR }, '36 hours'],
     [{ ageMs: 60_000 }, '1 minute'],
     [{ ageMs: 1500 }, '1500 milliseconds'],
-    [{ count: 1000 }, '1000 lines'],
-    [{ count: 1 }, '1 line'],
+    [{ count: 1000 }, '1000 messages'],
+    [{ count: 1 }, '1 message'],
     [{ bytes: 10_000_000 }, '10 MB'],
     [{ bytes: 1500 }, '1500 bytes'],
-    [{ ageMs: 5000, count: 7, bytes: 2_000_000_000 }, '5 seconds, 7 lines, 2 GB'],
+    [{ ageMs: 5000, count: 7, bytes: 2_000_000_000 }, '5 seconds, 7 messages, 2 GB'],
   ])('%j appears in the room as "%s"', (limits, text) => {
     const world = governed();
     const [shown] = told(world.does(ALICE, retain('#Lobby', limits)));
@@ -80,9 +80,9 @@ describe('the command', () => {
     const world = governed();
     const done = world.does(ALICE, retain('lobby', { count: 5 }), retain('lobby', { count: 9 }));
     expect(told(done)).toEqual([
-      'retain lobby alice: 5 lines',
-      'audit !audit alice: set retention of #lobby: 5 lines (before: for ever)',
-      'retain lobby alice: 9 lines',
+      'retain lobby alice: 5 messages',
+      'audit !audit alice: set retention of #lobby: 5 messages (before: for ever)',
+      'retain lobby alice: 9 messages',
     ]);
   });
 
@@ -98,8 +98,8 @@ describe('the command', () => {
     world.sweep(0);
     expect(roomOf(world).floor.index).toBe(20);
     talk(world, 10);
-    const message = 'this would delete 25 of the 30 lines of #lobby for everybody, up to line 45';
-    expect(ask({ count: 5 })).toEqual({ code: 'deletes-lines', message });
+    const message = 'this would delete 25 of the 30 messages of #lobby for everybody, up to message 45';
+    expect(ask({ count: 5 })).toEqual({ code: 'deletes-messages', message });
     expect(roomOf(world).retention.count).toBe(20);
     expect(verdicts(world.does(ALICE, retain('lobby', { count: 5 })))).toEqual(['ok']);
     world.sweep(0);
@@ -113,7 +113,7 @@ describe('the command', () => {
     world.jumpMs = days * 24 * 3_600_000;
     const ask = (ageMs: number) =>
       world.does(ALICE, { ...retain('lobby', { ageMs }), confirmed: false } as Command).outcomes[0]?.refusal?.code;
-    expect(ask(20 * 60_000)).toBe('deletes-lines');
+    expect(ask(20 * 60_000)).toBe('deletes-messages');
     expect(ask(40 * 60_000)).toBeUndefined();
   });
 
@@ -140,11 +140,11 @@ describe('the command', () => {
     world.does(ALICE, ...Array.from({ length: 20 }, () => say('garden', 'x')));
     world.does(ALICE, retain('lobby', { count: 10 }));
     talk(world, 20);
-    expect([linesOf(kept(world)), world.state.sweepDue(world.timeMs)]).toEqual([40, true]);
+    expect([messagesOf(kept(world)), world.state.sweepDue(world.timeMs)]).toEqual([40, true]);
     expect(world.sweep(0).events).toEqual([]);
-    expect([linesOf(kept(world)), world.state.sweepDue(world.timeMs)]).toEqual([10, false]);
+    expect([messagesOf(kept(world)), world.state.sweepDue(world.timeMs)]).toEqual([10, false]);
     expect(roomOf(world).floor.index).toBe(30);
-    expect(linesOf(kept(world, 'garden'))).toBe(20);
+    expect(messagesOf(kept(world, 'garden'))).toBe(20);
   });
 
   test('does not bring deleted lines back, and without a limit deletes nothing more', () => {
@@ -168,28 +168,28 @@ describe('what the command says', () => {
   test('one line of eight is the last one', () => {
     const world = governed(LIMITS);
     talk(world, 8);
-    expect(ask(world, { count: 1 })).toBe('this would delete 7 of the 8 lines of #lobby for everybody, up to line 7');
+    expect(ask(world, { count: 1 })).toBe('this would delete 7 of the 8 messages of #lobby for everybody, up to message 7');
     world.does(ALICE, retain('lobby', { count: 1 }));
     world.sweep(0);
     expect(kept(world).map(({ kind, index }) => `${kind} ${index}`)).toEqual(['message 8', 'retain 8']);
   });
 
   /** The model knows every event. It keeps a line unless a limit is reached without it. */
-  function linesWithin({ history, timeMs }: World, { ageMs = 0, count = 0, bytes = 0 }: Partial<Retention>): number {
-    let [lines, size] = [0, 0];
+  function messagesWithin({ history, timeMs }: World, { ageMs = 0, count = 0, bytes = 0 }: Partial<Retention>): number {
+    let [messages, size] = [0, 0];
     for (const event of history.filter(({ room }) => room === 'lobby').toReversed()) {
       const isOld = ageMs > 0 && event.time < timeMs - ageMs;
-      if (isOld || (count > 0 && lines >= count) || (bytes > 0 && size >= bytes)) break;
-      lines += linesOf([event]);
+      if (isOld || (count > 0 && messages >= count) || (bytes > 0 && size >= bytes)) break;
+      messages += messagesOf([event]);
       size += bytesOf([event]);
     }
-    return lines;
+    return messages;
   }
 
-  const burst = (mostLines: number) =>
+  const burst = (mostEntries: number) =>
     fc.record({
       ms: fc.constantFrom(0, 1000, 60_000, 5 * HOUR),
-      lines: fc.integer({ min: 1, max: mostLines }),
+      messages: fc.integer({ min: 1, max: mostEntries }),
       size: fc.constantFrom(1, 80, 700),
       room: fc.constantFrom('lobby', 'lobby', 'garden'),
       hasTopic: fc.boolean(),
@@ -206,26 +206,26 @@ describe('what the command says', () => {
   test.each([
     ['small', 4, 10],
     ['large', 120, 25],
-  ])('is what happens in a %s room, now and at later sweeps', (what, mostLines, maxLength) => {
-    const bursts = (most: number) => fc.array(burst(mostLines), { maxLength: most, size: 'max' });
+  ])('is what happens in a %s room, now and at later sweeps', (what, mostEntries, maxLength) => {
+    const bursts = (most: number) => fc.array(burst(mostEntries), { maxLength: most, size: 'max' });
     const property = fc.property(bursts(maxLength), limits, bursts(2), (earlier, wanted, afterwards) => {
       const world = governed(LIMITS);
       world.join(ALICE, 'garden');
-      const play = ({ ms, lines, size, room, hasTopic }: (typeof earlier)[number]) => {
-        world.does(ALICE, ...Array.from({ length: lines }, () => say(room, 'x'.repeat(size))));
+      const play = ({ ms, messages, size, room, hasTopic }: (typeof earlier)[number]) => {
+        world.does(ALICE, ...Array.from({ length: messages }, () => say(room, 'x'.repeat(size))));
         if (hasTopic) world.does(ALICE, { type: 'topic', room, text: 'new' });
         world.timeMs += ms;
       };
       earlier.forEach(play);
-      const before = linesOf(kept(world));
+      const before = messagesOf(kept(world));
       const message = ask(world, wanted) ?? '';
       if (message !== '') world.does(ALICE, retain('lobby', wanted));
       world.sweep(0);
       const [now = 0, later = 0] = [/delete (\d+) of/, /later \D*(\d+)/].map((at) =>
         Number(at.exec(message)?.[1] ?? 0),
       );
-      expect(linesOf(kept(world))).toBe(before - now);
-      const beyond = () => linesOf(kept(world)) - linesWithin(world, wanted);
+      expect(messagesOf(kept(world))).toBe(before - now);
+      const beyond = () => messagesOf(kept(world)) - messagesWithin(world, wanted);
       const isExact = what === 'small' || !(wanted.bytes || wanted.ageMs);
       expect(beyond()).toBeGreaterThanOrEqual(0);
       expect(beyond()).toBeLessThanOrEqual(later);
@@ -234,7 +234,7 @@ describe('what the command says', () => {
         play(one);
         world.sweep(0);
         expect(isExact ? beyond() : Math.min(0, beyond())).toBe(0);
-        expect(linesOf(kept(world))).toBeLessThanOrEqual(wanted.count ?? Number.POSITIVE_INFINITY);
+        expect(messagesOf(kept(world))).toBeLessThanOrEqual(wanted.count ?? Number.POSITIVE_INFINITY);
       }
     });
     fc.assert(property, { numRuns: what === 'small' ? 60 : 20 });
@@ -257,12 +257,12 @@ test('a limit that is set late soon keeps little more than it says', () => {
     world.does(ALICE, retain('lobby', limits));
     const wanted = 'count' in limits && limits.count === 2000 ? 2000 : 200;
     world.sweep(0);
-    const first = linesOf(kept(world));
+    const first = messagesOf(kept(world));
     expect(first).toBeGreaterThanOrEqual(wanted - 3);
     expect(first).toBeLessThanOrEqual(1.3 * wanted + 64);
     talk(world, wanted + 200, 'x', 60_000);
     world.sweep(0);
-    expect(linesOf(kept(world))).toBeLessThanOrEqual((1 + 1 / 31) * wanted + 3);
+    expect(messagesOf(kept(world))).toBeLessThanOrEqual((1 + 1 / 31) * wanted + 3);
   }
 });
 
@@ -286,7 +286,7 @@ test('lines before a long silence are deleted before those after it', () => {
   world.timeMs += 90 * HOUR;
   talk(world, 2);
   world.sweep(11 * HOUR);
-  expect(linesOf(kept(world))).toBe(2);
+  expect(messagesOf(kept(world))).toBe(2);
 });
 
 test('nobody can read deleted events', () => {
@@ -332,7 +332,7 @@ describe('a single limit keeps what it says and hardly more', () => {
   const steps = fc.array(
     fc.record({
       ms: fc.constantFrom(0, 0, 1, 50, 3000),
-      lines: fc.integer({ min: 1, max: 60 }),
+      messages: fc.integer({ min: 1, max: 60 }),
       size: fc.constantFrom(1, 1, 80, 700),
       sweep: fc.boolean(),
     }),
@@ -344,9 +344,9 @@ describe('a single limit keeps what it says and hardly more', () => {
       fc.property(steps, (all) => {
         const world = governed(LIMITS);
         world.does(ALICE, retain('lobby', limits));
-        for (const { ms, lines, size, sweep } of all) {
+        for (const { ms, messages, size, sweep } of all) {
           world.timeMs += ms;
-          world.does(ALICE, ...Array.from({ length: lines }, () => say('lobby', 'ü'.repeat(size))));
+          world.does(ALICE, ...Array.from({ length: messages }, () => say('lobby', 'ü'.repeat(size))));
           expect(roomOf(world).marks.length).toBeLessThanOrEqual(MAX_MARKS);
           if (!sweep) continue;
           world.sweep(0);
@@ -362,8 +362,8 @@ describe('a single limit keeps what it says and hardly more', () => {
 
   test.each([1, 10, 200])('%d lines', (count) => {
     play({ count }, (world, events) => {
-      expect(linesOf(kept(world))).toBeGreaterThanOrEqual(Math.min(count, linesOf(events)));
-      expect(linesOf(kept(world))).toBeLessThanOrEqual(count + count / 30 + 1);
+      expect(messagesOf(kept(world))).toBeGreaterThanOrEqual(Math.min(count, messagesOf(events)));
+      expect(messagesOf(kept(world))).toBeLessThanOrEqual(count + count / 30 + 1);
     });
   });
 
@@ -400,10 +400,10 @@ test('with several limits, events are deleted when they are beyond one of them',
     const lastGone = gone.at(-1);
     if (!lastGone) continue;
     const isOld = lastGone.time < world.timeMs - limits.ageMs;
-    const isBeyond = linesOf(still) >= limits.count || bytesOf(still) >= limits.bytes;
+    const isBeyond = messagesOf(still) >= limits.count || bytesOf(still) >= limits.bytes;
     expect(isOld || isBeyond).toBe(true);
     expect(index).toBe(lastGone.index);
-    expect(linesOf(still)).toBeLessThanOrEqual(limits.count * 1.15);
+    expect(messagesOf(still)).toBeLessThanOrEqual(limits.count * 1.15);
     expect(bytesOf(still)).toBeLessThanOrEqual(limits.bytes * 1.15);
   }
   expect(roomOf(world).floor.index).toBeGreaterThan(0);

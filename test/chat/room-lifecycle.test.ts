@@ -81,7 +81,7 @@ describe('a renamed room', () => {
     expect(world.say(ALICE, 'lobby', 'new').events).toMatchObject([
       { room: expect.not.stringMatching(/^lobby$/), index: 1 },
     ]);
-    expect(world.state.roomNamed('hall')?.lines).toBe(1);
+    expect(world.state.roomNamed('hall')?.messages).toBe(1);
   });
 
   test('holds only its last few names', () => {
@@ -130,10 +130,10 @@ describe('a deleted room', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'topic', room: 'lobby', text: 'secret' }, say('lobby', 'secret'));
     const asked = world.does(ALICE, erase('lobby', false)).outcomes[0]?.refusal;
-    expect(asked).toEqual({ code: 'deletes-lines', message: 'this would delete #lobby with 1 line for everybody' });
+    expect(asked).toEqual({ code: 'deletes-messages', message: 'this would delete #lobby with 1 message for everybody' });
     const { audiences } = world.does(ALICE, erase('lobby'));
     const { state } = world;
-    expect([audiences[0], audited(world)]).toEqual([[ALICE, BOB].map(keyFor), ['alice deleted #lobby with 1 line']]);
+    expect([audiences[0], audited(world)]).toEqual([[ALICE, BOB].map(keyFor), ['alice deleted #lobby with 1 message']]);
     const left = world.history.filter((event) => event.room === 'lobby' && state.keeps(event));
     expect(left.map(({ kind }) => kind)).toEqual(['room-deleted']);
     expect(missedRanges(state, keyFor(BOB), 0)).toEqual([
@@ -149,7 +149,7 @@ describe('a deleted room', () => {
     world.does(ALICE, say('lobby', 'secret'), rename('lobby', 'hall'), erase('hall'));
     expect(verdicts(world.does(BOB, join('lobby', true), join('hall', true)))).toEqual(['ok', 'ok']);
     expect(world.state.roomNamed('lobby')).toMatchObject({
-      lines: 0,
+      messages: 0,
       members: [keyFor(BOB)],
       operators: [keyFor(BOB)],
     });

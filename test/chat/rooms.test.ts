@@ -31,8 +31,8 @@ describe('a room', () => {
       topic('lobby', 't'),
       say('lobby', 'c'),
     );
-    const lines = world.history.filter(({ room }) => room === 'lobby').map(({ kind, index }) => [kind, index]);
-    expect(lines).toEqual([
+    const messages = world.history.filter(({ room }) => room === 'lobby').map(({ kind, index }) => [kind, index]);
+    expect(messages).toEqual([
       ['join', 0],
       ['join', 0],
       ['message', 1],
@@ -62,7 +62,7 @@ describe('a room', () => {
   });
 
   test.each([
-    ['a line from outside', say('garden', 'x'), 'not-in-room'],
+    ['a message from outside', say('garden', 'x'), 'not-in-room'],
     ['a topic from outside', topic('garden', 'x'), 'not-in-room'],
     ['leaving from outside', leave('garden'), 'not-in-room'],
     ['an invalid room name', { type: 'join', room: '@bob' }, 'bad-room'],

@@ -9,7 +9,7 @@ import {
   type Batch,
   type Command,
   type Entry,
-  linesAskedBy,
+  messagesAskedBy,
   type Open,
   toGroupCommands,
 } from '../../src/chat/commands';
@@ -255,11 +255,11 @@ function nextOf(
   );
   // As if the person had written each line that a command is about.
   const person = state.people.get(state.sessions.get(who)?.person ?? '');
-  const lines = linesAskedBy(group).map(({ room, index }) => {
+  const messages = messagesAskedBy(group).map(({ room, index }) => {
     const found = { room: state.resolveRoom(person?.key ?? '', room) ?? '', index, position: 1 };
     return { ...found, author: person?.number ?? 0, isText: true, isDeleted: false };
   });
-  return lines.length > 0 ? { type: 'checked', group, lines, erasedAt: state.lastErasure.round } : group;
+  return messages.length > 0 ? { type: 'checked', group, messages, erasedAt: state.lastErasure.round } : group;
 }
 
 /** The results of a round as plain data. */

@@ -21,7 +21,7 @@ function chunksOf(walk: SnapshotWalk, items: number): Chunk[] {
 function busy(): World {
   const world = World.withTwo({ sessionWindow: 4096 });
   world.does(BOB, say('nowhere', 'x'), direct('alice'), direct('bob'));
-  for (let line = 0; line < 4000; line += 1) world.say(ALICE, 'lobby', 'x');
+  for (let index = 0; index < 4000; index += 1) world.say(ALICE, 'lobby', 'x');
   return world;
 }
 

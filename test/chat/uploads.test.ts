@@ -46,8 +46,8 @@ test('a file gets its line only when all its pieces have come, each once and in 
   expect(verdicts(world.does(ALICE, share(1)))).toEqual(['no-such-file']);
   piece(world, 1, 2);
   expect(Buffer.concat(world.runs.filter(({ kind }) => kind === 'piece').map(({ texts }) => texts.bytes))).toEqual(PNG);
-  const [line] = world.does(ALICE, share(1)).events;
-  expect([line?.text, JSON.parse(line?.details ?? '')]).toEqual([
+  const [message] = world.does(ALICE, share(1)).events;
+  expect([message?.text, JSON.parse(message?.details ?? '')]).toEqual([
     'a.png',
     { file: { id: fileOf(1), name: 'a.png', bytes: 100, type: 'image/png' } },
   ]);
@@ -87,9 +87,9 @@ test('sizes and quotas are checked before any piece, and all guests have one quo
 
 test.each<[string, (world: World) => unknown]>([
   [
-    'its line is deleted',
+    'its message is deleted',
     (world) => {
-      const lines = [
+      const messages = [
         {
           room: 'lobby',
           index: 1,
@@ -102,7 +102,7 @@ test.each<[string, (world: World) => unknown]>([
       world.apply({
         type: 'checked',
         group: world.group(BOB, { type: 'delete', room: 'lobby', index: 1 }),
-        lines,
+        messages,
         erasedAt: 0,
       });
     },

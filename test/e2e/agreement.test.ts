@@ -67,16 +67,16 @@ test('of a room that one is not in nothing is told that its history would not te
   const dave = cluster.client('dave');
   await Promise.all([carol.joined(), dave.joined()]);
   carol.write(JSON.stringify({ type: 'post', room: '@dave', text: 'between us' }));
-  const line = await dave.until((event) => event.text === 'between us', 'the direct message');
+  const message = await dave.until((event) => event.text === 'between us', 'the direct message');
   const eve = cluster.client('eve');
   await eve.joined();
-  eve.write(JSON.stringify({ type: 'why', room: '@dave', position: line.position, id: 'mine' }));
-  eve.write(JSON.stringify({ type: 'why', position: line.position, id: 'here' }));
+  eve.write(JSON.stringify({ type: 'why', room: '@dave', position: message.position, id: 'mine' }));
+  eve.write(JSON.stringify({ type: 'why', position: message.position, id: 'here' }));
   const refused = (id: string) =>
     eve.until((event) => event.type === 'error' && event.id === id, `the refusal of ${id}`);
   expect(await refused('mine')).toMatchObject({ code: 'no-such-room' });
   expect(await refused('here')).toMatchObject({ code: 'not-found' });
   dave.write(JSON.stringify({ type: 'why', room: '@carol', id: 'ours' }));
   const own = await dave.until((event) => event.type === 'why' && event.id === 'ours', 'the answer');
-  expect(own.position).toBe(line.position);
+  expect(own.position).toBe(message.position);
 });

@@ -22,8 +22,8 @@ async function run(cluster: Cluster, ...args: readonly string[]): Promise<string
   return stdout;
 }
 
-function digestOf(lines: readonly Record<string, unknown>[]): string {
-  const facts = lines.map(({ index, position, time, nick, text }) => [index, position, time, nick, text]);
+function digestOf(messages: readonly Record<string, unknown>[]): string {
+  const facts = messages.map(({ index, position, time, nick, text }) => [index, position, time, nick, text]);
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex');
 }
 
@@ -41,7 +41,7 @@ test('a backup under load has all that was acknowledged; old clients and an old 
   let acked: readonly string[] = [];
   try {
     for (const pass of [1, 2]) {
-      for (let line = 0; line < 20; line += 1) alice.post(`${pass}.${line}`, 'x'.repeat(4000));
+      for (let index = 0; index < 20; index += 1) alice.post(`${pass}.${index}`, 'x'.repeat(4000));
       await Promise.all([alice.allAcked(), load.acks(50)]);
       acked = load.clients.flatMap((client) => client.acked);
       await run(cluster, 'backup', backup);
@@ -82,19 +82,19 @@ test('a backup under load has all that was acknowledged; old clients and an old 
       .split('\n')
       .map((line) => JSON.parse(line));
   };
-  const [lines, continued] = await Promise.all([historyOf(single), historyOf(cluster)]);
-  const texts = new Set(lines.map(({ text }) => text));
+  const [messages, continued] = await Promise.all([historyOf(single), historyOf(cluster)]);
+  const texts = new Set(messages.map(({ text }) => text));
   expect(acked.filter((text) => !texts.has(text))).toEqual([]);
-  expect(lines.length).toBeLessThan(before.length);
-  expect(digestOf(lines)).toBe(digestOf(before.slice(0, lines.length)));
+  expect(messages.length).toBeLessThan(before.length);
+  expect(digestOf(messages)).toBe(digestOf(before.slice(0, messages.length)));
   expect(continued.pop()).toMatchObject({ nick: 'alice', text: 'after the restore' });
-  expect(digestOf(continued)).toBe(digestOf(lines));
+  expect(digestOf(continued)).toBe(digestOf(messages));
 }, 240_000);
 
 test('somebody from an imported log gets their nick by an invitation, and an export has old and new lines', async () => {
   const cluster = await created(1);
   const at = (name: string) => path.join(cluster.folder, name);
-  const old = { type: 'line', room: 'lobby', time: '2019-10-01T09:30:00+02:00', nick: 'dora', text: 'long ago' };
+  const old = { type: 'message', room: 'lobby', time: '2019-10-01T09:30:00+02:00', nick: 'dora', text: 'long ago' };
   writeFileSync(at('old.jsonl'), `{"type":"person","nick":"dora"}\n${JSON.stringify(old)}\n`);
   await run(cluster, 'import', at('old.jsonl'), '--out', at('imported'));
   await run(cluster, 'restore', at('imported'));

@@ -156,7 +156,7 @@ export async function say(page: Page, text: string, place: '.room' | '.thread' =
   await page.click(`${place} [type=submit]`);
 }
 
-export const sees = (page: Page, text: string | RegExp, where = '.room .lines') =>
+export const sees = (page: Page, text: string | RegExp, where = '.room .messages') =>
   page.locator(where).getByText(text).first().waitFor();
 export const shown = async (page: Page, where = '.room .message .text') =>
   (await page.locator(where).allTextContents()).join('\n');
@@ -177,7 +177,7 @@ export async function inspect(page: Page, name: string): Promise<void> {
     );
     expect([name, colorScheme, found]).toEqual([name, colorScheme, []]);
   }
-  const tooWide = `[...document.querySelectorAll('html, .app, .bar, .lines, .lists, .cards, dialog > .content')]
+  const tooWide = `[...document.querySelectorAll('html, .app, .bar, .messages, .lists, .cards, dialog > .content')]
     .filter((one) => one.scrollWidth > one.clientWidth + 1).map((one) => one.className || one.tagName)`;
   expect([name, await page.evaluate(tooWide)]).toEqual([name, []]);
   expect(await page.evaluate('innerWidth')).toBe(page.viewportSize()?.width);

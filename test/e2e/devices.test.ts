@@ -76,8 +76,8 @@ test('a message to somebody who is away waits, also through changes of both nick
   await dave.until((event) => event.type === 'presence' && event.text === 'caroline', 'the new nick');
   back.write('{"type":"history","room":"@david","id":"talk"}');
   const talk = await back.until((event) => event.type === 'history' && event.id === 'talk', 'the conversation');
-  const { lines } = talk as unknown as HistoryEvent;
-  const texts = lines.flatMap((line) => (line.type === 'message' ? [line.text] : []));
+  const { messages } = talk as unknown as HistoryEvent;
+  const texts = messages.flatMap((message) => (message.type === 'message' ? [message.text] : []));
   expect(texts).toEqual(['call me', 'today']);
 });
 

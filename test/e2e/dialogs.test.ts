@@ -87,7 +87,7 @@ testPage(
     await say(bob, 'the last line');
     await sees(olga, 'the last line');
     await press(olga, 'Room settings');
-    await olga.getByRole('spinbutton', { name: 'Lines' }).fill('1');
+    await olga.getByRole('spinbutton', { name: 'Messages' }).fill('1');
     await olga.keyboard.press('Enter');
     await olga.getByRole('alertdialog').waitFor();
     await inspect(olga, 'room-settings');

@@ -269,7 +269,7 @@ describe('a server whose journal', () => {
 });
 
 test('a server whose history is damaged gets those files again, while its clients read on', async () => {
-  const [lines, text] = [4000, 'x'.repeat(3000)];
+  const [messages, text] = [4000, 'x'.repeat(3000)];
   await newCluster();
   // So that there are several volumes.
   cluster.configure((config) => {
@@ -279,7 +279,7 @@ test('a server whose history is damaged gets those files again, while its client
   await cluster.untilServing();
   const client = cluster.client('alice');
   await client.joined();
-  for (let number = 1; number <= lines; number += 1) client.post(`alice-${number}`, `alice-${number} ${text}`);
+  for (let number = 1; number <= messages; number += 1) client.post(`alice-${number}`, `alice-${number} ${text}`);
   await client.allAcked();
   await client.kill();
   const damaged = 2;
@@ -295,19 +295,19 @@ test('a server whose history is damaged gets those files again, while its client
   // One for each server, who read back to the first line.
   const readers = cluster.serverIds.map((id) => cluster.client(`reader-${id}`));
   await Promise.all(readers.map((reader) => reader.joined()));
-  await Promise.all(readers.map((reader) => readBack(reader, lines)));
+  await Promise.all(readers.map((reader) => readBack(reader, messages)));
   expect(cluster.logs.get(`server ${damaged}`)).toContain('is damaged or missing: gets it from another server');
   await cluster.untilEqual();
   await verified(cluster);
 });
 
-async function readBack(reader: JsonClient, lines: number): Promise<void> {
-  for (let before = lines + 1; before > 1; ) {
+async function readBack(reader: JsonClient, messages: number): Promise<void> {
+  for (let before = messages + 1; before > 1; ) {
     const id = `before-${before}`;
     reader.write(JSON.stringify({ type: 'history', id, room: 'lobby', before, limit: 200 }));
     const page = await reader.until((event) => event.id === id, id);
-    const found = page.lines as readonly { readonly type: string; readonly text: string }[];
-    const said = found.filter(({ type }) => type === 'message').map((line) => line.text.split(' ')[0]);
+    const found = page.messages as readonly { readonly type: string; readonly text: string }[];
+    const said = found.filter(({ type }) => type === 'message').map((message) => message.text.split(' ')[0]);
     expect(said.length).toBeGreaterThan(0);
     expect(said).toEqual(said.map((_, at) => `alice-${before - said.length + at}`));
     before -= said.length;

@@ -11,5 +11,5 @@ url, token, room = sys.argv[1:]
 client = AuthenticatedClient(url, token)
 posted = post_post.sync(client=client, body=PostPostBody(room=room, text="deployed", notice=True), idempotency_key="build-1")
 post_upload.sync(client=client, room=room, name="build.log", target=posted.index, body=File(io.BytesIO(b"\x00\xff\n")))
-first, second = [one for one in get_history.sync(client=client, room=room).lines if isinstance(one, Message)]
+first, second = [one for one in get_history.sync(client=client, room=room).messages if isinstance(one, Message)]
 print(first.text, first.notice, first.bot, second.file.name, second.file.bytes_, second.target == first.index)

@@ -3,7 +3,7 @@ import { Cluster, synod } from './cluster';
 
 jest.setTimeout(240_000);
 
-const LINES = 1300;
+const MESSAGES = 1300;
 
 let cluster: Cluster | undefined;
 afterEach(async () => {
@@ -24,7 +24,7 @@ test('prints all lines of a room, a part of them, or those that a search finds',
   cluster.startAll();
   await cluster.untilServing();
   const alice = cluster.client('alice', '--room', 'dev');
-  const texts = Array.from({ length: LINES }, (_, at) => `Line ${at + 1} ${'x'.repeat(100)}`);
+  const texts = Array.from({ length: MESSAGES }, (_, at) => `Line ${at + 1} ${'x'.repeat(100)}`);
   for (const text of texts) alice.post(text, text, 'dev');
   await alice.allAcked();
   const { config } = cluster;

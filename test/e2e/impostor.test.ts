@@ -53,8 +53,8 @@ function logWatch(names: readonly string[]) {
   return {
     check() {
       const seconds = Math.ceil((performance.now() - startMs) / 1000);
-      for (const [name, lines] of before) {
-        const more = linesOf(name) - lines;
+      for (const [name, messages] of before) {
+        const more = linesOf(name) - messages;
         expect([name, more > 0, more <= seconds]).toEqual([name, true, true]);
       }
     },

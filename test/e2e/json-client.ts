@@ -152,7 +152,7 @@ export class JsonClient {
     await this.next((event) => {
       if (event.type === 'message' && event.room === room) missing.delete(String(event.text));
       return missing.size === 0;
-    }, `${missing.size} lines in ${room}`);
+    }, `${missing.size} messages in ${room}`);
   }
 
   /** Ends standard input: the client leaves once everything is confirmed. */

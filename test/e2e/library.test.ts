@@ -179,20 +179,20 @@ test('the deploy bot looks again after it has waited, and stops all that a deplo
   await twin.send({ type: 'add-consumer', name: 'deploys' });
   const deployer = start(['deploy-bot.js', 'sh', '-c', 'sleep 600 & echo "$0 $!"; wait']);
   const approved = async (place: string) => {
-    const line = { room: 'ops', index: (await alice.post('ops', `!deploy ${place}`)).index };
-    await bob.send({ type: 'react', ...line, emoji: '👍' });
-    return line;
+    const message = { room: 'ops', index: (await alice.post('ops', `!deploy ${place}`)).index };
+    await bob.send({ type: 'react', ...message, emoji: '👍' });
+    return message;
   };
-  const changes: readonly ((line: { room: string; index: number }) => Promise<void>)[] = [
-    (line) => bob.send({ type: 'react', ...line, emoji: '👍', on: false }),
-    (line) => alice.send({ type: 'edit', ...line, text: 'never mind' }),
-    (line) => alice.send({ type: 'delete', ...line }),
+  const changes: readonly ((message: { room: string; index: number }) => Promise<void>)[] = [
+    (message) => bob.send({ type: 'react', ...message, emoji: '👍', on: false }),
+    (message) => alice.send({ type: 'edit', ...message, text: 'never mind' }),
+    (message) => alice.send({ type: 'delete', ...message }),
   ];
   for (const change of changes) {
     const held = await alice.lock('staging');
-    const line = await approved('staging');
+    const message = await approved('staging');
     await next(alice, ({ type, nick }) => type === 'lock-wanted' && nick === 'helper');
-    await change(line);
+    await change(message);
     await held.release();
   }
   await approved('production');

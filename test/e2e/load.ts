@@ -61,20 +61,20 @@ export function checkTranscripts(clients: readonly JsonClient[], room = 'lobby')
   const byPosition = new Map<number, string>();
   for (const client of clients) {
     expect(client.garbage).toEqual([]);
-    const lines = client.transcript(room);
+    const messages = client.transcript(room);
     let last = { position: 0, index: 0 };
-    for (const line of lines) {
-      if (line.position <= last.position)
-        throw new Error(`${client.nick}: position ${line.position} after ${last.position}`);
-      if (last.index > 0 && line.index !== last.index + 1) {
-        throw new Error(`${client.nick}: index ${line.index} after ${last.index}`);
+    for (const message of messages) {
+      if (message.position <= last.position)
+        throw new Error(`${client.nick}: position ${message.position} after ${last.position}`);
+      if (last.index > 0 && message.index !== last.index + 1) {
+        throw new Error(`${client.nick}: index ${message.index} after ${last.index}`);
       }
-      const known = byPosition.get(line.position);
-      const said = `${line.nick}: ${line.text}`;
+      const known = byPosition.get(message.position);
+      const said = `${message.nick}: ${message.text}`;
       if (known !== undefined && known !== said)
-        throw new Error(`position ${line.position} is both ${known} and ${said}`);
-      byPosition.set(line.position, said);
-      last = line;
+        throw new Error(`position ${message.position} is both ${known} and ${said}`);
+      byPosition.set(message.position, said);
+      last = message;
     }
   }
   const acked = clients.flatMap((client) => client.acked);

@@ -149,7 +149,7 @@ async function expectAllGetsThrough(url: string, ca: () => Buffer, guesser: stri
   for (const line of [`PASS robot:${token}`, 'NICK robot', 'USER robot 0 * :robot']) irc.send(line);
   await until('the bot is in', () => lines.includes(' 376 '));
   expect(await status(hook, {}, `through ${guesser}`)).toBe(200);
-  await until('both have the line', () => [events, lines].every((text) => text.includes(`through ${guesser}`)));
+  await until('both have the message', () => [events, lines].every((text) => text.includes(`through ${guesser}`)));
   stream.destroy();
   irc.close();
 

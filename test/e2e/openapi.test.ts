@@ -97,7 +97,7 @@ test('real results and events have the fields and types that the document says',
     search: { text: 'deploy' },
     inbox: {},
   }))
-    await until(`${name} has messages`, async () => (await call(name, fields)).lines.length > 0);
+    await until(`${name} has messages`, async () => (await call(name, fields)).messages.length > 0);
   await call('history', { room: '@deployer' });
   await call('why', { room, index });
   await call('place', { room, time: 0 });

@@ -88,8 +88,8 @@ const isLoggedIn = ({ lines }: IrcClient) => lines.some((line) => line.includes(
 
 /** What the audit room says about somebody, each line with its author. */
 async function audited(nick: string): Promise<readonly string[]> {
-  const { lines } = await does(ann, '/audit 500');
-  const all = (lines as { nick: string; text: string }[]).map((line) => `${line.nick}: ${line.text}`);
+  const { messages } = await does(ann, '/audit 500');
+  const all = (messages as { nick: string; text: string }[]).map((message) => `${message.nick}: ${message.text}`);
   return all.filter((line) => line.includes(nick));
 }
 
@@ -234,11 +234,11 @@ test('a room with a typo in its name is renamed, and its lines come along', asyn
 
 test('who posts faster than one may is slowed down, and loses nothing', async () => {
   const quick = await newcomer('quick', 'race');
-  for (let line = 0; line < 300; line += 1) quick.post(String(line), `line ${line}`, 'race');
+  for (let index = 0; index < 300; index += 1) quick.post(String(index), `line ${index}`, 'race');
   expect(await quick.end()).toBe(0);
   expect(quick.acked).toEqual(expect.arrayContaining(quick.posted));
   expect(quick.events.find(({ state }) => state === 'slowed')?.reason).toMatch(
-    'each client may post 100 lines a second',
+    'each client may post 100 messages a second',
   );
 });
 
@@ -312,12 +312,12 @@ test('erasing somebody asks first, and then leaves nothing that they wrote', asy
   await says(erna, 'my home address');
   await says(erna, 'my diagnosis', '@ann');
   const asked = await attempt('people', 'erase', 'erna');
-  expect([asked.status, asked.stderr]).toEqual([2, expect.stringMatching(/erna has written 2 lines.*add --yes/)]);
+  expect([asked.status, asked.stderr]).toEqual([2, expect.stringMatching(/erna has written 2 messages.*add --yes/)]);
   expect(await run('history', '--room', 'lobby')).toContain('my home address');
   expect(await run('people', 'erase', 'erna', '--yes')).toContain('erased on 1 of 1 server');
   expect(await run('history', '--room', 'lobby')).toContain('<erna> (deleted)');
   expect(['my home', 'my diagnosis'].flatMap((text) => filesWith(cluster.folder, text))).toEqual([]);
-  expect(await run('history', '--room', '!audit')).toContain('erased erna with 2 lines');
+  expect(await run('history', '--room', '!audit')).toContain('erased erna with 2 messages');
 });
 
 test('an operator who has lost everything gets back in with the key of a server', async () => {

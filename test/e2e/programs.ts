@@ -144,12 +144,12 @@ export class Conversation {
   ) {}
 
   /** Everybody says so many lines. The fault happens after the third. */
-  async talk(lines: number, fault: () => unknown): Promise<void> {
+  async talk(messages: number, fault: () => unknown): Promise<void> {
     let happened: unknown;
-    for (let line = 1; line <= lines; line += 1) {
+    for (let index = 1; index <= messages; index += 1) {
       this.rounds += 1;
       for (const person of this.people) await person.say(`line-${person.nick}-${this.rounds}.`);
-      if (line === 3) happened = fault();
+      if (index === 3) happened = fault();
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
     await happened;
@@ -157,17 +157,17 @@ export class Conversation {
 
   /** Everybody has each line once, and those of others in the order of the log. Many clients show own lines before the log has them. */
   async expectComplete(log: () => Promise<string>): Promise<void> {
-    const linesIn = (text: string): string[] => text.match(/line-\w+-\d+\./g) ?? [];
+    const messagesIn = (text: string): string[] => text.match(/line-\w+-\d+\./g) ?? [];
     const saidBy = (nick: string) => Array.from({ length: this.rounds }, (_, at) => `line-${nick}-${at + 1}.`);
     for (const person of this.people) {
       await until(
         `${person.nick} has all lines`,
-        async () => linesIn(await person.shown()).length >= this.rounds * this.people.length,
+        async () => messagesIn(await person.shown()).length >= this.rounds * this.people.length,
       );
     }
-    const agreed = linesIn(await log());
+    const agreed = messagesIn(await log());
     for (const { nick, shown } of this.people) {
-      const lines = linesIn(await shown());
+      const lines = messagesIn(await shown());
       const isOwn = (line: string) => line.startsWith(`line-${nick}-`);
       expect([agreed.filter(isOwn), lines.filter(isOwn)]).toEqual([saidBy(nick), saidBy(nick)]);
       expect(lines.filter((line) => !isOwn(line))).toEqual(agreed.filter((line) => !isOwn(line)));

@@ -110,7 +110,7 @@ testWith(
     await comesSilently(first);
     expect(await worker.evaluate(ON_SCREEN)).toHaveLength(2);
     expect(cluster.logs.get('second gateway')).toContain('sends the pushes');
-    await until('the IRC client has the line', () =>
+    await until('the IRC client has the message', () =>
       onPhone.some((line) => / PRIVMSG #lobby :and now, bob\?$/.test(line)),
     );
 

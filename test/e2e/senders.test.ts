@@ -192,7 +192,7 @@ async function textsOf(nick: string): Promise<string[]> {
   const mark = `all of ${nick}`;
   alice.post(mark, mark);
   await alice.sees([mark]);
-  return alice.transcript().flatMap((line) => (line.nick === nick ? [line.text] : []));
+  return alice.transcript().flatMap((message) => (message.nick === nick ? [message.text] : []));
 }
 
 /** A port that keeps connections waiting until it opens, so that their requests reach the gateway at a chosen moment. */

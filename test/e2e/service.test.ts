@@ -19,11 +19,11 @@ test('a line typed at one client is acknowledged there and read by another, at t
   await Promise.all([alice.joined(), bob.joined()]);
   alice.post('alice-1', 'alice-1');
   const ack = await alice.until((event) => event.type === 'ack' && event.id === 'alice-1', 'the acknowledgement');
-  const line = await bob.until((event) => event.type === 'message' && event.text === 'alice-1', 'the line');
-  expect(line).toMatchObject({ nick: 'alice', room: 'lobby', position: ack.position, round: ack.round, seq: ack.seq });
-  expect(typeof line.time).toBe('number');
+  const message = await bob.until((event) => event.type === 'message' && event.text === 'alice-1', 'the line');
+  expect(message).toMatchObject({ nick: 'alice', room: 'lobby', position: ack.position, round: ack.round, seq: ack.seq });
+  expect(typeof message.time).toBe('number');
   const welcome = await alice.until((event) => event.type === 'welcome', 'the welcome');
-  expect(line.session).toBe(welcome.session);
+  expect(message.session).toBe(welcome.session);
   await alice.sees(['alice-1']);
   checkTranscripts([alice, bob]);
   expect(await alice.end()).toBe(0);
@@ -103,7 +103,7 @@ test('thirty clients on three servers are ten on each', async () => {
 test('a pipe of lines is posted in order, and the client ends when all is confirmed', async () => {
   const reader = cluster.client('reader', '--room', 'pipe');
   await reader.joined('pipe');
-  const lines = ['/retain 1 lines', '/quit', ...Array.from({ length: 100 }, (_, number) => `line ${number}`)];
+  const lines = ['/retain 1 messages', '/quit', ...Array.from({ length: 100 }, (_, number) => `line ${number}`)];
   const args = ['chat', '--plain', '--config', cluster.config, '--nick', 'writer', '--room', 'pipe'];
   const { status } = await synod(args, `${lines.join('\n')}\n`);
   expect(status).toBe(0);

@@ -7,9 +7,9 @@ jest.setTimeout(240_000);
 
 /** So that a few thousand lines make several snapshots. */
 const SNAPSHOT_BYTES = 65_536;
-const LINES = 3000;
+const MESSAGES = 3000;
 
-interface LogLine {
+interface LoggedEntry {
   readonly round: number;
 }
 
@@ -46,7 +46,7 @@ async function stopAll(running: Cluster): Promise<void> {
 async function firstRound(running: Cluster, id: number): Promise<number> {
   const { stdout, status } = await synod(['log', '--config', running.config, '--id', String(id), '--json']);
   expect(status).toBe(0);
-  return (JSON.parse(stdout.split('\n')[0] ?? '') as LogLine).round;
+  return (JSON.parse(stdout.split('\n')[0] ?? '') as LoggedEntry).round;
 }
 
 async function verified(running: Cluster): Promise<void> {
@@ -59,7 +59,7 @@ test('the log is cut behind snapshots, and a restart goes on from there', async 
   const running = await started();
   const client = running.client('alice');
   await client.joined();
-  await say(client, LINES);
+  await say(client, MESSAGES);
   await running.untilEqual();
   // Files are written in the background, and the cut after the second snapshot is stored with the next round.
   const snapshotsOf = (id: number) =>
@@ -76,15 +76,15 @@ test('the log is cut behind snapshots, and a restart goes on from there', async 
   await running.untilEqual();
   const late = running.client('bob', '--history', '500');
   await late.joined();
-  const lines = late.events.filter((event) => event.type === 'message').map(({ index }) => index);
-  expect(lines).toEqual(Array.from({ length: 500 }, (_, at) => LINES + 100 - 500 + 1 + at));
+  const messages = late.events.filter((event) => event.type === 'message').map(({ index }) => index);
+  expect(messages).toEqual(Array.from({ length: 500 }, (_, at) => MESSAGES + 100 - 500 + 1 + at));
 });
 
 test('a wiped server gets snapshot and history from its peers, votes, and has the same', async () => {
   const running = await started();
   const client = running.client('alice');
   await client.joined();
-  await say(client, LINES);
+  await say(client, MESSAGES);
   const { leader } = await running.untilEqual();
   const wiped = running.serverIds.find((id) => id !== leader) ?? 0;
   await running.signal(`server ${wiped}`, 'SIGKILL');
@@ -112,7 +112,7 @@ test('a server that was away while the log was cut catches up from a snapshot', 
   const { leader } = await running.untilEqual();
   const away = running.serverIds.find((id) => id !== leader) ?? 0;
   await running.signal(`server ${away}`, 'SIGKILL');
-  await say(client, LINES);
+  await say(client, MESSAGES);
   running.startServer(away);
   await running.untilEqual();
   await stopAll(running);

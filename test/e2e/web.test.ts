@@ -282,7 +282,7 @@ testPage(
     await press(page, /ann/);
     await say(page, 'from the tunnel');
     await page.getByLabel('queued').waitFor();
-    expect(await shown(page, '.line .text')).toBe('one\ntwo\nfrom the tunnel');
+    expect(await shown(page, '.room-entry .text')).toBe('one\ntwo\nfrom the tunnel');
     await inspect(page, 'no-network');
     await page.goBack();
     await sees(page, '#plans', 'h1');
@@ -296,12 +296,12 @@ testPage(
     net.set('up');
     await page.evaluate(`dispatchEvent(new Event('online'))`);
     for (const text of ['the plan', '😀']) await message(page, text).waitFor();
-    expect([await shown(page, '.line .text'), await shown(page, '.banner')]).toEqual(['the plan\n😀', '']);
+    expect([await shown(page, '.room-entry .text'), await shown(page, '.banner')]).toEqual(['the plan\n😀', '']);
     await press(page, /^Rooms/);
     await press(page, /ann/);
     await message(page, 'from the tunnel').waitFor();
     await sees(page, 'was deleted');
-    expect(await shown(page, '.line .text')).toBe('This message was deleted.\ntwo\nthree\nfrom the tunnel');
+    expect(await shown(page, '.room-entry .text')).toBe('This message was deleted.\ntwo\nthree\nfrom the tunnel');
   },
 );
 
@@ -482,11 +482,11 @@ testPage(
     await page.click('.message .text a');
     await sees(page, 'number 520.', '.highlighted');
     await page.press('.to-end', 'Enter');
-    await sees(page, 'number 600.', '.lines:focus');
+    await sees(page, 'number 600.', '.messages:focus');
     // A slow finger leaves the end, also if the lines are drawn again after each of its steps.
     await until('the end is left', async () => {
       await page.evaluate(`{
-        document.querySelector('.lines').scrollTop -= 3;
+        document.querySelector('.messages').scrollTop -= 3;
         dispatchEvent(new StorageEvent('storage', { key: 'preferences' }));
       }`);
       await page.evaluate('new Promise((drawn) => setTimeout(drawn, 100))');
@@ -496,7 +496,7 @@ testPage(
     await page.press('textarea', 'PageUp');
     await page.locator('.to-end').waitFor();
 
-    const topOf = async (text: string) => (await page.locator('.lines').getByText(text).boundingBox())?.y;
+    const topOf = async (text: string) => (await page.locator('.messages').getByText(text).boundingBox())?.y;
     await search(page, 'number 77.');
     await page.click('.found .card');
     await sees(page, 'number 77.', '.highlighted');
@@ -517,14 +517,14 @@ testPage(
     await sees(page, '1 new below', 'main');
     expect(await topOf('number 77.')).toBe(top);
     const date = await page.locator('.day h2').first().boundingBox();
-    expect(date?.y).toBeGreaterThan((await page.locator('.lines').boundingBox())?.y ?? Number.NaN);
+    expect(date?.y).toBeGreaterThan((await page.locator('.messages').boundingBox())?.y ?? Number.NaN);
     await inspect(page, 'search');
     await page.click('.to-end');
     await page.click('.message .text a');
     await sees(page, 'number 300.', '.highlighted');
 
     const seen = new Set<string>();
-    await page.hover('.lines');
+    await page.hover('.messages');
     for (const [by, last] of [
       [700, 'number 600'],
       [-700, 'number 1'],
@@ -614,7 +614,7 @@ testPage(
     await inspect(page, 'laptop');
     await keyboard.press('Alt+ArrowDown');
     await sees(page, 'psst');
-    await page.locator('.lines .new').waitFor();
+    await page.locator('.messages .new').waitFor();
     await keyboard.type('yes?\n');
     await ann.sees(['yes?'], '@bob');
 

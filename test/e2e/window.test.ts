@@ -104,7 +104,7 @@ test(`${EARLIER} lines are paged back, each of them once`, async () => {
   const running = await started();
   const poster = running.client('poster');
   await poster.joined();
-  for (let line = 1; line <= EARLIER; line += 1) poster.post(String(line), `line ${line}.`);
+  for (let index = 1; index <= EARLIER; index += 1) poster.post(String(index), `line ${index}.`);
   await poster.allAcked();
   const alice = await at(running, 'alice', 50);
   const seen = new Set<number>();

@@ -194,7 +194,7 @@ export class Greed {
 
 /** A client posts lines one by one. */
 function singleOf(command: GroupCommand): Command {
-  if (command.type !== 'lines') return command;
+  if (command.type !== 'messages') return command;
   const { texts, ...rest } = command;
   return { ...rest, type: 'say', text: texts as unknown as string };
 }

@@ -154,7 +154,7 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "The disk of a is nearly full. Free space, or keep fewer lines with /retain." }
+            exp_annotations: { summary: "The disk of a is nearly full. Free space, or keep fewer messages with /retain." }
 
   - interval: 1m
     input_series:

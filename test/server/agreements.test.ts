@@ -18,10 +18,10 @@ function saidToOne(): ServerHarness {
 describe('a single server', () => {
   test('reports the round and the ballot of a line, with the empty timeline that clients of 0.2.0 require', () => {
     const server = saidToOne();
-    const [line] = server.acked(7, 1).filter(({ firstSeq }) => firstSeq === 2);
-    server.request(7, why(line?.firstPosition ?? 0));
+    const [message] = server.acked(7, 1).filter(({ firstSeq }) => firstSeq === 2);
+    server.request(7, why(message?.firstPosition ?? 0));
     const [answer] = server.toldTo(7, 'why');
-    expect(answer).toMatchObject({ id: 5, agreement: { position: line?.firstPosition, round: line?.round } });
+    expect(answer).toMatchObject({ id: 5, agreement: { position: message?.firstPosition, round: message?.round } });
     expect(answer?.agreement).toMatchObject({ ballot: { counter: 1, server: 1 }, accepted: [], repeats: 0, steps: [] });
   });
 
@@ -29,8 +29,8 @@ describe('a single server', () => {
     const server = saidToOne();
     server.submit(7, 1, 3, [{ type: 'topic', room: 'lobby', text: 'no line' }]);
     server.request(7, why(0));
-    const [line] = server.acked(7, 1).filter(({ firstSeq }) => firstSeq === 2);
-    expect(server.toldTo(7, 'why')).toMatchObject([{ agreement: { position: line?.firstPosition } }]);
+    const [message] = server.acked(7, 1).filter(({ firstSeq }) => firstSeq === 2);
+    expect(server.toldTo(7, 'why')).toMatchObject([{ agreement: { position: message?.firstPosition } }]);
   });
 
   test('finds a line by its index, and says so if there is none', () => {
@@ -41,7 +41,7 @@ describe('a single server', () => {
     for (const index of [1, 2, 3]) server.request(7, why(0, 'lobby', index));
     expect(server.toldTo(7, 'why').map(({ agreement }) => agreement.position)).toEqual(positions);
     expect(server.toldTo(7, 'error')).toMatchObject([
-      { code: 'not-found', message: 'lobby has no line 3, or no longer keeps it' },
+      { code: 'not-found', message: 'lobby has no message 3, or no longer keeps it' },
     ]);
   });
 
@@ -66,7 +66,7 @@ describe('a single server', () => {
       'no-such-room: there is no room or conversation @bob',
       'no-such-room: there is no room or conversation !audit',
       'no-such-room: there is no room or conversation nowhere',
-      'not-found: empty has no lines yet',
+      'not-found: empty has no messages yet',
       `not-found: position ${position + 100} is not in lobby`,
     ]);
     server.request(8, why(position - 1, '@alice'));
@@ -87,7 +87,7 @@ describe('a single server', () => {
 });
 
 /** The position of the last line that this client's session posted. */
-async function lastLine(cluster: VirtualCluster, server: number, client: number): Promise<Agreement> {
+async function lastMessage(cluster: VirtualCluster, server: number, client: number): Promise<Agreement> {
   const { agreement } = await cluster.ask(server, client, why(0), 'why');
   return agreement;
 }
@@ -101,9 +101,9 @@ describe('three servers', () => {
     await cluster.enter(leader, 2);
     await cluster.say(follower, 1, 2, 1);
     await cluster.until('equal', () => cluster.equal());
-    const seen = await lastLine(cluster, follower, 1);
+    const seen = await lastMessage(cluster, follower, 1);
     expect(seen).toMatchObject({ server: follower, servers: 3, ballot: { server: leader } });
-    const led = await lastLine(cluster, leader, 2);
+    const led = await lastMessage(cluster, leader, 2);
     expect(led).toMatchObject({ server: leader, position: seen.position, round: seen.round, ballot: seen.ballot });
   });
 
@@ -113,12 +113,12 @@ describe('three servers', () => {
     const asked = cluster.ids.find((id) => id !== first) ?? 0;
     await cluster.enter(asked, 1);
     await cluster.say(asked, 1, 2, 1);
-    const before = await lastLine(cluster, asked, 1);
+    const before = await lastMessage(cluster, asked, 1);
     cluster.kill(first);
     await cluster.until('another leader', () => ![0, first].includes(cluster.leader()));
     await cluster.say(asked, 1, 3, 1);
     await cluster.until('the line', () => cluster.core(asked).status().position > before.position);
-    const after = await lastLine(cluster, asked, 1);
+    const after = await lastMessage(cluster, asked, 1);
     const again = await cluster.ask(asked, 1, why(before.position), 'why');
     expect(again.agreement).toMatchObject({ ballot: { server: first } });
     expect(after.ballot.server).toBe(cluster.leader());
@@ -132,7 +132,7 @@ describe('three servers', () => {
     await cluster.enter(server, 1);
     await cluster.say(server, 1, 2, 1);
     await cluster.pass(2000);
-    const before = await lastLine(cluster, server, 1);
+    const before = await lastMessage(cluster, server, 1);
     cluster.kill(server);
     await cluster.startServer(server);
     await cluster.pass(2000);

@@ -130,23 +130,23 @@ test('each gets a clear sentence', async () => {
   scene.does(
     BOB,
     edit(3, 'later'),
-    { ...say('to a deleted line'), target: 2 } as Command,
+    { ...say('to a deleted message'), target: 2 } as Command,
     { ...say('x'), target: 9 } as Command,
   );
   await scene.settle();
   expect([...scene.refusals(BOB), ...scene.refusals(ANN)]).toEqual([
-    'you can only edit what you wrote, and line 1 is not that',
-    "only operators of #lobby (ann) may delete other people's lines",
-    'lobby has 3 lines so far; there is no line 9',
-    'name the line by its index, from 1 on',
+    'you can only edit what you wrote, and message 1 is not that',
+    "only operators of #lobby (ann) may delete other people's messages",
+    'lobby has 3 messages so far; there is no message 9',
+    'name the message by its index, from 1 on',
     'the message is empty',
-    'line 2 of lobby was deleted',
-    'line 2 of lobby was deleted',
-    'line 3 of lobby was deleted',
-    'lobby has 4 lines so far; there is no line 9',
-    'you can only edit what you wrote, and line 3 is not that',
+    'message 2 of lobby was deleted',
+    'message 2 of lobby was deleted',
+    'message 3 of lobby was deleted',
+    'lobby has 4 messages so far; there is no message 9',
+    'you can only edit what you wrote, and message 3 is not that',
   ]);
-  expect(await scene.page()).toEqual(['of ann', '-', '-', 'to a deleted line']);
+  expect(await scene.page()).toEqual(['of ann', '-', '-', 'to a deleted message']);
 });
 
 test('commands keep their order while a line is looked up on the disk', async () => {
@@ -162,7 +162,7 @@ test('an operator cannot delete the notice that they have recovered an account',
   const scene = new Scene()
     .does(ANN, { type: 'recover', nick: 'bob', code: 'a'.repeat(32) })
     .does(ANN, remove(1, '@bob'));
-  expect(scene.refusals(ANN)).toEqual(['you can only delete what you wrote, and line 1 is not that']);
+  expect(scene.refusals(ANN)).toEqual(['you can only delete what you wrote, and message 1 is not that']);
 });
 
 test('erasures come at most once in a pause, and leave no small volumes behind', async () => {
@@ -194,13 +194,13 @@ test('one person cannot use up the room for deletions', async () => {
   scene.does(ANN, remove(MAX_UNERASED_OF_ONE + 1));
   expect([scene.refusals(BOB).length, scene.refusals(BOB)[0], scene.refusals(ANN)]).toEqual([
     128,
-    'too many deleted lines wait to be erased; try again in a minute',
+    'too many deleted messages wait to be erased; try again in a minute',
     [],
   ]);
 });
 
 test.each<[string, Command]>([
-  ['a limit on lines', { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true }],
+  ['a limit on messages', { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true }],
   ['the end of the room', { type: 'delete-room', room: 'lobby', confirmed: true }],
   ['erasing its author', { type: 'erase-person', who: 'bob', confirmed: true }],
 ])('a text and its edits are erased after %s', async (_, command) => {
@@ -224,7 +224,7 @@ test('erasing somebody names the number of their lines first, also of sessions t
   );
   scene.does(ANN, { type: 'erase-person', who: 'bob', confirmed: false });
   expect(scene.refusals(ANN)).toEqual([
-    'bob has written 3 lines; this would remove bob, and erase all of them for everybody',
+    'bob has written 3 messages; this would remove bob, and erase all of them for everybody',
   ]);
   expect(await scene.page()).toEqual(['stays', 'one', 'two']);
   scene.does(ANN, { type: 'erase-person', who: 'bob', confirmed: true });

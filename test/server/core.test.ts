@@ -238,14 +238,14 @@ test('when the clock of a single server jumps, no room loses lines and nobody go
   server.enter(7, 1, 'alice');
   server.enter(8, 2, 'bob');
   server.submit(7, 1, 2, [retain, say('bring the keys')]);
-  const lines = () => {
+  const messages = () => {
     server.request(7, { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 });
     const [last] = server.toldTo(7, 'history').slice(-1);
     return eventsOf(last?.runs ?? []).filter(({ kind }) => kind === 'message').length;
   };
   server.aheadMs = 60 * 86_400_000;
   server.pass(4_000_000, 1000);
-  expect(lines()).toBe(1);
+  expect(messages()).toBe(1);
   const told = server.toldTo(7, 'presence').flatMap(({ people }) => people);
   expect(told.filter(({ online }) => !online)).toEqual([]);
 });

@@ -137,7 +137,7 @@ test('of a deleted room a server gives out only that it was deleted, also when i
   server.request(2, { type: 'history', ...page });
   server.request(2, searchRequest('secret'));
   for (const type of ['history', 'found'] as const) {
-    const lines = eventsIn(server.toldTo(2, type)).filter(({ kind }) => kind === 'message');
-    expect(lines).toMatchObject([{ room: 'lobby', index: 1, text: 'no secret' }]);
+    const messages = eventsIn(server.toldTo(2, type)).filter(({ kind }) => kind === 'message');
+    expect(messages).toMatchObject([{ room: 'lobby', index: 1, text: 'no secret' }]);
   }
 });

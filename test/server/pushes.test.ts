@@ -59,10 +59,10 @@ class Story {
     for (;;) {
       const { calls, pushes } = this.ask();
       for (const call of calls) this.does(GATEWAY, { type: 'add-call', ...call });
-      for (const { subscription, line, ended } of pushes) {
-        told.push(...line.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
+      for (const { subscription, message, ended } of pushes) {
+        told.push(...message.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
         told.push(...ended.flatMap(({ why, index }) => (why === 'quietly' ? [] : `${why} ${index}`)));
-        const positions = { shown: line[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
+        const positions = { shown: message[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
         this.does(GATEWAY, { type: 'pushed', subscription, result, ...positions });
       }
       if (calls.length + pushes.length === 0) return told;
@@ -77,7 +77,7 @@ class Story {
 const direct = (text: string): Command => ({ type: 'direct', nick: 'bob', text, kind: 'message' });
 const level = (to: CommandOf<'level'>['level'], room = 'lobby'): Command => ({ type: 'level', room, level: to });
 const read = (index: number): Command => ({ type: 'read', room: 'lobby', index });
-const LINES = [say('hello'), say('Bob: look'), say('bobby `bob`'), direct('psst')];
+const MESSAGES = [say('hello'), say('Bob: look'), say('bobby `bob`'), direct('psst')];
 
 describe('a line is pushed', () => {
   test.each([
@@ -85,14 +85,14 @@ describe('a line is pushed', () => {
     ['all', ['lobby: hello', 'lobby: Bob: look', 'lobby: bobby `bob`', '@ann: psst']],
     ['muted', ['@ann: psst']],
   ] as const)('by the level %s, once', (to, pushed) => {
-    const story = new Story().does(BOB, level(to), say('I am bob')).does(ANN, ...LINES);
+    const story = new Story().does(BOB, level(to), say('I am bob')).does(ANN, ...MESSAGES);
     expect([story.pushes(), story.pushes()]).toEqual([pushed, []]);
   });
 
   test('not in a muted conversation, of somebody who is ignored, or from before the subscription', () => {
     const muted = new Story().does(ANN, direct('one')).does(BOB, level('muted', '@ann')).does(ANN, direct('bob!'));
-    const ignoring = new Story({ ignored: ['ann'] }).does(ANN, ...LINES);
-    const late = new Story('none').does(ANN, ...LINES).does(BOB, subscribing('phone'));
+    const ignoring = new Story({ ignored: ['ann'] }).does(ANN, ...MESSAGES);
+    const late = new Story('none').does(ANN, ...MESSAGES).does(BOB, subscribing('phone'));
     expect([muted.pushes(), ignoring.pushes(), late.pushes()]).toEqual([[], [], []]);
   });
 
@@ -227,7 +227,7 @@ describe('what it costs', () => {
   test('without a subscription: no message to the gateway, and no round for being active', () => {
     const story = new Story('none');
     story.ask();
-    const { rounds } = story.does(ANN, ...LINES);
+    const { rounds } = story.does(ANN, ...MESSAGES);
     expect([story.active().rounds, story.server.toldTo(GATEWAY, 'pushes-due')]).toEqual([rounds, []]);
   });
 

@@ -19,12 +19,12 @@ export const STATE = {
 } as const;
 
 /** Rounds in which somebody joins and posts lines, one line in each round. */
-export function roundsOf(lines: number, text = (seq: number) => `line ${seq}`): readonly Uint8Array[] {
+export function roundsOf(messages: number, text = (seq: number) => `line ${seq}`): readonly Uint8Array[] {
   const session = sessionId(1);
   const who = { session, key: personKey(1), device: 'laptop', code: '', nick: 'alice', named: false, guest: false };
   const open = { type: 'open', ...who, server: 2, attachment: 'x', resume: false, ...NOTHING_SEEN } as const;
   const entries = [encodeEntry({ type: 'birth', id: '0123456789abcdef' }), encodeEntry(open)];
-  for (let seq = 1; seq <= lines + 1; seq += 1) {
+  for (let seq = 1; seq <= messages + 1; seq += 1) {
     const commands = toGroupCommands([seq === 1 ? { type: 'join', room: 'lobby' } : say(text(seq))]);
     entries.push(encodeEntry({ type: 'group', session, firstSeq: seq, settled: 0, commands }));
   }

@@ -55,15 +55,15 @@ test('a search finds what a scan of the present texts finds, newest first', asyn
       }
       const all: Said[] = [];
       for (const [{ act, who, which, text }, asked] of steps) {
-        const line = all[which % all.length];
+        const message = all[which % all.length];
         if (act === 'say') {
           const room = ROOMS[which % 2] as string;
           all.push({ who, room, index: 1 + all.filter((one) => one.room === room).length, text });
           await does(who, say(text, room));
         } else if (act === 'wait') server.pass(6000, 1000);
-        else if (act !== 'search' && line?.text) {
-          await does(line.who, { type: act, room: line.room, index: line.index, text });
-          line.text = act === 'edit' ? text : '';
+        else if (act !== 'search' && message?.text) {
+          await does(message.who, { type: act, room: message.room, index: message.index, text });
+          message.text = act === 'edit' ? text : '';
         } else {
           const found: string[] = [];
           let before = 0;
@@ -125,7 +125,7 @@ describe('in a cluster', () => {
     cluster.index(id).run({ ...searchRequest(text), type: 'find', rooms: ['lobby'], author: 0, before: 1e9 }).found
       ?.places;
 
-  async function withLines(): Promise<{ cluster: VirtualCluster; leader: number; other: number }> {
+  async function withMessages(): Promise<{ cluster: VirtualCluster; leader: number; other: number }> {
     const cluster = await VirtualCluster.start({ limits });
     const leader = cluster.leader();
     await cluster.enter(leader, 1);
@@ -138,7 +138,7 @@ describe('in a cluster', () => {
   }
 
   test('a server that has missed an erasure builds its index again before it says that it has erased', async () => {
-    const { cluster, leader, other } = await withLines();
+    const { cluster, leader, other } = await withMessages();
     cluster.kill(other);
     await cluster.do(leader, 1, 302, { type: 'delete', room: 'lobby', index: 76 });
     await cluster.pass(5000);
@@ -179,7 +179,7 @@ describe('in a cluster', () => {
   });
 
   test('while an index cannot be built, answers say so, and posts go on', async () => {
-    const { cluster, leader } = await withLines();
+    const { cluster, leader } = await withMessages();
     const broken = jest
       .spyOn(cluster.index(leader), 'run')
       .mockReturnValue({ progress: NO_PROGRESS, isChecked: true, failure: 'disk full' });

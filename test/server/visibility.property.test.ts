@@ -233,12 +233,12 @@ class Scene {
       await server.work();
       const { calls = [], pushes = [] } = server.toldTo(GATEWAY, 'pushes').at(-1) ?? {};
       for (const call of calls) this.sends(gateway, { type: 'add-call', ...call });
-      for (const { subscription, nick, line, ended } of pushes) {
+      for (const { subscription, nick, message, ended } of pushes) {
         const isOpen = (secret: string) =>
           model.rooms.some((room) => room.secrets.has(secret) && model.mayRead(nick, room));
-        expect(secretsIn(line).filter((secret) => !isOpen(secret))).toEqual([]);
+        expect(secretsIn(message).filter((secret) => !isOpen(secret))).toEqual([]);
         expect(secretsIn(ended).filter((secret) => !model.mayKnow(nick, secret))).toEqual([]);
-        const positions = { shown: line[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
+        const positions = { shown: message[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
         this.sends(gateway, { type: 'pushed', subscription, result: 'done', ...positions });
       }
       isDone = calls.length + pushes.length === 0;

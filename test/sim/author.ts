@@ -27,7 +27,7 @@ const FORGED = 'forged';
 const [FOUND, FILES] = [15, 3];
 const LAST_PAGE = 'last page';
 /** The line was deleted just before, or is somebody else's; or the author has cancelled an upload. */
-const EXPECTED_ERRORS = ['no-such-line', 'not-author', 'cancelled'];
+const EXPECTED_ERRORS = ['no-such-message', 'not-author', 'cancelled'];
 
 /** It is no text, and has its mark in each piece. */
 function contentOf(mark: string): Buffer {
@@ -66,8 +66,8 @@ class Seat {
     this.take(opened);
   }
 
-  get lines(): readonly MessageEvent[] {
-    return [...this.model.current.lines].filter((line) => line.type === 'message');
+  get messages(): readonly MessageEvent[] {
+    return [...this.model.current.entries].filter((entry) => entry.type === 'message');
   }
 
   private take({ model, effects }: Updated): void {
@@ -76,14 +76,14 @@ class Seat {
   }
 
   private onEvent(event: ClientEvent): void {
-    const lines = 'lines' in event ? event.lines : 'text' in event ? [event] : [];
-    for (const mark of lines.flatMap(({ text }) => text.match(MARKS) ?? [])) {
+    const messages = 'messages' in event ? event.messages : 'text' in event ? [event] : [];
+    for (const mark of messages.flatMap(({ text }) => text.match(MARKS) ?? [])) {
       // An answer may have been on its way.
       if (this.deleted.has(mark) && (event.type !== 'history' || event.id === LAST_PAGE))
         throw new Violation('erased', `${this.nick} got ${mark} after it was deleted`);
     }
-    if (lines.some(({ text }) => text === FORGED))
-      throw new Violation('authors', "an edit of somebody else's line counts");
+    if (messages.some(({ text }) => text === FORGED))
+      throw new Violation('authors', "an edit of somebody else's message counts");
     if (event.type === 'message') this.marks.set(event.index, event.text.match(MARKS)?.[0] ?? '');
     if (event.type === 'presence' && event.event === 'delete') {
       this.deleted.add(this.marks.get(event.target ?? 0) ?? '');
@@ -94,7 +94,7 @@ class Seat {
     if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code))
       throw new Violation('no errors', `${this.nick} was told ${event.code}: ${event.message}`);
     if (event.type === 'history' && event.id === LAST_PAGE)
-      this.lastPage = event.lines.filter((line) => line.type === 'message');
+      this.lastPage = event.messages.filter((message) => message.type === 'message');
     else this.take(onEvent(this.model, event));
   }
 }
@@ -131,7 +131,7 @@ export class Author {
       return false;
     };
     return () => {
-      const last = author.lines.at(-1);
+      const last = author.messages.at(-1);
       if (!isSettled()) return false;
       if (step === 'post') return next(() => this.say(), 'delete');
       if (step === 'delete') {
@@ -161,22 +161,22 @@ export class Author {
   /** @throws Violation */
   judge(): void {
     const { author, reader, cluster } = this;
-    const drawn = (lines: readonly MessageEvent[]) =>
-      lines.map(({ index, text, target, edited, deleted, replies }) =>
+    const drawn = (messages: readonly MessageEvent[]) =>
+      messages.map(({ index, text, target, edited, deleted, replies }) =>
         JSON.stringify([index, text, target, edited, deleted, replies]),
       );
-    const screen = drawn(author.lines);
-    for (const [what, lines] of [
-      ['the reader', reader.lines],
+    const screen = drawn(author.messages);
+    for (const [what, messages] of [
+      ['the reader', reader.messages],
       ['a fresh page', author.lastPage ?? []],
     ] as const) {
-      const other = drawn(lines);
+      const other = drawn(messages);
       const differs = other.find((line, at) => line !== screen.at(at - other.length));
       if (differs) throw new Violation('equal screens', `${what} has ${differs}, which the author has not`);
     }
-    const left = author.lines.filter(({ deleted }) => !deleted).slice(-FOUND);
-    const [wanted, found] = [left, (reader.found?.lines ?? []).toReversed()].map((lines) =>
-      lines.map(({ text }) => text).join(),
+    const left = author.messages.filter(({ deleted }) => !deleted).slice(-FOUND);
+    const [wanted, found] = [left, (reader.found?.messages ?? []).toReversed()].map((messages) =>
+      messages.map(({ text }) => text).join(),
     );
     if (wanted !== found) throw new Violation('found', `a search finds ${found}, and not ${wanted}`);
     for (const [mark, got] of this.downloads ?? []) {
@@ -214,17 +214,17 @@ export class Author {
 
   private act(): void {
     if (this.isCalm || !this.isReady) return;
-    const kept = this.author.lines.filter(({ deleted }) => !deleted);
-    const line = kept[randomInt(this.random, 0, Math.max(1, kept.length))];
+    const kept = this.author.messages.filter(({ deleted }) => !deleted);
+    const message = kept[randomInt(this.random, 0, Math.max(1, kept.length))];
     const dice = this.random.next();
     if (dice > 0.42 && dice < 0.5) return this.upload();
-    if (!line || dice < 0.5) return this.say(dice < 0.2 ? line?.index : undefined);
-    const { index } = line;
+    if (!message || dice < 0.5) return this.say(dice < 0.2 ? message?.index : undefined);
+    const { index } = message;
     const edit: Command = {
       type: 'edit',
       room: ROOM,
       index,
-      text: `${line.text.match(MARKS)?.[0]} at ${this.cluster.nowMs}`,
+      text: `${message.text.match(MARKS)?.[0]} at ${this.cluster.nowMs}`,
     };
     if (dice < 0.7) this.post(edit);
     else if (dice < 0.85) this.post({ type: 'delete', room: ROOM, index });
@@ -257,7 +257,7 @@ export class Author {
 
   private async download(): Promise<void> {
     const got = new Map<string, Buffer | Error>();
-    for (const { file, text } of this.reader.lines.filter((line) => line.file).slice(-FILES)) {
+    for (const { file, text } of this.reader.messages.filter((message) => message.file).slice(-FILES)) {
       const [mark = ''] = text.match(MARKS) ?? [];
       const parts: Uint8Array[] = [];
       try {

@@ -8,7 +8,7 @@ import { treeOf } from '../../src/chat/budgets';
 import { type Batch, countOf } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import type { PersonKey } from '../../src/chat/ids';
-import { LINES } from '../../src/chat/kinds';
+import { ALL_MESSAGE_KINDS } from '../../src/chat/kinds';
 import { ChatMachine } from '../../src/chat/machine';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../src/paxos/ballot';
 import { checkReplica } from '../../src/paxos/invariants';
@@ -27,7 +27,7 @@ import { checkBounds } from './bounds';
 import type { VirtualDisk } from './disk';
 import { GREEDY_KEY } from './greedy';
 import type { Posted } from './history';
-import { KeptFiles, type KeptLine, readRoom } from './kept-files';
+import { KeptFiles, type KeptMessage, readRoom } from './kept-files';
 import type { Rulings } from './member';
 import { RarePaths } from './rare-paths';
 import { Repeats } from './repeats';
@@ -97,12 +97,12 @@ export class Checks {
   /** Digests of the state after so many rounds. */
   private readonly digests: string[] = [];
   /** Every message of the log, by its position; and all lines of each room. */
-  private readonly lines = new Map<number, string>();
+  private readonly messages = new Map<number, string>();
   /** What tells the messages apart: their texts. Only the greedy member says the same again, so there it is the command. */
   private readonly posts: string[] = [];
   /** The numbers of the greedy member and of all accounts that it has made. */
   private readonly greedy = new Set<number>();
-  private readonly rooms = new Map<string, KeptLine[]>();
+  private readonly rooms = new Map<string, KeptMessage[]>();
   private readonly files: KeptFiles;
   private readonly seen = new Map<ServerCore, Seen>();
   /** Of each server in each of its incarnations the highest ballot that it told anybody to have promised. */
@@ -184,13 +184,13 @@ export class Checks {
   }
 
   /** How many lines were said in a room. */
-  linesOf(room: string): number {
-    return this.reference.roomsByKey.get(room)?.lines ?? 0;
+  messagesOf(room: string): number {
+    return this.reference.roomsByKey.get(room)?.messages ?? 0;
   }
 
   /** The texts of a room's lines up to a position. */
-  linesBefore(room: string, end: number): readonly string[] {
-    return this.linesIn(room).flatMap(({ position, text }) => (position <= end ? [text] : []));
+  messagesBefore(room: string, end: number): readonly string[] {
+    return this.messagesIn(room).flatMap(({ position, text }) => (position <= end ? [text] : []));
   }
 
   /** A server starts with all that is on its disk: what it promised, and what its peers said. */
@@ -391,7 +391,7 @@ export class Checks {
     }
     for (const { text, acked } of posts) {
       this.made += 1;
-      if (!acked || this.lines.get(acked.position) === text) continue;
+      if (!acked || this.messages.get(acked.position) === text) continue;
       throw new Violation('exactly once', `${text} was acknowledged at ${acked.position}, where it is not`);
     }
   }
@@ -419,31 +419,31 @@ export class Checks {
       if (room === undefined) return onRead();
       const floor = {
         floor: this.reference.floorOf(room),
-        floorLine: this.reference.roomsByKey.get(room)?.floor.index ?? 0,
+        floorIndex: this.reference.roomsByKey.get(room)?.floor.index ?? 0,
       };
-      const kept = this.linesIn(room).filter(
-        ({ position, index }) => position > floor.floor && index > floor.floorLine,
+      const kept = this.messagesIn(room).filter(
+        ({ position, index }) => position > floor.floor && index > floor.floorIndex,
       );
-      const onLines = (lines: readonly KeptLine[] = []) => {
+      const onMessages = (messages: readonly KeptMessage[] = []) => {
         this.made += 1;
-        if (isDeepStrictEqual(lines.toReversed(), kept)) return next();
+        if (isDeepStrictEqual(messages.toReversed(), kept)) return next();
         // More of it was deleted while it was read.
         if (this.reference.floorOf(room) > floor.floor) {
           rooms.push(room);
           return next();
         }
-        const what = `server ${id} has ${lines.length} lines of ${room}, not ${kept.length}, or others`;
+        const what = `server ${id} has ${messages.length} messages of ${room}, not ${kept.length}, or others`;
         onRead(new Violation('nothing is left out', what));
       };
-      parts.files.run(() => readRoom(parts, room, floor), onLines);
+      parts.files.run(() => readRoom(parts, room, floor), onMessages);
     };
     next();
   }
 
   /** Whether the log has this line at this position. */
-  hasLine({ position, text }: { readonly position: number; readonly text: string }): boolean {
+  hasMessage({ position, text }: { readonly position: number; readonly text: string }): boolean {
     return [...this.rooms.keys()].some((room) =>
-      this.linesIn(room).some((line) => line.position === position && line.text === text),
+      this.messagesIn(room).some((message) => message.position === position && message.text === text),
     );
   }
 
@@ -475,10 +475,10 @@ export class Checks {
     return (core as unknown as Opened).replica.election.role === 'leader';
   }
 
-  private linesIn(room: string): KeptLine[] {
-    const lines = this.rooms.get(room) ?? [];
-    this.rooms.set(room, lines);
-    return lines;
+  private messagesIn(room: string): KeptMessage[] {
+    const messages = this.rooms.get(room) ?? [];
+    this.rooms.set(room, messages);
+    return messages;
   }
 
   private seenOf(core: ServerCore): Seen {
@@ -551,13 +551,13 @@ export class Checks {
       )) {
         // Greedy accounts repeat their texts, so their posts are told apart by their commands.
         if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);
-        if (kind === 'message') this.lines.set(position, text);
-        if (LINES.has(kind)) this.linesIn(room).push({ position, index, text });
+        if (kind === 'message') this.messages.set(position, text);
+        if (ALL_MESSAGE_KINDS.has(kind)) this.messagesIn(room).push({ position, index, text });
         if (kind === 'delete') {
-          this.paths.take('a line deleted');
+          this.paths.take('a message deleted');
           this.rooms.set(
             room,
-            this.linesIn(room).map((line) => (line.index === target ? { ...line, text: '' } : line)),
+            this.messagesIn(room).map((message) => (message.index === target ? { ...message, text: '' } : message)),
           );
         }
         // Only members count what they did.

@@ -15,7 +15,7 @@ export const OPERATORS = ['c1', 'c2'];
  * A room that keeps only its last lines, so that files with older ones are written again, and that people leave. What clients
  * see of it is not judged.
  */
-export const SHORT_LIVED = { room: 'corridor', lines: 10 };
+export const SHORT_LIVED = { room: 'corridor', messages: 10 };
 
 export function serverConfigOf(id: number): ServerConfig {
   return { id, pub: `pub-${id}`, rep: `rep-${id}`, dataDir: '' };

@@ -38,7 +38,7 @@ export interface Shown {
 /** Lines of a room that a client asked for. */
 export interface Page {
   readonly room: string;
-  readonly lines: readonly Shown[];
+  readonly messages: readonly Shown[];
   /** There are still earlier ones. */
   readonly more: boolean;
 }
@@ -69,10 +69,10 @@ export function checkHistory({ posts, transcripts }: History): readonly string[]
   const order = new Map<number, Shown>();
   for (const transcript of transcripts) {
     checkOrder(transcript, wrong);
-    for (const line of transcript.shown) checkLine(transcript, line, byText, order, wrong);
+    for (const message of transcript.shown) checkLine(transcript, message, byText, order, wrong);
     for (const page of transcript.pages) {
       checkPage(transcript.client, page, wrong);
-      for (const line of page.lines) checkLine(transcript, line, byText, order, wrong);
+      for (const message of page.messages) checkLine(transcript, message, byText, order, wrong);
     }
   }
   checkOnce(order, wrong);
@@ -101,9 +101,9 @@ function checkOrder({ client, shown, joined }: Transcript, wrong: string[]): voi
 }
 
 /** Neighbours, and nothing before them when it says so. */
-function checkPage(client: string, { room, lines, more }: Page, wrong: string[]): void {
-  for (const [at, { index }] of lines.entries()) {
-    const before = at > 0 ? lines[at - 1]?.index : more ? undefined : 0;
+function checkPage(client: string, { room, messages, more }: Page, wrong: string[]): void {
+  for (const [at, { index }] of messages.entries()) {
+    const before = at > 0 ? messages[at - 1]?.index : more ? undefined : 0;
     if (before !== undefined && index !== before + 1) {
       wrong.push(`a page of ${client} has index ${index} of ${room} after ${before}`);
     }
@@ -113,21 +113,21 @@ function checkPage(client: string, { room, lines, more }: Page, wrong: string[])
 /** What is shown was posted there, and is the same for everybody. */
 function checkLine(
   { client, person }: Transcript,
-  line: Shown,
+  message: Shown,
   byText: ReadonlyMap<string, Posted>,
   order: Map<number, Shown>,
   wrong: string[],
 ): void {
-  const post = byText.get(line.text);
-  if (!post) wrong.push(`${client} saw ${line.text}, which nobody posted`);
-  else if (post.refused) wrong.push(`${client} saw ${line.text}, which was refused`);
-  else if (line.room !== roomFor(person, post)) {
-    wrong.push(`${client} saw ${line.text} in ${line.room}, it was posted in ${post.room} by ${post.client}`);
+  const post = byText.get(message.text);
+  if (!post) wrong.push(`${client} saw ${message.text}, which nobody posted`);
+  else if (post.refused) wrong.push(`${client} saw ${message.text}, which was refused`);
+  else if (message.room !== roomFor(person, post)) {
+    wrong.push(`${client} saw ${message.text} in ${message.room}, it was posted in ${post.room} by ${post.client}`);
   }
-  const known = order.get(line.position);
-  if (!known) order.set(line.position, line);
-  else if (known.text !== line.text || (known.index !== line.index && known.room === line.room)) {
-    wrong.push(`position ${line.position} is ${known.text} for one and ${line.text} for ${client}`);
+  const known = order.get(message.position);
+  if (!known) order.set(message.position, message);
+  else if (known.text !== message.text || (known.index !== message.index && known.room === message.room)) {
+    wrong.push(`position ${message.position} is ${known.text} for one and ${message.text} for ${client}`);
   }
 }
 
@@ -146,7 +146,7 @@ function checkDirects(posts: readonly Posted[], transcripts: readonly Transcript
   const directs = posts.filter(({ room, acked }) => acked && isDirect(room));
   for (const { client, person, shown, pages, isHere } of transcripts) {
     if (!isHere) continue;
-    const texts = new Set([...shown, ...pages.flatMap(({ lines }) => lines)].map(({ text }) => text));
+    const texts = new Set([...shown, ...pages.flatMap(({ messages }) => messages)].map(({ text }) => text));
     for (const post of directs) {
       if (roomFor(person, post) === undefined || texts.has(post.text)) continue;
       wrong.push(`${client} never saw ${post.text}, which ${post.client} said to ${post.room}`);
@@ -174,16 +174,16 @@ function checkAcks(
   const seenFrom = new Map<string, number>();
   for (const { shown, complete } of transcripts) {
     for (const room of complete) {
-      const first = shown.find((line) => line.room === room)?.position;
+      const first = shown.find((message) => message.room === room)?.position;
       if (first !== undefined) seenFrom.set(room, Math.min(first, seenFrom.get(room) ?? first));
     }
   }
   for (const { text, acked, room } of posts) {
     if (!acked) continue;
-    const line = order.get(acked.position);
-    if (line && line.text !== text) wrong.push(`${text} was acknowledged at ${acked.position}, where ${line.text} is`);
+    const message = order.get(acked.position);
+    if (message && message.text !== text) wrong.push(`${text} was acknowledged at ${acked.position}, where ${message.text} is`);
     const isSeen = acked.position >= (seenFrom.get(room) ?? Number.POSITIVE_INFINITY);
-    if (!line && isSeen) wrong.push(`${text} was acknowledged at ${acked.position}, and nobody saw it`);
+    if (!message && isSeen) wrong.push(`${text} was acknowledged at ${acked.position}, and nobody saw it`);
   }
 }
 
@@ -225,7 +225,7 @@ function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<nu
   for (const { room, index } of order.values()) ends.set(room, Math.max(ends.get(room) ?? 0, index));
   for (const { client, shown, complete } of transcripts) {
     for (const room of complete) {
-      const last = shown.findLast((line) => line.room === room)?.index;
+      const last = shown.findLast((message) => message.room === room)?.index;
       const end = ends.get(room) ?? 0;
       if (last !== undefined && last !== end) wrong.push(`${client} saw ${room} up to ${last}, it goes up to ${end}`);
     }
@@ -234,7 +234,7 @@ function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<nu
 
 /** The counts of the secrets in an event (warden.ts). */
 export function secretsIn(event: ClientEvent): readonly number[] {
-  const lines =
-    event.type === 'history' || event.type === 'found' ? event.lines : event.type === 'message' ? [event] : [];
-  return lines.flatMap(({ text }) => /^secret (\d+)/.exec(text)?.slice(1).map(Number) ?? []);
+  const messages =
+    event.type === 'history' || event.type === 'found' ? event.messages : event.type === 'message' ? [event] : [];
+  return messages.flatMap(({ text }) => /^secret (\d+)/.exec(text)?.slice(1).map(Number) ?? []);
 }

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { eventsOf } from '../../src/chat/events';
-import { LINES } from '../../src/chat/kinds';
+import { ALL_MESSAGE_KINDS } from '../../src/chat/kinds';
 import type { ChatMachine } from '../../src/chat/machine';
 import { withoutErased } from '../../src/chat/scrub';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
@@ -18,11 +18,11 @@ import type { VirtualDisk } from './disk';
 import type { RarePaths } from './rare-paths';
 import { Violation } from './trace';
 
-const PAGE_LINES = 50;
+const PAGE_MESSAGES = 50;
 const KEPT_FILE = /^(history|snapshots)\/\d{15}-([0-9a-f]{32})$/;
 
 /** A line as a room keeps it. */
-export interface KeptLine {
+export interface KeptMessage {
   readonly position: number;
   readonly index: number;
   readonly text: string;
@@ -98,16 +98,16 @@ function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
 export function* readRoom(
   parts: ServerParts,
   room: string,
-  floor: Pick<PageQuery, 'floor' | 'floorLine'>,
-): Work<readonly KeptLine[]> {
-  const lines: KeptLine[] = [];
+  floor: Pick<PageQuery, 'floor' | 'floorIndex'>,
+): Work<readonly KeptMessage[]> {
+  const messages: KeptMessage[] = [];
   for (let before = Number.POSITIVE_INFINITY; ; ) {
     const { history, chat } = parts;
     const erasures = [...history.owed, chat.unerased];
-    const { runs, more } = yield* readPage(history, { room, before, limit: PAGE_LINES, ...floor });
-    const found = eventsOf(withoutErased(runs, erasures)).filter(({ kind }) => LINES.has(kind));
-    lines.push(...found.map(({ position, index, text }) => ({ position, index, text })).reverse());
-    if (!more || found.length === 0) return lines;
+    const { runs, more } = yield* readPage(history, { room, before, limit: PAGE_MESSAGES, ...floor });
+    const found = eventsOf(withoutErased(runs, erasures)).filter(({ kind }) => ALL_MESSAGE_KINDS.has(kind));
+    messages.push(...found.map(({ position, index, text }) => ({ position, index, text })).reverse());
+    if (!more || found.length === 0) return messages;
     before = found[0]?.index ?? 0;
   }
 }

@@ -44,7 +44,7 @@ export interface Rulings {
 /** What a person's second nick has at its end. */
 const SECOND = 'x';
 /** How many lines of a conversation are read at once. */
-const PAGE_LINES = 200;
+const PAGE_MESSAGES = 200;
 
 /** The first nick of whoever is called so; the same of a conversation's name. */
 export function firstNick(nick: string): string {
@@ -144,16 +144,16 @@ export class Member {
   }
 
   /** Whoever saw more than the log has after it was put back is told that it is another one. */
-  knowsOfOtherLog(log: { hasLine(line: { readonly position: number; readonly text: string }): boolean }): boolean {
+  knowsOfOtherLog(log: { hasMessage(message: { readonly position: number; readonly text: string }): boolean }): boolean {
     // The copies may have had votes for more rounds, which were then chosen again.
-    const isKept = (line: (typeof this.shown)[number]) =>
-      line.position <= (this.keptThrough ?? line.position) || (this.keptThrough !== -1 && log.hasLine(line));
+    const isKept = (message: (typeof this.shown)[number]) =>
+      message.position <= (this.keptThrough ?? message.position) || (this.keptThrough !== -1 && log.hasMessage(message));
     return this.isToldOfOtherLog || this.shown.every(isKept);
   }
 
   /** It was shown the last line of each of its rooms that has any. */
-  hasHeard(linesOf: (room: string) => number): boolean {
-    return this.home.every((room) => linesOf(room) === (this.lastIndex.get(room) ?? 0));
+  hasHeard(messagesOf: (room: string) => number): boolean {
+    return this.home.every((room) => messagesOf(room) === (this.lastIndex.get(room) ?? 0));
   }
 
   hasSeen(text: string): boolean {
@@ -306,11 +306,11 @@ export class Member {
         this.onError(event.code, event.message, event.id);
         break;
       case 'history': {
-        const lines = event.lines.flatMap((line) => (line.type === 'message' ? [shownOf(line)] : []));
-        this.pages.push({ room: firstNick(event.room), lines, more: event.more });
-        for (const { text } of lines) this.texts.add(text);
-        if (event.id?.startsWith(WHOLE) && event.more && lines[0]) this.readAll(event.room, lines[0].index);
-        this.options.note(`gets ${lines.length} lines of ${event.room}, from ${lines[0]?.index ?? 'nowhere'} on`);
+        const messages = event.messages.flatMap((message) => (message.type === 'message' ? [shownOf(message)] : []));
+        this.pages.push({ room: firstNick(event.room), messages, more: event.more });
+        for (const { text } of messages) this.texts.add(text);
+        if (event.id?.startsWith(WHOLE) && event.more && messages[0]) this.readAll(event.room, messages[0].index);
+        this.options.note(`gets ${messages.length} messages of ${event.room}, from ${messages[0]?.index ?? 'nowhere'} on`);
         break;
       }
       case 'ended':
@@ -341,7 +341,7 @@ export class Member {
       case 'discontinuity':
         throw new Violation(
           'nothing is left out',
-          `${this.name}: ${event.missing} lines of ${event.room} did not come`,
+          `${this.name}: ${event.missing} messages of ${event.room} did not come`,
         );
       default:
         unreachable(event);
@@ -366,7 +366,7 @@ export class Member {
   /** Reads a conversation with lines from before this client came. @param before an index; 0: from the end */
   private readAll(room: string, before: number): void {
     const origin = { id: `${WHOLE} ${room} ${before}`, line: 0 };
-    this.client.ask({ type: 'history', room, before, limit: PAGE_LINES }, origin);
+    this.client.ask({ type: 'history', room, before, limit: PAGE_MESSAGES }, origin);
   }
 
   /** What was said before it came is not for it. */

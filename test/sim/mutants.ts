@@ -237,8 +237,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('takes-the-lines-of-others-for-its-own', {
     path: 'src/client/session/posts.ts',
-    from: 'run.session === session && isPostedLine(run)',
-    to: 'isPostedLine(run) && session.length > 0',
+    from: 'run.session === session && isPostedMessage(run)',
+    to: 'isPostedMessage(run) && session.length > 0',
   }),
   mutant('lost-writes-not-noticed', {
     path: 'src/store/journal/journal.ts',

@@ -18,7 +18,7 @@ const [GATEWAY, WRITER, FIRST_READER] = [9200, 9201, 9202];
 /** The service of the first one never answers. */
 const READERS = ['stuck', 'ann', 'bob', 'cy'];
 /** No more than a subscription keeps of one room. */
-const LINES = 8;
+const MESSAGES = 8;
 const SEEDS = Array.from({ length: Number(process.env.PUSH_SEEDS ?? 3) }, (_, at) => at + 1);
 
 class Run {
@@ -112,15 +112,15 @@ test.each(SEEDS)('no push is missed, and one service that hangs holds up no othe
   const trouble = new Trouble(cluster);
   for (const fault of plan.faults) trouble.plan({ ...fault, atMs: cluster.nowMs + fault.atMs });
   const wanted: string[] = [];
-  for (let line = 0; line < LINES; line += 1) {
+  for (let index = 0; index < MESSAGES; index += 1) {
     for (const nick of READERS) {
-      const text = `line ${line} for ${nick}`;
+      const text = `line ${index} for ${nick}`;
       void writer.post({ type: 'direct', nick, text, kind: 'message' });
       if (nick !== 'stuck') wanted.push(text);
     }
-    await run.until(() => false, 30 * line);
-    if (line % 3 === 2) run.startGateway(line % 2);
-    await run.until(() => false, plan.durationMs / LINES);
+    await run.until(() => false, 30 * index);
+    if (index % 3 === 2) run.startGateway(index % 2);
+    await run.until(() => false, plan.durationMs / MESSAGES);
   }
   trouble.mend();
   await run.until(() => new Set(pushed).size === wanted.length);

@@ -45,7 +45,7 @@ export const RARE_PATHS = [
   'a damaged file fetched again',
   'a volume written again without what was deleted',
   'a volume dropped as all of it was deleted',
-  'a line deleted',
+  'a message deleted',
   'an author told that all servers have erased',
   'a file read back',
   'commands out of order refused as a gap',

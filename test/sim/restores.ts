@@ -41,11 +41,11 @@ export class Restores {
   async run(): Promise<void> {
     const { cluster } = this;
     const file = await this.backUp(Math.ceil(cluster.checks.chosen.length * (1 + this.random.next()) * 0.5));
-    const kept = cluster.checks.linesBefore(ROOM, (await this.open(file)).chat.position);
+    const kept = cluster.checks.messagesBefore(ROOM, (await this.open(file)).chat.position);
     cluster.checksRounds = false;
     for (const { core } of cluster.running) this.births.add(core.birth);
     // The first log gets longer than the second, so its servers seem to be ahead.
-    for (const lines of [4, 1]) await this.restore(file, kept, lines);
+    for (const messages of [4, 1]) await this.restore(file, kept, messages);
   }
 
   private async backUp(rounds: number): Promise<KeptFile> {
@@ -64,7 +64,7 @@ export class Restores {
     return (await openStored(this.files, file)) as Snapshot;
   }
 
-  private async restore(file: KeptFile, kept: readonly string[], lines: number): Promise<void> {
+  private async restore(file: KeptFile, kept: readonly string[], messages: number): Promise<void> {
     const { cluster, random } = this;
     const restored = [...cluster.servers];
     const take = () => restored.splice(randomInt(random, 0, restored.length), 1);
@@ -89,7 +89,7 @@ export class Restores {
       cluster.members.every((one) => one.knowsOfOtherLog(cluster.checks)),
     );
     const said: string[] = [];
-    for (let line = 0; line < lines; line += 1) said.push(...(await this.talk()));
+    for (let index = 0; index < messages; index += 1) said.push(...(await this.talk()));
     for (const slot of cluster.servers) cluster.startServer(slot);
     await this.until('all servers have the restored log', () => this.areEqual());
     await this.check([...kept, ...said]);
@@ -129,8 +129,8 @@ export class Restores {
     process?.guard(() =>
       parts.files.run(
         () => readRoom(parts, ROOM, { floor: 0 }),
-        (lines = []) => {
-          found = new Set(lines.map(({ text }) => text));
+        (messages = []) => {
+          found = new Set(messages.map(({ text }) => text));
         },
       ),
     )();

@@ -279,7 +279,7 @@ class Run {
     const posts = [...members, ...gone].flatMap((member) => member.posts);
     const directs = posts.filter(({ acked, room }) => acked && room.startsWith('@'));
     return members.flatMap((member) => {
-      if (!member.hasHeard((room) => checks.linesOf(room))) return [`${member.name} lines of its rooms`];
+      if (!member.hasHeard((room) => checks.messagesOf(room))) return [`${member.name} messages of its rooms`];
       const { name, person } = member;
       const own = directs.filter((post) => roomFor(person, post) !== undefined);
       return own.filter(({ text }) => !member.hasSeen(text)).map(({ text, room }) => `${name} ${text} to ${room}`);

@@ -56,7 +56,7 @@ export class Summary {
       ['snapshots installed', `${count(counts.restored ?? 0)}, ${count(counts.brokenOff ?? 0)} restores broken off`],
       ['rounds committed', count(rounds)],
       ['posts acknowledged', count(acked)],
-      ['lines shown', count(shown)],
+      ['messages shown', count(shown)],
       ['checks made', count(checks)],
       ['calm again', `within ${(this.longestCalmMs / 1000).toFixed(1)} s of virtual time`],
     ];

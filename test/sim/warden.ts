@@ -52,7 +52,7 @@ export class Warden {
       nick: WARDEN.nick,
       onEvent: (event) => this.onEvent(event),
     });
-    const { room, lines: count } = SHORT_LIVED;
+    const { room, messages: count } = SHORT_LIVED;
     this.post(
       { type: 'join', room },
       { type: 'retain', room, ageMs: 0, count, bytes: 0, confirmed: true },

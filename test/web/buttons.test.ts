@@ -39,20 +39,20 @@ const BUTTONS: Readonly<Record<string, readonly [sheet: string, ...labels: strin
   devices: ['devices', 'Add a device', 'Remove', 'Make a password', 'Make a token'],
   hook: ['programs', 'Webhooks', 'Renew', 'Remove'],
   bot: ['programs', 'Bots', 'Let in here'],
-  lock: ['locks', 'Take', 'Wait in line'],
+  lock: ['locks', 'Take', 'Wait in the queue'],
   unlock: ['locks', 'Release', 'Stop waiting', 'End'],
   locks: ['locks', 'In use'],
 };
 
-const TALKING = 'it is part of talking, and is beside the lines or the input';
+const TALKING = 'it is part of talking, and is beside the messages or the input';
 const PROGRAMS = 'only programs need it';
 
 const NOT_IN_SHEETS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
-    COMMANDS.flatMap(({ name, onLine }) => (onLine ? [[name, 'it is in the menu of a line']] : [])),
+    COMMANDS.flatMap(({ name, onMessage }) => (onMessage ? [[name, 'it is in the menu of a message']] : [])),
   ),
   ...{ upload: TALKING, save: TALKING, inbox: TALKING, search: TALKING, retry: TALKING, cancel: TALKING },
-  goto: 'links, results of a search and the inbox lead to lines',
+  goto: 'links, results of a search and the inbox lead to messages',
   open: 'a link opens with a click',
   me: 'it is a way to write, as *italics* are',
   notice: PROGRAMS,
@@ -66,7 +66,7 @@ const PUSHES = 'they follow from the switch for notifications';
 
 /** Commands of the log that no sheet sends. */
 const NOT_SENT: Readonly<Record<string, string>> = {
-  ...{ lines: TALKING, direct: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },
+  ...{ messages: TALKING, direct: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },
   ...{ upload: TALKING, share: TALKING, 'cancel-upload': TALKING },
   ...{ once: PROGRAMS, advance: PROGRAMS, renew: PROGRAMS, 'add-consumer': PROGRAMS, 'remove-consumer': PROGRAMS },
   ...{ subscribe: PUSHES, unsubscribe: PUSHES, 'send-pushes': PUSHES, 'add-call': PUSHES, pushed: PUSHES },

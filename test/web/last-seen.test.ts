@@ -15,9 +15,9 @@ const welcome = (rooms: readonly string[]) =>
 const hear = (model: ChatModel, events: readonly ClientEvent[]) =>
   events.reduce((next, event) => onEvent(next, event).model, model);
 const shown = (model: ChatModel) =>
-  roomsOf(model).map(({ name, lines }) => [
+  roomsOf(model).map(({ name, entries }) => [
     name,
-    ...[...lines].flatMap((line) => (line.type === 'past' ? line.text : [])),
+    ...[...entries].flatMap((entry) => (entry.type === 'past' ? entry.text : [])),
   ]);
 const kept = (model: ChatModel) => JSON.parse(JSON.stringify(lastSeenOf(model)));
 
@@ -54,10 +54,10 @@ test('a room is not kept after a kick, as no deletion there would be heard of', 
 
 test('the last lines are kept, and long ones do not fill the storage', () => {
   const rooms = Array.from({ length: 20 }, (_, at) => `room${at}`);
-  const lines = (room: string, text: (index: number) => string) =>
+  const messages = (room: string, text: (index: number) => string) =>
     Array.from({ length: 40 }, (_, at) => message({ room, index: at + 1, position: at + 1, text: text(at + 1) }));
-  const long = rooms.flatMap((room) => lines(room, () => 'x'.repeat(9000)));
-  const seen = kept(hear(fresh(), [welcome(['dev', ...rooms]), ...lines('dev', String), ...long]));
+  const long = rooms.flatMap((room) => messages(room, () => 'x'.repeat(9000)));
+  const seen = kept(hear(fresh(), [welcome(['dev', ...rooms]), ...messages('dev', String), ...long]));
   expect(shown(withLastSeen(fresh(), seen))[0]).toEqual([
     'dev',
     ...Array.from({ length: 30 }, (_, at) => `${at + 11}`),

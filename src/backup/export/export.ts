@@ -16,7 +16,7 @@ import { readVolume } from '../../store/history/segment';
 import { isIndex } from '../../store/history/targets';
 import { finish } from '../../store/journal/work';
 import type { Backup } from '../folder';
-import { isExported, LINE_KINDS, VERSION, type WrittenRecord } from './records';
+import { isExported, EXPORTED_MESSAGE_KINDS, VERSION, type WrittenRecord } from './records';
 
 /** @throws ExitError before the first record if the backup is damaged */
 export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
@@ -30,7 +30,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
       .filter(({ room }) => !isIndex(room) && !isOfFile(room))
       .flatMap(runsOf);
     for (const run of runs.sort((a, b) => a.position - b.position)) {
-      const kind = LINE_KINDS.find((one) => one === run.kind);
+      const kind = EXPORTED_MESSAGE_KINDS.find((one) => one === run.kind);
       if (!kind && !isExported(run.kind)) continue;
       const happened = { room: roomOf(chat, run.room), time: iso(run.time), nick: chat.nickNow(run) ?? run.nick };
       const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
@@ -40,11 +40,11 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
         const details = { ...decodeDetails(run.kind, run.details) };
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
-        const file = attached && chat.table(Files).ofLine(run.room, index);
+        const file = attached && chat.table(Files).ofMessage(run.room, index);
         if (file) yield* piecesOf(file, happened, history, backup);
         if (kind)
           yield {
-            type: 'line',
+            type: 'message',
             ...happened,
             id: index - deleted,
             ...(target > deleted && { target: target - deleted }),

@@ -9,10 +9,11 @@ import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';
+import { translateMessageRecord } from '../../lib/legacy-names';
 import { PERSON_KEY } from '../../lib/signer';
 
 export const VERSION = 1;
-export const LINE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
+export const EXPORTED_MESSAGE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
 
 /** Of the events that are no lines: those that add something to one. A deleted line is left out, so nothing has to delete it. */
 export function isExported(kind: string): boolean {
@@ -94,11 +95,11 @@ export const ChatRecord = z.discriminatedUnion('type', [
     time,
   }),
   z.strictObject({
-    type: z.literal('line'),
+    type: z.literal('message'),
     ...happened,
     id: count.optional(),
     target: count.optional(),
-    kind: z.enum(LINE_KINDS).default('message'),
+    kind: z.enum(EXPORTED_MESSAGE_KINDS).default('message'),
     text: z.string(),
     bot: z.boolean().optional(),
     file: z.strictObject({ id: fileId, name, width: pixels, height: pixels }).optional(),
@@ -130,6 +131,8 @@ export const ChatRecord = z.discriminatedUnion('type', [
 export type ChatRecord = z.output<typeof ChatRecord>;
 export type WrittenRecord = z.input<typeof ChatRecord>;
 export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
+
+const RecordOfAnyRelease = z.preprocess(translateMessageRecord, ChatRecord);
 
 /** Without what no text of the chat may have. */
 export function clean(text: string): string {
@@ -166,7 +169,7 @@ export function* readRecords(file: string, lines: Iterable<string>): Iterable<Ch
   for (const line of lines) {
     number += 1;
     if (line.trim() === '') continue;
-    const record = parse(ChatRecord, line, `${file}:${number}`);
+    const record = parse(RecordOfAnyRelease, line, `${file}:${number}`);
     if (record.type === 'synod' && lacksEnd) break;
     if (record.type === 'synod' || record.type === 'end') lacksEnd = record.type === 'synod';
     yield record;

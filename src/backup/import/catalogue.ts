@@ -67,7 +67,7 @@ export class Catalogue {
       describe(this.rooms.add(record.name), record, where);
       for (const list of [record.members, record.operators, record.invited, record.speakers, record.muted])
         this.mention(list);
-    } else if (record.type === 'line' || record.type === 'event') {
+    } else if (record.type === 'message' || record.type === 'event') {
       this.people.add(record.nick);
       if (typeof record.room !== 'string') this.mention(record.room);
       else if (!isAudit(record.room)) this.rooms.add(record.room);

@@ -32,31 +32,31 @@ export async function importFiles(place: string, backup: Backup, options: Import
     const omissions = new Omissions();
     const { origin, records } = sourceAt(place, omissions);
     const catalogue = new Catalogue(options.limits, origin);
-    const lines = new Sorter<Line>(scratch, SORTED_AT_ONCE);
+    const sorter = new Sorter<RoomRecord>(scratch, SORTED_AT_ONCE);
     const targets: Targets = new Map();
-    collect(place, records, catalogue, lines, targets);
+    collect(place, records, catalogue, sorter, targets);
     for (const line of omissions.lines()) options.tell(line);
     if (catalogue.isEmpty) throw badInput(place, 'found nothing to import; see docs/EXPORT.md');
     const chat = new NewChat(catalogue, options);
     const history = new History([], 0);
     let [bytes, strays] = [0, 0];
-    const add = (line: RecordOf<'line' | 'event'>, key: number) => {
-      const name = nameOfLine(line, line.type === 'line' ? line.id : undefined);
-      const target = line.target === undefined ? undefined : targets.get(nameOfLine(line, line.target));
-      const runs = line.type === 'line' ? chat.addLine(line, key, target) : chat.addEvent(line, key, target);
-      if (line.type === 'line' && targets.has(name)) targets.set(name, runs[0]?.index);
-      else if (line.type === 'event' && runs.length === 0) strays += 1;
+    const add = (record: RecordOf<'message' | 'event'>, key: number) => {
+      const name = nameOfMessage(record, record.type === 'message' ? record.id : undefined);
+      const target = record.target === undefined ? undefined : targets.get(nameOfMessage(record, record.target));
+      const runs = record.type === 'message' ? chat.addMessage(record, key, target) : chat.addEvent(record, key, target);
+      if (record.type === 'message' && targets.has(name)) targets.set(name, runs[0]?.index);
+      else if (record.type === 'event' && runs.length === 0) strays += 1;
       return runs;
     };
-    for (const { key, item: line } of lines.sorted()) {
-      const runs = line.type === 'piece' ? chat.addPiece(line, key) : add(line, key);
+    for (const { key, item: record } of sorter.sorted()) {
+      const runs = record.type === 'piece' ? chat.addPiece(record, key) : add(record, key);
       history.append(runs);
       for (const { texts } of runs) bytes += EVENT_BYTES + texts.bytes.length;
       if (bytes < options.volumeBytes) continue;
       await backup.flush(history);
       bytes = 0;
     }
-    if (strays > 0) options.tell(`left out ${counted(strays, 'event')}, as the target is no earlier line of its room`);
+    if (strays > 0) options.tell(`left out ${counted(strays, 'event')}, as the target is no earlier message of its room`);
     return await backup.commit(chat.finish(), history, IMPORT_ROUND + 1);
   } finally {
     rmSync(scratch, { recursive: true, force: true });
@@ -64,16 +64,16 @@ export async function importFiles(place: string, backup: Backup, options: Import
 }
 
 /** A line, an event or a piece of a file. */
-type Line = RecordOf<'line' | 'event' | 'piece'>;
-/** The new indexes of the lines that are the target of an event or a reply, by `nameOfLine`; undefined until the line is in its room. */
+type RoomRecord = RecordOf<'message' | 'event' | 'piece'>;
+/** The new indexes of the lines that are the target of an event or a reply, by `nameOfMessage`; undefined until the line is in its room. */
 type Targets = Map<string, number | undefined>;
 
 /** Names a line of the room of a record. */
-function nameOfLine(record: RecordOf<'line' | 'event'>, id: number | undefined): string {
+function nameOfMessage(record: RecordOf<'message' | 'event'>, id: number | undefined): string {
   return `${id} ${roomOf(record)}`;
 }
 
-function roomOf({ room }: Line): string {
+function roomOf({ room }: RoomRecord): string {
   return [room].flat().sort().join();
 }
 
@@ -82,20 +82,20 @@ function collect(
   place: string,
   records: Iterable<ChatRecord>,
   catalogue: Catalogue,
-  lines: Sorter<Line>,
+  sorter: Sorter<RoomRecord>,
   targets: Targets,
 ): void {
   // The lines of a room keep their order, also where the clock was put back.
   const latest = new Map<string, number>();
   for (const record of records) {
     catalogue.add(record, place);
-    if (record.type !== 'line' && record.type !== 'event' && record.type !== 'piece') continue;
+    if (record.type !== 'message' && record.type !== 'event' && record.type !== 'piece') continue;
     if (record.type !== 'piece' && record.target !== undefined)
-      targets.set(nameOfLine(record, record.target), undefined);
+      targets.set(nameOfMessage(record, record.target), undefined);
     const room = roomOf(record);
     const time = Math.max(record.time, latest.get(room) ?? 0);
     latest.set(room, time);
-    lines.add(time, record);
+    sorter.add(time, record);
   }
 }
 

@@ -92,8 +92,8 @@ export class NewChat {
    * @param steady the time from which its age counts; never below that of the line before
    * @param target the index that the line has got which it answers
    */
-  addLine(
-    { room, time, nick, kind, text, bot, file: named }: RecordOf<'line'>,
+  addMessage(
+    { room, time, nick, kind, text, bot, file: named }: RecordOf<'message'>,
     steady: number,
     target?: number,
   ): readonly EventRun[] {
@@ -105,7 +105,7 @@ export class NewChat {
     const found = named && kind === 'message' ? state.table(Files).get(named.id) : undefined;
     let file = found?.room === '' && isWhole(found) ? found : undefined;
     if (named && !file)
-      this.options.tell(`left out the file ${shown(named.name)}, as its pieces do not all come before its line`);
+      this.options.tell(`left out the file ${shown(named.name)}, as its pieces do not all come before its message`);
     for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
       if (part.trim() === '') continue;
       const place = this.roomOf(room);
@@ -115,11 +115,11 @@ export class NewChat {
         target,
         ...{ bot: bot || undefined, file: file && named && attachmentOf(file, named) },
       });
-      if (file) state.table(Files).set({ ...file, room: place.key, line: place.lines });
+      if (file) state.table(Files).set({ ...file, room: place.key, messageIndex: place.messages });
       file = undefined;
     }
     const person = this.people.get(this.catalogue.people.get(nick) as PersonEntry);
-    if (person !== undefined) state.editPerson(person).lines += application.runs.length;
+    if (person !== undefined) state.editPerson(person).messages += application.runs.length;
     return application.runs;
   }
 
@@ -157,7 +157,7 @@ export class NewChat {
     }
     for (const person of state.people.keys()) {
       for (const { room } of state.memberships(person)) {
-        state.table(ReadMarkers).advance(person, { room, index: state.editRoom(room).lines });
+        state.table(ReadMarkers).advance(person, { room, index: state.editRoom(room).messages });
       }
     }
     return state;
@@ -263,7 +263,7 @@ export class NewChat {
     room.retention = record.retention ?? KEEP_ALL;
   }
 
-  private roomOf(room: RecordOf<'line'>['room']): EditableRoom {
+  private roomOf(room: RecordOf<'message'>['room']): EditableRoom {
     const key =
       typeof room === 'string'
         ? (this.rooms.get(this.catalogue.rooms.get(room) as RoomEntry) ?? AUDIT_ROOM)

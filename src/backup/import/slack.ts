@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
-import type { LineKind } from '../../chat/features/messages';
+import type { MessageKind } from '../../chat/features/messages';
 import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { emojiOf } from '../../client/text/emoji';
@@ -66,7 +66,7 @@ export function isSlackExport(folder: string): boolean {
 /** Its records have ids for people and rooms. */
 export class SlackExport {
   /** How many lines were read so far. */
-  private lines = 0;
+  private messages = 0;
   /** The ids of the present channel's lines that may begin a thread, by their `ts`. */
   private readonly threads = new Map<string | undefined, number>();
   readonly origin: Origin;
@@ -111,7 +111,7 @@ export class SlackExport {
       if (!isConversation) yield this.roomOf(channel);
       this.threads.clear();
       for (const file of days.get(channel) ?? [])
-        yield* this.linesIn(file, channel, isConversation ? people : channel.id);
+        yield* this.messagesIn(file, channel, isConversation ? people : channel.id);
     }
   }
 
@@ -162,7 +162,7 @@ export class SlackExport {
     if (!isEmpty) this.leaveOut('a file that is no day of a channel', file);
   }
 
-  private *linesIn(file: string, channel: Channel, room: RecordOf<'line'>['room']): Iterable<ChatRecord> {
+  private *messagesIn(file: string, channel: Channel, room: RecordOf<'message'>['room']): Iterable<ChatRecord> {
     const workspace = this.seenFrom(channel, file);
     for (const message of listIn(file, Message).sort((a, b) => Number(a.ts ?? 0) - Number(b.ts ?? 0))) {
       const { ts, thread_ts, subtype } = message;
@@ -176,21 +176,21 @@ export class SlackExport {
       const target = isReply ? this.threads.get(thread_ts) : undefined;
       const text = isReply && !target ? REPLY + said : said;
       const time = Math.floor(Number(`${ts}e3`));
-      this.lines += 1;
-      if (!isReply) this.threads.set(ts, this.lines);
+      this.messages += 1;
+      if (!isReply) this.threads.set(ts, this.messages);
       yield {
-        type: 'line',
+        type: 'message',
         room,
         time,
         nick: this.authors.of(message),
-        id: this.lines,
+        id: this.messages,
         ...(target && { target }),
         kind: kindOf(subtype),
         ...(this.authors.isOfBot(message) && { bot: true }),
         text,
       };
       for (const { nick, emoji } of this.reactionsTo(message, file)) {
-        yield { type: 'event', room, time, nick, target: this.lines, kind: 'reaction', details: { emoji } };
+        yield { type: 'event', room, time, nick, target: this.messages, kind: 'reaction', details: { emoji } };
       }
     }
   }
@@ -224,7 +224,7 @@ function refuse({ ts, subtype = '', is_ephemeral, hidden }: Message): string | u
   return ts === undefined ? 'a message without a time' : undefined;
 }
 
-function kindOf(subtype = ''): LineKind {
+function kindOf(subtype = ''): MessageKind {
   if (subtype === 'me_message') return 'action';
   return /^bot_message$|_topic$|_purpose$/.test(subtype) ? 'notice' : 'message';
 }

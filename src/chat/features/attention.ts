@@ -54,7 +54,7 @@ const levels = query(
 /** The rooms of the person, and their conversations with unread lines, unless they are muted. `read`: the last line read. */
 const unread = query(
   'unread',
-  { name: text, lines: count, read: count },
+  { name: text, messages: count, read: count },
   {
     answer: ({ state, person }) => {
       const muted = new Set(levelRows(state, person).flatMap(({ room, level }) => (level === 'muted' ? [room] : [])));
@@ -63,8 +63,8 @@ const unread = query(
     scans: ({ state, person }) => state.conversations(person).length,
     words: (rows) =>
       listed(
-        'unread lines',
-        rows.map(({ name, lines, read }) => `${roomLabel(name)}: ${lines - read}`),
+        'unread messages',
+        rows.map(({ name, messages, read }) => `${roomLabel(name)}: ${messages - read}`),
       ),
   },
 );

@@ -3,9 +3,9 @@
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
-import { lineIn, notInRoom, refuseInRoom, requireOwner, roomOrConversation } from '../checks';
-import type { CheckedLine } from '../events';
-import { aboutLine, command, event, feature, type Happened, line, type Result } from '../feature';
+import { messageIn, notInRoom, refuseInRoom, requireOwner, roomOrConversation } from '../checks';
+import type { CheckedMessage } from '../events';
+import { aboutMessage, command, event, feature, type Happened, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
@@ -22,7 +22,7 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
   const { application, state, person } = request;
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
-  const found = checkedLine(request, room, name, index);
+  const found = checkedMessage(request, room, name, index);
   if ('code' in found) {
     // The log has this text now, which is mostly much like the one that was deleted.
     if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
@@ -37,22 +37,22 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
 });
 
 /** Whoever can read a line of their own can delete it: also if they are muted, or have left its room. */
-const deleteLine = command('delete', { room: text, index: count }, (request, { room: name, index }): Result => {
+const deleteMessage = command('delete', { room: text, index: count }, (request, { room: name, index }): Result => {
   const { state, person } = request;
   const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
   if (!room || !mayRead(state, person.key, room.key)) return notInRoom(name);
-  const found = checkedLine(request, room, name, index);
+  const found = checkedMessage(request, room, name, index);
   if ('code' in found) return found;
   if (found.author !== person.number) {
     if (isConversation(room.key) || room.key === AUDIT_ROOM) return notYours(found, 'delete');
-    const refusal = requireOwner(state, room, person.key, "delete other people's lines");
+    const refusal = requireOwner(state, room, person.key, "delete other people's messages");
     if (refusal) return refusal;
   }
   if (!hasRoomToDelete(request)) {
-    return { code: 'list-full', message: 'too many deleted lines wait to be erased; try again in a minute' };
+    return { code: 'list-full', message: 'too many deleted messages wait to be erased; try again in a minute' };
   }
-  state.unerased.addLine({ room: room.key, index: found.index, position: found.position, by: person.number });
-  for (const table of state.tables) table.onLineDeleted?.(room.key, found.index);
+  state.unerased.addMessage({ room: room.key, index: found.index, position: found.position, by: person.number });
+  for (const table of state.tables) table.onMessageDeleted?.(room.key, found.index);
   return request.emit(room, { kind: 'delete', target: found.index });
 });
 
@@ -64,7 +64,7 @@ function hasRoomToDelete({ application, state, person }: Request): boolean {
     name: 'deletions',
     code: 'list-full',
     capacity: MAX_UNERASED,
-    used: unerased.lineCount,
+    used: unerased.messageCount,
     usedBy,
   } as const;
   return (
@@ -75,19 +75,19 @@ function hasRoomToDelete({ application, state, person }: Request): boolean {
 }
 
 /** The line that a command names, as the server of its session has found it. */
-function checkedLine({ state, checked }: Request, room: Room, name: string, index: number): CheckedLine | Refusal {
-  if (index === 0) return { code: 'no-such-line', message: 'name the line by its index, from 1 on' };
-  const kept = lineIn(room, name, index);
+function checkedMessage({ state, checked }: Request, room: Room, name: string, index: number): CheckedMessage | Refusal {
+  if (index === 0) return { code: 'no-such-message', message: 'name the message by its index, from 1 on' };
+  const kept = messageIn(room, name, index);
   if (typeof kept !== 'number') return kept;
   const found = checked.find((one) => one.room === room.key && one.index === index);
-  const which = `line ${index} of ${excerpt(name)}`;
-  if (!found) return { code: 'no-such-line', message: `${which} cannot be read now; try again` };
-  const isGone = found.isDeleted || state.unerased.hasLine(room.key, index);
-  return isGone ? { code: 'no-such-line', message: `${which} was deleted` } : found;
+  const which = `message ${index} of ${excerpt(name)}`;
+  if (!found) return { code: 'no-such-message', message: `${which} cannot be read now; try again` };
+  const isGone = found.isDeleted || state.unerased.hasMessage(room.key, index);
+  return isGone ? { code: 'no-such-message', message: `${which} was deleted` } : found;
 }
 
-function notYours({ index }: CheckedLine, what: string): Refusal {
-  return { code: 'not-author', message: `you can only ${what} what you wrote, and line ${index} is not that` };
+function notYours({ index }: CheckedMessage, what: string): Refusal {
+  return { code: 'not-author', message: `you can only ${what} what you wrote, and message ${index} is not that` };
 }
 
 type Deleted = { readonly deleted?: true };
@@ -106,25 +106,25 @@ export const DELETED = {
 } as const;
 
 export const changes = feature({
-  commands: [aboutLine(edit), aboutLine(deleteLine)],
+  commands: [aboutMessage(edit), aboutMessage(deleteMessage)],
   events: [
     event('edit', {
-      words: ({ nick, target, text }) => `${nick} edited line ${target}: ${text}`,
+      words: ({ nick, target, text }) => `${nick} edited message ${target}: ${text}`,
       onTarget: (_: Edited, { text }: Happened): Edited => ({ edited: true, ...{ text } }),
     }),
     event('delete', {
-      words: ({ nick, target }) => `${nick} deleted line ${target}`,
+      words: ({ nick, target }) => `${nick} deleted message ${target}`,
       onTarget: (_: Deleted): Deleted => DELETED,
       outlivesTarget: true,
     }),
     // Stands in the history for a line that was deleted. Never in the log.
-    line('deleted', 'posted', {}),
+    messageKind('deleted', 'posted', {}),
     // Stands in the history's index for a line that answers another one. Never in the log.
     event('reply', {
-      details: { line: count },
-      words: ({ nick, target }) => `${nick} replied to line ${target}`,
-      onTarget: ({ replies = [] }: Answered, { line }): Answered => ({
-        replies: replies.includes(line) ? replies : [...replies, line].slice(-MAX_REPLIES),
+      details: { replyIndex: count },
+      words: ({ nick, target }) => `${nick} replied to message ${target}`,
+      onTarget: ({ replies = [] }: Answered, { replyIndex }): Answered => ({
+        replies: replies.includes(replyIndex) ? replies : [...replies, replyIndex].slice(-MAX_REPLIES),
       }),
       badges: ({ replies = [] }: Answered) => {
         const label = replies.length === 1 ? '1 reply' : `${replies.length} replies`;

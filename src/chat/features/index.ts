@@ -9,7 +9,7 @@ import { devices } from './devices';
 import { invitations } from './invitations';
 import { locks } from './locks';
 import { membership } from './membership';
-import { lines } from './messages';
+import { messages } from './messages';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
 import { people } from './people';
@@ -23,7 +23,7 @@ import { topic } from './topic';
 import { uploads } from './uploads';
 
 export const FEATURES = [
-  lines,
+  messages,
   membership,
   readMarkers,
   topic,

@@ -412,7 +412,7 @@ function refuseClaim({ application, state, person }: Request, { name, claims }: 
     };
   if (claims.length >= MAX_QUEUE) return full(`${MAX_QUEUE - 1} wait for ${name} already, the most allowed`);
   const owner = payerOf(state, key);
-  const countIn = (line: readonly Claim[]) => line.filter((one) => one.owner === owner).length;
+  const countIn = (queue: readonly Claim[]) => queue.filter((one) => one.owner === owner).length;
   const who = owner === key ? 'you and your bots' : `${state.nickOf(owner)} and their bots`;
   if (countIn(claims) >= SHARE_OF_QUEUE)
     return full(`${who} have ${SHARE_OF_QUEUE} claims to ${name}, the most allowed; /unlock one first`);

@@ -3,8 +3,8 @@
 import { checked, count, countFrom, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import { type Application, roomOfKey } from '../application';
 import { Attachment } from '../attachments';
-import { noSuchLine, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../checks';
-import { command, event, feature, internal, line, listed, query, type Result } from '../feature';
+import { noSuchMessage, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../checks';
+import { command, event, feature, internal, messageKind, listed, query, type Result } from '../feature';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { isConversation, nicksIn, numberIn } from '../names';
 import { isBot, type Person } from '../people';
@@ -15,9 +15,9 @@ import type { ChatState } from '../state';
 import { excerpt, refuseText, textsTo } from '../text';
 
 /** How a line is meant: `action` is posted with `/me`; nobody, and no bot, answers a `notice` by itself. */
-export const LINE_KINDS = ['message', 'action', 'notice'] as const;
-export const LineKind = oneOf(LINE_KINDS);
-export type LineKind = Of<typeof LineKind>;
+export const MESSAGE_KINDS = ['message', 'action', 'notice'] as const;
+export const MessageKind = oneOf(MESSAGE_KINDS);
+export type MessageKind = Of<typeof MessageKind>;
 
 /** The tags of an IRC client, as it writes them. */
 const tags = optional(textTo(MAX_TAGS_BYTES));
@@ -27,19 +27,19 @@ const target = optional(countFrom(1));
 const DETAILS = { tags, edited: optional(flag), bot: optional(flag) };
 
 /** A line for a room, as clients keep it. They send several in a row as one `Lines`. */
-export const Say = typed('say', { room: text, text, kind: LineKind, tags, target });
+export const Say = typed('say', { room: text, text, kind: MessageKind, tags, target });
 
-const LINES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: LineKind, tags, target };
-/** Counts as one command for each text. Each has an outcome of its own, so `applyLines` carries it out. */
-const Lines = checked(
-  { ...typed('lines', LINES_FIELDS), type: 'lines', isPublic: false } as const,
+const MESSAGES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: MessageKind, tags, target };
+/** Counts as one command for each text. Each has an outcome of its own, so `applyMessages` carries it out. */
+const Messages = checked(
+  { ...typed('messages', MESSAGES_FIELDS), type: 'messages', isPublic: false } as const,
   (sent) => (sent.tags ?? sent.target) === undefined || sent.texts.count === 1,
-  'tags or a target on several lines',
+  'tags or a target on several messages',
 );
-export type Lines = Of<typeof Lines>;
+export type Messages = Of<typeof Messages>;
 
 /** A message to one person, or to several: `bob,carol`. They need not be here. */
-const direct = command('direct', { nick: text, text, kind: LineKind, tags, target }, (request, sent): Result => {
+const direct = command('direct', { nick: text, text, kind: MessageKind, tags, target }, (request, sent): Result => {
   const { application, state, person } = request;
   const refusal =
     refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
@@ -48,7 +48,7 @@ const direct = command('direct', { nick: text, text, kind: LineKind, tags, targe
   if (typeof key !== 'string') return key;
   const other = refuseRoom(application, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent);
   if (other) return other;
-  state.edit(request.author.session).lines += 1;
+  state.edit(request.author.session).messages += 1;
   const room = roomOfKey(state, key, key, person);
   return request.emit(room, { ...sent, target: targetIn(room, sent) });
 });
@@ -70,13 +70,13 @@ const sendTags = command('tags', { room: text, text }, (request, { room: name, t
 /** The latest conversations of the person, in the order of creation. */
 const conversations = query(
   'conversations',
-  { name: text, lines: count },
+  { name: text, messages: count },
   {
     answer: ({ state, person, limit }) =>
       state
         .conversations(person)
         .slice(-limit)
-        .map((room) => ({ name: state.nameFor(person, room), lines: state.roomsByKey.get(room)?.lines ?? 0 })),
+        .map((room) => ({ name: state.nameFor(person, room), messages: state.roomsByKey.get(room)?.messages ?? 0 })),
     words: (rows) =>
       listed(
         'your conversations',
@@ -85,15 +85,15 @@ const conversations = query(
   },
 );
 
-export const lines = feature({
-  commands: [Lines, internal(direct), internal(sendTags)],
+export const messages = feature({
+  commands: [Messages, internal(direct), internal(sendTags)],
   events: [
-    line('message', 'posted', { ...DETAILS, file: optional(Attachment) }),
-    line('action', 'posted', DETAILS),
-    line('notice', 'posted', DETAILS),
+    messageKind('message', 'posted', { ...DETAILS, file: optional(Attachment) }),
+    messageKind('action', 'posted', DETAILS),
+    messageKind('notice', 'posted', DETAILS),
     // Stands in the history for a line whose file was damaged, so that no other gets its index. Never in the log.
-    line('lost', 'written', {}),
-    event('tags', { words: ({ nick, text }) => `${nick} marked a line: ${text}` }),
+    messageKind('lost', 'written', {}),
+    event('tags', { words: ({ nick, text }) => `${nick} marked a message: ${text}` }),
   ],
   queries: [conversations],
 });
@@ -104,16 +104,16 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
   return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'the text of the tags');
 }
 
-type Answering = Pick<Lines, 'tags' | 'target'>;
+type Answering = Pick<Messages, 'tags' | 'target'>;
 
 /** An IRC client may name any id in its tags, and its line matters more than they do. */
 export function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: Answering): Result {
-  const { lines = 0 } = room ?? {};
-  return target > lines && tags === undefined ? noSuchLine({ lines }, name, target) : undefined;
+  const { messages = 0 } = room ?? {};
+  return target > messages && tags === undefined ? noSuchMessage({ messages }, name, target) : undefined;
 }
 
-function targetIn({ lines }: Room, { target }: Answering): number | undefined {
-  return target !== undefined && target <= lines ? target : undefined;
+function targetIn({ messages }: Room, { target }: Answering): number | undefined {
+  return target !== undefined && target <= messages ? target : undefined;
 }
 
 /** The key of the conversation with these people. It begins only if all would read it, and goes on while one of them would. */
@@ -149,7 +149,7 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
 }
 
 /** The result of `count` lines in a row: all added, or one refused. */
-export interface LinesResult {
+export interface MessagesResult {
   readonly count: number;
   readonly refusal?: Refusal | undefined;
 }
@@ -158,35 +158,35 @@ export interface LinesResult {
  * Adds lines to a room, with the same result as one by one. Accepted lines in a row become one run of events. The
  * first line is the command after the session's last one.
  */
-export function applyLines(application: Application, session: EditableSession, lines: Lines): readonly LinesResult[] {
+export function applyMessages(application: Application, session: EditableSession, messages: Messages): readonly MessagesResult[] {
   const { state } = application;
-  const { texts, kind } = lines;
+  const { texts, kind } = messages;
   const person = state.people.get(session.person) as Person;
-  const room = roomOf(state, person, lines.room);
+  const room = roomOf(state, person, messages.room);
   const bot = isBot(person) || undefined;
-  const details = (lines.tags || bot) && JSON.stringify({ tags: lines.tags, bot });
-  const post = (from: number, to: number): LinesResult => {
+  const details = (messages.tags || bot) && JSON.stringify({ tags: messages.tags, bot });
+  const post = (from: number, to: number): MessagesResult => {
     const author = { session: session.id, seq: session.lastSeq + 1 + from, nick: person.nick, number: person.number };
     application.addRun(
       room as EditableRoom,
       author,
       kind,
       texts.slice(from, to),
-      room && targetIn(room, lines),
+      room && targetIn(room, messages),
       details,
     );
-    session.lines += to - from;
+    session.messages += to - from;
     return { count: to - from };
   };
   const refuse = () =>
-    refuseTags(lines.tags, state.limits) ??
+    refuseTags(messages.tags, state.limits) ??
     (room
-      ? (refuseTarget(room, lines.room, lines) ?? refuseInRoom(application, person.key, room))
-      : notInRoom(lines.room));
+      ? (refuseTarget(room, messages.room, messages) ?? refuseInRoom(application, person.key, room))
+      : notInRoom(messages.room));
   // Fast path: most lines are valid, and then need no check one by one. Slow mode counts each line (legacy-slow-mode.ts).
   if (room?.pauseMs === 0 && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];
   const refusals = texts.toStrings().map((text) => refuseText(text, state.limits) ?? refuse());
-  const results: LinesResult[] = [];
+  const results: MessagesResult[] = [];
   let from = 0;
   refusals.forEach((refusal, at) => {
     if (!refusal) return;

@@ -2,7 +2,7 @@
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { invitedTo, noSuchRoom, requireClusterOperator } from '../checks';
-import { command, event, feature, internal, line, type Result } from '../feature';
+import { command, event, feature, internal, messageKind, type Result } from '../feature';
 import { PAUSE, setSlowMode, slowModeEvent } from '../legacy-slow-mode';
 import { findPerson, findPresent } from '../nicks';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../owners';
@@ -113,7 +113,7 @@ export const moderation = feature({
     doneBy('mute', (nick) => `${nick} was muted`),
     doneBy('unmute', (nick) => `${nick} was unmuted`),
     slowModeEvent,
-    line('audit', 'written', {}),
+    messageKind('audit', 'written', {}),
   ],
 });
 

@@ -1,5 +1,6 @@
 /** What operators do about people: give a role, recover an account, remove or erase somebody, and see who is who (ADR 36). */
 
+import { auditMessageNoun } from '../../lib/legacy-names';
 import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
 import {
@@ -244,16 +245,16 @@ const erasePerson = operatorCommand(
     const found = findPerson(state, who) ?? unknown(who);
     if (!('key' in found)) return found;
     const { key, nick, number } = found;
-    const lines = counted(
-      state.sessionsOf(key).reduce((sum, session) => sum + session.lines, found.lines),
-      'line',
+    const written = counted(
+      state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages),
+      auditMessageNoun(state),
     );
     if (key === request.person.key) return { code: 'last-device', message: 'ask another operator to erase you' };
     if (!confirmed) {
-      const message = `${nick} has written ${lines}; this would remove ${nick}, and erase all of them for everybody`;
+      const message = `${nick} has written ${written}; this would remove ${nick}, and erase all of them for everybody`;
       const bots = state.isLegacy ? [] : workingBotsOf(state, key).map((bot) => bot.nick);
       return {
-        code: 'deletes-lines',
+        code: 'deletes-messages',
         message: bots.length > 0 ? `${message}; these webhooks and bots would stop: ${formatNames(bots)}` : message,
       };
     }
@@ -263,14 +264,14 @@ const erasePerson = operatorCommand(
       if (!room.isDeleted) application.addAbout(room, found, { kind: 'erased', person: number }, request.author.number);
     }
     if (found.state !== 'removed') remove(request, state.editPerson(key), '');
-    if (state.people.has(key)) state.editPerson(key).lines = 0;
+    if (state.people.has(key)) state.editPerson(key).messages = 0;
     state.unerased.addAuthor(number, state.position);
     for (const table of state.tables) table.onPersonErased?.(number);
-    return `erased ${nick} with ${lines}`;
+    return `erased ${nick} with ${written}`;
   },
 );
 
-const erased = event('erased', { details: { person: count }, words: ({ nick }) => `all lines of ${nick} were erased` });
+const erased = event('erased', { details: { person: count }, words: ({ nick }) => `all messages of ${nick} were erased` });
 
 /** Whoever has the key of a server makes somebody an operator, and gives them a new code; or gets a token (host-admin.ts). */
 export const Rescue = record({
@@ -292,14 +293,14 @@ export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue):
 }
 
 /** How many lines the audit room has. */
-export function auditedLines({ roomsByKey }: ChatState): number {
-  return roomsByKey.get(AUDIT_ROOM)?.lines ?? 0;
+export function auditedMessages({ roomsByKey }: ChatState): number {
+  return roomsByKey.get(AUDIT_ROOM)?.messages ?? 0;
 }
 
 /** Like `recover`, and makes an operator of the person. If nobody has the nick, it makes the person, too. */
 export function applyRescue(application: Application, rescue: Rescue, audited: number): void {
   const { state, round, steady } = application;
-  if (audited !== auditedLines(state) || refuseRescue(state, rescue)) return;
+  if (audited !== auditedMessages(state) || refuseRescue(state, rescue)) return;
   if (rescue.nick === HOST_ADMIN_NICK) return addHostToken(application, rescue.code);
   const author = withoutCommand('server-key');
   const found = findPerson(state, rescue.nick);

@@ -47,9 +47,9 @@ export const DESTINATION = {
 export const Ignored = listOf(textTo(MAX_IGNORED_UNITS), MAX_IGNORED);
 
 /** A line that calls for somebody. `room`: its key. */
-export const CALLED_LINE = { room: textTo(1024), index: count, position: count, time: count };
+export const CALLED_MESSAGE = { room: textTo(1024), index: count, position: count, time: count };
 /** With `isDeleted` the line no longer calls. `to`: the numbers of subscriptions. */
-export const NEW_CALL = { ...CALLED_LINE, isDeleted: flag, to: listOf(count, MAX_CALLED) };
+export const NEW_CALL = { ...CALLED_MESSAGE, isDeleted: flag, to: listOf(count, MAX_CALLED) };
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
@@ -71,7 +71,7 @@ const ENDPOINT = /^https:\/\/[!-~]+$/;
 const P256DH = /^B[\w-]{86}$/;
 const AUTH = /^[\w-]{22}$/;
 
-const Call = record({ ...CALLED_LINE, isShown: flag, isDeleted: flag });
+const Call = record({ ...CALLED_MESSAGE, isShown: flag, isDeleted: flag });
 export type Call = Of<typeof Call>;
 
 const Subscription = record({

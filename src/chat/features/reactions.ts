@@ -1,6 +1,6 @@
 /** Reactions: an emoji, or a short word, below a line. */
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
-import { lineIn, notInRoom, refuseInRoom, roomOrConversation } from '../checks';
+import { messageIn, notInRoom, refuseInRoom, roomOrConversation } from '../checks';
 import { command, event, feature, type Happened, type Result } from '../feature';
 import { refuseText } from '../text';
 
@@ -30,7 +30,7 @@ const react = command(
     const { state, person } = request;
     const room = roomOrConversation(state, person, name);
     if (!room) return notInRoom(name);
-    const target = lineIn(room, name, index);
+    const target = messageIn(room, name, index);
     if (typeof target !== 'number') return target;
     if (/[\t\n]/.test(emoji)) return { code: 'bad-text', message: 'a reaction has no tab or line break' };
     return (
@@ -43,7 +43,7 @@ const react = command(
 
 const reaction = event('reaction', {
   details: REACTION,
-  words: ({ nick, emoji, on, target }) => `${nick} ${on ? 'reacted with' : 'took back'} ${emoji} on line ${target}`,
+  words: ({ nick, emoji, on, target }) => `${nick} ${on ? 'reacted with' : 'took back'} ${emoji} on message ${target}`,
   onTarget: ({ reactions: before = [] }: Reacted, { nick, author, emoji, on }): Reacted => ({
     reactions: on ? withReaction(before, emoji, { nick, author }) : without(before, emoji, { nick, author }),
   }),

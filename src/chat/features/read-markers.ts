@@ -2,7 +2,7 @@
 
 import { count, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 import { BOTS_FACTOR, botsInBudget, payerOf, totalOf } from '../budgets';
-import { noSuchLine, notInRoom, roomOrConversation } from '../checks';
+import { noSuchMessage, notInRoom, roomOrConversation } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
 import { isConversation } from '../names';
@@ -42,7 +42,7 @@ export class ReadMarkers implements Table<MarkersOf> {
       snapshot.once('person with read markers', key);
       if (new Set(markers.map(({ room }) => room)).size < markers.length)
         throw new SchemaError(`the snapshot has a read marker of ${key} in a room twice`);
-      if (markers.some(({ room, index }) => index > snapshot.linesOf(room)))
+      if (markers.some(({ room, index }) => index > snapshot.messagesOf(room)))
         throw new SchemaError(`a read marker of ${key} is ahead of its room`);
     },
     bounds: (limits) => ({ 'markers.markers': MAX_MARKERS_OF_ONE, 'markers.markers.room': maxRoomKeyUnits(limits) }),
@@ -115,7 +115,7 @@ export class ReadMarkers implements Table<MarkersOf> {
 const read = command('read', { room: text, index: count }, ({ state, person }, { room: name, index }): Result => {
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
-  if (index > room.lines) return noSuchLine(room, name, index);
+  if (index > room.messages) return noSuchMessage(room, name, index);
   state.table(ReadMarkers).advance(person.key, { room: room.key, index }, maxMarkersOf(state, person.key));
 });
 
@@ -141,7 +141,7 @@ const markers = query(
     words: (rows) =>
       listed(
         'how far you have read',
-        rows.map(({ room, index }) => `${room}: line ${index}`),
+        rows.map(({ room, index }) => `${room}: message ${index}`),
       ),
   },
 );
@@ -151,7 +151,7 @@ export const readMarkers = feature({ commands: [internal(read)], queries: [marke
 /** A room as its reader finds it. */
 export interface OwnRoom {
   readonly name: string;
-  readonly lines: number;
+  readonly messages: number;
   /** The index of the last line that the person has read; 0: none. */
   readonly read: number;
 }
@@ -165,13 +165,13 @@ export function listOwnRooms(state: ChatState, key: PersonKey): readonly OwnRoom
       .map(({ room, index }) => [room, index]),
   );
   const stateOf = (room: string) => {
-    const lines = state.roomsByKey.get(room)?.lines ?? 0;
-    return { name: state.nameFor(key, room), lines, read: read.get(room) ?? 0 };
+    const messages = state.roomsByKey.get(room)?.messages ?? 0;
+    return { name: state.nameFor(key, room), messages, read: read.get(room) ?? 0 };
   };
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], stateOf);
   const unread = state
     .conversations(key)
     .map(stateOf)
-    .filter((room) => room.read < room.lines);
+    .filter((room) => room.read < room.messages);
   return [...rooms, ...unread.slice(-MAX_UNREAD)];
 }

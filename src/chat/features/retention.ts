@@ -1,4 +1,5 @@
 /** Setting how much of a room is kept. ../retention.ts says when lines are deleted. */
+import { auditMessageNoun } from '../../lib/legacy-names';
 import { count, flag, text } from '../../lib/schema';
 import { notInRoom, refuseInRoom, refuseMuted, requireOperator, requireOwner, roomOf } from '../checks';
 import { command, event, feature, internal, type Result } from '../feature';
@@ -25,7 +26,8 @@ const retain = command(
       (isLess && !asked.confirmed ? refuseDeletion(room, limits, application.steady) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;
-    const [before, now] = [retentionText(room.retention), retentionText(limits)];
+    const noun = auditMessageNoun(state);
+    const [before, now] = [retentionText(room.retention, noun), retentionText(limits, noun)];
     room.retention = limits;
     request.emit(room, { kind: 'retain', ...limits });
     if (isLess) application.audit(author, `set retention of #${room.name}: ${now} (before: ${before})`);
@@ -41,14 +43,14 @@ export const retention = feature({ commands: [internal(retain)], events: [retain
 
 /** Refuses a retention that lines of the room are beyond already, and says how many; undefined: none is. */
 function refuseDeletion(room: EditableRoom, limits: Retention, steady: number): Refusal | undefined {
-  const { floor, lines, name } = room;
+  const { floor, messages, name } = room;
   const { through, later } = forecast(room, limits, steady);
   if (through === floor.index && later === 0) return undefined;
-  const ofAll = `of the ${lines - floor.index} lines of #${name} for everybody`;
+  const ofAll = `of the ${messages - floor.index} messages of #${name} for everybody`;
   const more = later > 0 ? `, and later up to ${later} more that are beyond the limit already` : '';
   const message =
     through === floor.index
       ? `this would later delete up to ${later} ${ofAll}`
-      : `this would delete ${through - floor.index} ${ofAll}, up to line ${through}${more}`;
-  return { code: 'deletes-lines', message };
+      : `this would delete ${through - floor.index} ${ofAll}, up to message ${through}${more}`;
+  return { code: 'deletes-messages', message };
 }

@@ -1,6 +1,7 @@
 /** Renaming and deleting a room, and what somebody may have meant by a name. Archiving is a rule (room-options.ts). */
 
 import { counted } from '../../lib/format';
+import { auditMessageNoun } from '../../lib/legacy-names';
 import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireKeeper, roomOf } from '../checks';
@@ -44,10 +45,10 @@ const deleteRoom = command(
     const { application, state, author } = request;
     const room = ownRoom(request, asked.room, 'delete it');
     if ('code' in room) return room;
-    const kept = room.lines - room.floor.index;
-    const what = `#${room.name} with ${counted(kept, 'line')}`;
+    const kept = room.messages - room.floor.index;
+    const what = `#${room.name} with ${counted(kept, auditMessageNoun(state))}`;
     if (kept > 0 && !asked.confirmed)
-      return { code: 'deletes-lines', message: `this would delete ${what} for everybody` };
+      return { code: 'deletes-messages', message: `this would delete ${what} for everybody` };
     // Only the news of it can still be read.
     state.moveFloor(room, endOf(room));
     request.emit(room, { kind: 'room-deleted' });

@@ -22,7 +22,7 @@ import {
   requireOwner,
   roomOf,
 } from '../checks';
-import { command, event, feature, line, listed, query, type Result } from '../feature';
+import { command, event, feature, messageKind, listed, query, type Result } from '../feature';
 import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
@@ -211,7 +211,7 @@ const settings = query(
     /** Clients of 0.2.0 require this field (legacy-slow-mode.ts). */
     pauseMs: count,
     retention: Retention,
-    lines: count,
+    messages: count,
     muted: listOf(text),
     mayOperate: flag,
     mayAppoint: flag,
@@ -226,7 +226,7 @@ const settings = query(
         state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
       return [
         {
-          ...{ name, rules, pauseMs, retention, lines: room.lines - room.floor.index },
+          ...{ name, rules, pauseMs, retention, messages: room.messages - room.floor.index },
           muted: room.quiet.flatMap((key) => state.people.get(key)?.nick ?? []),
           ...{ mayOperate: may(requireOperator), mayAppoint: may(requireOwner), mayDelete: may(requireKeeper) },
         },
@@ -268,7 +268,7 @@ export const roomRules = feature({
     event('rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][0]}` }),
     event('no-rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][1]}` }),
     // Its text names the room.
-    line('invitation', 'posted', {}),
+    messageKind('invitation', 'posted', {}),
   ],
   queries: [rules, invited, settings],
 });

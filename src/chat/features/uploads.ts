@@ -23,7 +23,7 @@ import { type Application, type Releasing, type Request, roomOfKey } from '../ap
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../attachments';
 import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
 import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../checks';
-import { command, feature, internal, line, type Result } from '../feature';
+import { command, feature, internal, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { isConversation } from '../names';
@@ -67,7 +67,7 @@ export const StoredFile = record({
   after: count,
   /** The key of the room with its line, and the index of that line; '' and 0 until it has one. */
   room: text,
-  line: count,
+  messageIndex: count,
   /** When it is dropped unless it has a line, on the log's steady clock. */
   until: count,
 });
@@ -99,9 +99,9 @@ export class Files implements Table<StoredFile>, Releasing {
   static readonly format: TableFormat<StoredFile> = {
     name: 'files',
     row: StoredFile,
-    check({ id, room, line }, snapshot) {
+    check({ id, room, messageIndex }, snapshot) {
       snapshot.once('file', id);
-      if (line > snapshot.linesOf(room)) throw new SchemaError(`a file is ahead of its room ${room}`);
+      if (messageIndex > snapshot.messagesOf(room)) throw new SchemaError(`a file is ahead of its room ${room}`);
     },
     bounds: (limits) => ({ 'files.share': 43, 'files.type': 32, 'files.room': maxRoomKeyUnits(limits) }),
   };
@@ -131,8 +131,8 @@ export class Files implements Table<StoredFile>, Releasing {
     return this.byId.get(id);
   }
 
-  ofLine(room: string, line: number): StoredFile | undefined {
-    return this.byRoom.get(room)?.get(line);
+  ofMessage(room: string, messageIndex: number): StoredFile | undefined {
+    return this.byRoom.get(room)?.get(messageIndex);
   }
 
   /** @param room '' for those without a line */
@@ -147,14 +147,14 @@ export class Files implements Table<StoredFile>, Releasing {
   /** Adds a file, or replaces the one with its id. */
   set(file: StoredFile): void {
     this.put(file);
-    this.state.note(`file ${file.number} ${file.pieces} ${file.room} ${file.line}`);
+    this.state.note(`file ${file.number} ${file.pieces} ${file.room} ${file.messageIndex}`);
   }
 
   private put(file: StoredFile): void {
     const before = this.byId.get(file.id);
     if (before) this.unindex(before);
     this.byId.set(file.id, file);
-    this.byRoom.set(file.room, (this.byRoom.get(file.room) ?? new Map()).set(file.line || file.number, file));
+    this.byRoom.set(file.room, (this.byRoom.get(file.room) ?? new Map()).set(file.messageIndex || file.number, file));
     this.charge(file.share, chargeOf(file));
   }
 
@@ -179,13 +179,13 @@ export class Files implements Table<StoredFile>, Releasing {
     this.drop(this.rows().filter((file) => file.author === author));
   }
 
-  onLineDeleted(room: string, index: number): void {
-    const file = this.ofLine(room, index);
+  onMessageDeleted(room: string, index: number): void {
+    const file = this.ofMessage(room, index);
     if (file) this.drop([file]);
   }
 
   onFloorMoved(room: string, floor: Mark): void {
-    this.drop(this.inRoom(room, ({ line }) => line <= floor.index));
+    this.drop(this.inRoom(room, ({ messageIndex }) => messageIndex <= floor.index));
   }
 
   onRoomRemoved(room: string): void {
@@ -207,7 +207,7 @@ export class Files implements Table<StoredFile>, Releasing {
 
   private unindex(file: StoredFile): void {
     const others = this.byRoom.get(file.room);
-    others?.delete(file.line || file.number);
+    others?.delete(file.messageIndex || file.number);
     if (others?.size === 0) this.byRoom.delete(file.room);
     this.charge(file.share, -chargeOf(file));
   }
@@ -272,17 +272,17 @@ const share = command(
       (isConversation(key) ? undefined : refuseInRoom(application, person.key, state.editRoom(key)));
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
-    state.edit(request.author.session).lines += 1;
+    state.edit(request.author.session).messages += 1;
     const bot = isBot(person) || undefined;
     request.emit(room, { kind: 'message', text, target: sent.target, bot, file: file && attachmentOf(file, sent) });
-    if (file) state.table(Files).set({ ...file, room: key, line: room.lines });
+    if (file) state.table(Files).set({ ...file, room: key, messageIndex: room.messages });
   },
 );
 
 export const uploads = feature({
   commands: [internal(upload), internal(cancelUpload), internal(share)],
   // Stands in the history for a piece of a file. No client gets it as an event.
-  events: [{ ...line('piece', 'written', {}), isBinary: true }],
+  events: [{ ...messageKind('piece', 'written', {}), isBinary: true }],
   tables: [Files],
 });
 
@@ -293,7 +293,7 @@ export function beginFile(
   sender: Person | undefined,
 ): void {
   const whose = { number: state.newNumber(), author: sender?.number ?? 0, share: shareOf(sender) };
-  const empty = { pieces: 0, type: DOWNLOAD, after: state.position, room: '', line: 0, until: steady + UPLOAD_MS };
+  const empty = { pieces: 0, type: DOWNLOAD, after: state.position, room: '', messageIndex: 0, until: steady + UPLOAD_MS };
   state.table(Files).set({ ...file, ...whose, ...empty });
 }
 

@@ -70,7 +70,7 @@ export function renew(kind: Kind, nick: string, flags: BotFlags): Promise<void> 
 export function remove(nick: string, flags: BotFlags): Promise<void> {
   return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'remove-bot', nick }));
-    print(flags.json ? JSON.stringify({ nick, state: 'removed' }) : `${nick} is removed; its lines stay`);
+    print(flags.json ? JSON.stringify({ nick, state: 'removed' }) : `${nick} is removed; its messages stay`);
   });
 }
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AUDIT_ROOM, badRoom, DEFAULT_ROOM, roomName } from '../../chat/names';
 import { ANYTHING, parseQuery } from '../../chat/search-query';
 import { MAX_HISTORY } from '../../client/commands/queries';
-import type { FoundLine, MessageEvent } from '../../client/session/events';
+import type { FoundMessage, MessageEvent } from '../../client/session/events';
 import type { Question } from '../../client/session/queries';
 import type { AnswerTo } from '../../client/session/requests';
 import { datedLine, foundLine } from '../../client/text/events';
@@ -44,8 +44,8 @@ export async function history(flags: HistoryFlags): Promise<number> {
   if (typeof problem === 'string') throw new ExitError(EXIT.usage, `--search: ${problem}`);
   await withOwnSession(target, flags, 'reading', async (own) => {
     if (search !== undefined) return printFound(own, search, flags.room === undefined ? '' : room, json);
-    for await (const lines of new RoomReader(own, room).lines(from, to)) {
-      await print(lines.map((line) => (json ? JSON.stringify(line) : datedLine(line))));
+    for await (const messages of new RoomReader(own, room).messages(from, to)) {
+      await print(messages.map((message) => (json ? JSON.stringify(message) : datedLine(message))));
     }
   });
   return EXIT.ok;
@@ -54,13 +54,13 @@ export async function history(flags: HistoryFlags): Promise<number> {
 /** Prints all lines that match, newest first. Waits for an index that is being built. */
 async function printFound({ session, done }: OwnSession, text: string, room: string, json = false): Promise<void> {
   const isStyled = process.stdout.isTTY && !process.env.NO_COLOR;
-  const shown = (line: FoundLine) =>
-    json ? JSON.stringify(line) : isStyled ? foundLine(line, (match) => `\u001b[7m${match}\u001b[0m`) : datedLine(line);
+  const shown = (message: FoundMessage) =>
+    json ? JSON.stringify(message) : isStyled ? foundLine(message, (match) => `\u001b[7m${match}\u001b[0m`) : datedLine(message);
   let [before, tries, built] = [0, 0, -1];
   for (;;) {
     const found = await done(session.ask({ type: 'search', room, text, before, limit: MAX_HISTORY }));
     if (found.indexed === undefined) {
-      await print(found.lines.map(shown));
+      await print(found.messages.map(shown));
       before = found.before;
       if (before === 0) return;
       continue;
@@ -87,7 +87,7 @@ class RoomReader {
   ) {}
 
   /** The lines from index `from` to index `to`, in order, page by page. */
-  async *lines(from: number, to: number): AsyncGenerator<readonly MessageEvent[]> {
+  async *messages(from: number, to: number): AsyncGenerator<readonly MessageEvent[]> {
     const end = Math.min(to, (await this.before(0, 1)).at(-1)?.index ?? 0);
     for (let next = await this.firstKept(from, end); next <= end; next += MAX_HISTORY) {
       yield await this.page(next, Math.min(next + MAX_HISTORY - 1, end));
@@ -99,13 +99,13 @@ class RoomReader {
    * there.
    */
   private async page(from: number, to: number): Promise<readonly MessageEvent[]> {
-    let lines: readonly MessageEvent[] = [];
-    for (let before = to + 1; before > from; before = lines[0]?.index ?? from) {
+    let messages: readonly MessageEvent[] = [];
+    for (let before = to + 1; before > from; before = messages[0]?.index ?? from) {
       const some = await this.before(before, before - from);
       if (some.length === 0) break;
-      lines = [...some.filter(({ index }) => index >= from), ...lines];
+      messages = [...some.filter(({ index }) => index >= from), ...messages];
     }
-    return lines;
+    return messages;
   }
 
   /** The first index from `from` on whose line still exists. A room may delete its oldest lines. */
@@ -123,7 +123,7 @@ class RoomReader {
   /** The last lines below an index, at most `limit` of them. Index 0: the last lines of the room. */
   private async before(index: number, limit: number): Promise<readonly MessageEvent[]> {
     const answer = await this.ask({ type: 'history', room: this.room, before: index, limit });
-    return answer.lines.filter((line) => line.type === 'message').filter((line) => index === 0 || line.index < index);
+    return answer.messages.filter((message) => message.type === 'message').filter((message) => index === 0 || message.index < index);
   }
 
   private async ask<Asked extends Exclude<Question, { readonly type: 'query' }>>(

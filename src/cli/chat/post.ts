@@ -52,10 +52,10 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
   const room = bareRoom(flags.room);
   await withOwnSession(target, flags, 'chat', async (own) => {
     const { session, done } = own;
-    const line = { text, kind: 'message' } as const;
+    const message = { text, kind: 'message' } as const;
     const command: Command = isConversation(room)
-      ? { type: 'direct', nick: room.slice(1), ...line }
-      : { type: 'say', room, ...line };
+      ? { type: 'direct', nick: room.slice(1), ...message }
+      : { type: 'say', room, ...message };
     if (!isConversation(room)) await done(session.post({ type: 'join', room }));
     const { position, ...sent } = file ? await send(own, { ...file, room, text }) : await done(session.post(command));
     const url = file && 'id' in sent && { url: urlOfFile(target.wayIn, { id: sent.id, name: file.name }) };

@@ -2,7 +2,7 @@
 import { isConversation } from '../../chat/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
-import type { LostLines } from '../../store/data-folder/examine';
+import type { LostMessages } from '../../store/data-folder/examine';
 import { planRepair } from '../../store/data-folder/repair';
 import { ownerOf } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
@@ -48,11 +48,11 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
 }
 
 /** Which lines of a room cannot be read, and when they were posted. */
-export function lostInWords({ room, from, to, sinceMs, untilMs, isFile }: LostLines): string {
+export function lostInWords({ room, from, to, sinceMs, untilMs, isFile }: LostMessages): string {
   const where = isConversation(room) ? 'a conversation' : `#${room}`;
   if (isFile)
-    return room === '' ? 'a part of an upload is lost' : `${where}: a part of the file of line ${from} is lost`;
-  const lines = from === to ? `line ${from} is` : `lines ${from} to ${to} are`;
+    return room === '' ? 'a part of an upload is lost' : `${where}: a part of the file of message ${from} is lost`;
+  const lines = from === to ? `message ${from} is` : `messages ${from} to ${to} are`;
   const when = sinceMs === 0 ? `before ${momentOf(untilMs)}` : `between ${momentOf(sinceMs)} and ${momentOf(untilMs)}`;
   return `${where}: ${lines} lost, posted ${when}`;
 }

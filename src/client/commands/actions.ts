@@ -1,7 +1,7 @@
 /** What a line of input asks for, and the helpers with which commands make that. */
 
 import type { Command } from '../../chat/commands';
-import type { LineKind } from '../../chat/features/messages';
+import type { MessageKind } from '../../chat/features/messages';
 import { isConversation } from '../../chat/names';
 import type { Invitation } from '../session/invitations';
 import type { Question } from '../session/queries';
@@ -49,7 +49,7 @@ export type WindowCommand =
 export const JOIN_FIRST = 'join a room first: /join NAME';
 
 /** Posts a text in a room or, for `@nick` or `@bob,carol`, to these people. @param target the line that it answers; 0: the one that is meant */
-export function say(room: string, text: string, kind: LineKind, target?: number): Action {
+export function say(room: string, text: string, kind: MessageKind, target?: number): Action {
   const said = { text, kind, ...(target !== undefined && { target }) };
   if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...said });
   return inRoom(room, (name) => post({ type: 'say', room: name, ...said }));

@@ -5,7 +5,7 @@ import { ask, problem } from './actions';
 import type { CommandEntry } from './entry';
 import { MAX_HISTORY } from './queries';
 
-const DEFAULT_AUDIT_LINES = 50;
+const DEFAULT_AUDIT_MESSAGES = 50;
 
 export const FOR_OPERATORS: readonly CommandEntry[] = [
   {
@@ -14,7 +14,7 @@ export const FOR_OPERATORS: readonly CommandEntry[] = [
     operators: true,
     help: 'show what operators did',
     action: (count) => {
-      const limit = count === '' ? DEFAULT_AUDIT_LINES : Number(count);
+      const limit = count === '' ? DEFAULT_AUDIT_MESSAGES : Number(count);
       const isCount = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY;
       return isCount
         ? ask({ type: 'history', room: AUDIT_ROOM, before: 0, limit })

@@ -24,17 +24,17 @@ export interface CommandEntry {
   action(first: string, second: string, room: string): Action;
   /** Its object in `--json`, unless that follows from a command of the chat. */
   readonly json?: JsonForm;
-  readonly onLine?: LineAction;
+  readonly onMessage?: MessageAction;
 }
 
 /** How a command about one line is offered in windows. Its `index` 0 stands for the line that was picked. */
-export interface LineAction {
+export interface MessageAction {
   /** What its button says. */
   readonly title: string;
   /** Alt and this letter begin it. */
   readonly key: string;
   /** What is typed for the person then; undefined: nothing has to be, and the command runs at once. */
-  readonly start?: (line: MessageEvent) => string;
+  readonly start?: (message: MessageEvent) => string;
   /** Whose lines it is mostly for. With `own`, the person's last line is meant unless one was picked. */
   readonly of?: 'own';
 }

@@ -22,7 +22,7 @@ export const PEOPLE_FOR_OPERATORS = [
   ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
   ['/people role NICK operator|member', 'give somebody that role'],
   ['/people recover NICK', 'end all their devices and passwords, and get a new link for them; undoes remove'],
-  ['/people remove NICK [WHY]', 'put somebody out at once; their lines and their nick stay'],
+  ['/people remove NICK [WHY]', 'put somebody out at once; their messages and their nick stay'],
   [
     '/people remove-with-invitees NICK [WHY]',
     'also remove everybody whom they invited, and all their bots; asks first',

@@ -7,7 +7,7 @@ export const PROGRAMS: readonly CommandEntry[] = [
   {
     name: 'lock',
     usage: 'NAME [WHY]',
-    help: 'take a lock, such as staging, or wait in line for it',
+    help: 'take a lock, such as staging, or wait in the queue for it',
     action: (name, why, room) =>
       ofRoom('locks', room, (place) =>
         post({ type: 'lock', name, claim: '', room: place, text: why, leaseMs: 0, wait: true }),
@@ -16,7 +16,7 @@ export const PROGRAMS: readonly CommandEntry[] = [
   {
     name: 'unlock',
     usage: 'NAME [NICK]',
-    help: "give up a lock or your place in line, or end NICK's; * for all of theirs",
+    help: "give up a lock or your place in the queue, or end NICK's; * for all of theirs",
     action: (name, nick) => post({ type: 'unlock', name, claim: '', nick: bareNick(nick) }),
   },
   {

@@ -47,7 +47,7 @@ export const LOOK_UPS: readonly CommandEntry[] = [
   {
     name: 'search',
     usage: '[TEXT]',
-    help: 'find lines in all that you may read: words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link',
+    help: 'find messages in all that you may read: words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link',
     action: (text) => (text === '' ? window({ type: 'found' }) : ask(searchFor(text))),
     json: jsonForm(
       'search',
@@ -58,7 +58,7 @@ export const LOOK_UPS: readonly CommandEntry[] = [
   {
     name: 'why',
     usage: '[POSITION|#INDEX]',
-    help: 'show the round and ballot of a line: this one, the one that /goto found, or the last one',
+    help: 'show the round and ballot of a message: this one, the one that /goto found, or the last one',
     action: (place, _, room) => askWhy(place, room),
     json: jsonForm(
       'why',
@@ -90,7 +90,7 @@ export const HISTORY_JSON = jsonForm(
 function askWhy(place: string, room: string): Action {
   const [, mark, digits] = /^(#?)([1-9]\d{0,14})$/.exec(place) ?? [];
   if (place !== '' && digits === undefined)
-    return problem('/why takes a position, as 1042, or the index of a line, as #12');
+    return problem('/why takes a position, as 1042, or the index of a message, as #12');
   const number = Number(digits ?? 0);
   const [index, position] = mark === '#' ? [number, 0] : [0, number];
   return inRoom(room, (name) => ask({ type: 'why', room: name, index, position }));
@@ -99,7 +99,7 @@ function askWhy(place: string, room: string): Action {
 /** @param lines how many lines to ask for if `limit` is missing */
 function pageOf(
   { before = 0, limit }: { readonly before?: number | undefined; readonly limit?: number | undefined },
-  lines: number,
+  messages: number,
 ) {
-  return { before, limit: Math.min(Math.max(1, limit ?? lines), MAX_HISTORY) };
+  return { before, limit: Math.min(Math.max(1, limit ?? messages), MAX_HISTORY) };
 }

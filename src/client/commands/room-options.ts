@@ -65,7 +65,7 @@ export const ROOM_RULES: readonly CommandEntry[] = [
   {
     name: 'delete-room',
     usage: '',
-    help: 'delete this room and its lines, for everybody',
+    help: 'delete this room and its messages, for everybody',
     action: (_, __, room) =>
       isConversation(room)
         ? problem('a conversation cannot be deleted')

@@ -38,12 +38,12 @@ export const COMMANDS: readonly CommandEntry[] = [
 ];
 
 /** The commands that windows offer for a line. */
-export const LINE_COMMANDS = COMMANDS.flatMap(({ onLine, action }) => (onLine ? [{ ...onLine, action }] : []));
-export type LineCommand = (typeof LINE_COMMANDS)[number];
+export const MESSAGE_COMMANDS = COMMANDS.flatMap(({ onMessage, action }) => (onMessage ? [{ ...onMessage, action }] : []));
+export type MessageCommand = (typeof MESSAGE_COMMANDS)[number];
 
 /** The one that a title names. */
-export function lineCommand(title: string): LineCommand {
-  return LINE_COMMANDS.find((one) => one.title === title) as LineCommand;
+export function messageCommand(title: string): MessageCommand {
+  return MESSAGE_COMMANDS.find((one) => one.title === title) as MessageCommand;
 }
 
 /** The topic of `/help` about the commands for operators. No command has this name. */

@@ -8,7 +8,7 @@ import { emojiOf, withEmoji } from '../text/emoji';
 import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, problem, say, window } from './actions';
 import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
 
-const LINE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
+const MESSAGE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
 
 export const TALK: readonly CommandEntry[] = [
   {
@@ -55,51 +55,51 @@ export const TALK: readonly CommandEntry[] = [
   {
     name: 'react',
     usage: 'EMOJI [#INDEX|off]',
-    help: 'react to the line that you picked, or to the last one: /react tada; off takes it back',
+    help: 'react to the message that you picked, or to the last one: /react tada; off takes it back',
     action: (typed, _, room) => react(typed, room),
-    onLine: { title: 'React', key: 'r', start: () => '/react :' },
+    onMessage: { title: 'React', key: 'r', start: () => '/react :' },
   },
   {
     name: 'reply',
     usage: '[#INDEX] TEXT',
-    help: 'answer the line that you picked, or the last one',
-    action: (typed, _, room) => withLine('reply', typed, (index, text) => say(room, text, 'message', index)),
-    onLine: { title: 'Reply', key: 'q', start: ({ index }) => `/reply #${index} ` },
+    help: 'answer the message that you picked, or the last one',
+    action: (typed, _, room) => withMessage('reply', typed, (index, text) => say(room, text, 'message', index)),
+    onMessage: { title: 'Reply', key: 'q', start: ({ index }) => `/reply #${index} ` },
   },
   {
     name: 'thread',
     usage: '[#INDEX]',
-    help: 'show a line with all that it answers, and all answers to it',
-    action: (line, _, room) =>
-      ofLine('thread', line, room, (name, index) => ask({ type: 'thread', room: name, index })),
+    help: 'show a message with all that it answers, and all answers to it',
+    action: (reference, _, room) =>
+      ofMessage('thread', reference, room, (name, index) => ask({ type: 'thread', room: name, index })),
     json: jsonForm('thread', { room: optional(text), index: count }, ({ index }, room) =>
       ask({ type: 'thread', room, index }),
     ),
-    onLine: { title: 'Thread', key: 'o' },
+    onMessage: { title: 'Thread', key: 'o' },
   },
   {
     name: 'edit',
     usage: '[#INDEX] TEXT',
-    help: 'replace the text of your last line, or of one that you picked; s/old/new/ replaces a part',
+    help: 'replace the text of your last message, or of one that you picked; s/old/new/ replaces a part',
     action: (typed, _, room) =>
-      withLine('edit', typed, (index, text) => inRoom(room, (name) => post({ type: 'edit', room: name, index, text }))),
-    onLine: { title: 'Edit', key: 'e', of: 'own', start: ({ index, text }) => `/edit #${index} ${text}` },
+      withMessage('edit', typed, (index, text) => inRoom(room, (name) => post({ type: 'edit', room: name, index, text }))),
+    onMessage: { title: 'Edit', key: 'e', of: 'own', start: ({ index, text }) => `/edit #${index} ${text}` },
   },
   {
     name: 'delete',
     usage: '[#INDEX]',
-    help: 'delete your last line, or one that you picked, and erase it from all servers',
-    action: (line, _, room) =>
-      ofLine('delete', line, room, (name, index) => post({ type: 'delete', room: name, index })),
-    onLine: { title: 'Delete', key: 'x', of: 'own', start: ({ index }) => `/delete #${index}` },
+    help: 'delete your last message, or one that you picked, and erase it from all servers',
+    action: (reference, _, room) =>
+      ofMessage('delete', reference, room, (name, index) => post({ type: 'delete', room: name, index })),
+    onMessage: { title: 'Delete', key: 'x', of: 'own', start: ({ index }) => `/delete #${index}` },
   },
   {
     name: 'copy',
     usage: '[#INDEX]',
     ...onlyInWindow('synod history --json has the exact text'),
-    help: 'copy the code of the line that you picked, or of the last one; without code, all of it',
-    action: (line, _, room) => ofLine('copy', line, room, (_room, index) => window({ type: 'copy', index })),
-    onLine: { title: 'Copy', key: 'w' },
+    help: 'copy the code of the message that you picked, or of the last one; without code, all of it',
+    action: (reference, _, room) => ofMessage('copy', reference, room, (_room, index) => window({ type: 'copy', index })),
+    onMessage: { title: 'Copy', key: 'w' },
   },
   {
     name: 'upload',
@@ -111,8 +111,8 @@ export const TALK: readonly CommandEntry[] = [
   {
     name: 'save',
     usage: '[#INDEX] [PATH]',
-    ...onlyInWindow('its line has a link'),
-    help: 'save the file of the line that you picked, or the last one; without a path: in your folder for downloads',
+    ...onlyInWindow('its message has a link'),
+    help: 'save the file of the message that you picked, or the last one; without a path: in your folder for downloads',
     action: (typed) => {
       const [, index = '0', path = ''] = /^(?:#(\d{1,15})(?: +|$))?(.*)$/s.exec(typed) ?? [];
       return window({ type: 'save', index: Number(index), path });
@@ -123,13 +123,13 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[#INDEX]',
     ...onlyInWindow('long messages are printed whole'),
     help: 'show all of a long message, or fold it again',
-    action: (line, _, room) => ofLine('more', line, room, (_room, index) => window({ type: 'fold', index })),
-    onLine: { title: 'More', key: 'm' },
+    action: (reference, _, room) => ofMessage('more', reference, room, (_room, index) => window({ type: 'fold', index })),
+    onMessage: { title: 'More', key: 'm' },
   },
   {
     name: 'level',
     usage: '[all|mentions|muted]',
-    help: 'choose which lines of this room notify you, on all your devices; without a level: list them',
+    help: 'choose which messages of this room notify you, on all your devices; without a level: list them',
     action: (typed, _, room) => {
       if (typed === '') return ask({ type: 'query', what: 'levels', name: '' });
       const level = LEVELS.find((one) => one === typed);
@@ -155,7 +155,7 @@ export const TALK: readonly CommandEntry[] = [
   },
   {
     name: 'retain',
-    usage: '30d|1000 lines|10MB|forever',
+    usage: '30d|1000 messages|10MB|forever',
     help: 'set how long or how much of this room is kept; limits can be combined',
     action: (limits, _, room) => setRetention(room, limits),
     json: jsonForm('retain', { room: text, keep: text }, ({ room, keep }) => setRetention(room, keep)),
@@ -186,28 +186,28 @@ export const OWN_POSTS: readonly CommandEntry[] = [
 ];
 
 /** For a command with a text, before which the number of a line may stand. @param action gets 0 if none does */
-function withLine(name: string, typed: string, action: (index: number, text: string) => Action): Action {
+function withMessage(name: string, typed: string, action: (index: number, text: string) => Action): Action {
   const [, index = '0', text = typed] = /^#([1-9]\d{0,14})(?:\s|$)(.*)$/s.exec(typed) ?? [];
   return text.trim() === '' ? needs(name, 'a TEXT') : action(Number(index), text);
 }
 
 /** For a command that takes only the number of a line. @param action gets 0 without one */
-function ofLine(name: string, line: string, room: string, action: (room: string, index: number) => Action): Action {
-  if (!LINE_NUMBER.test(line)) return problem(`/${name} takes the number of a line, such as #12, or nothing`);
-  return inRoom(room, (where) => action(where, Number(line.replace('#', ''))));
+function ofMessage(name: string, reference: string, room: string, action: (room: string, index: number) => Action): Action {
+  if (!MESSAGE_NUMBER.test(reference)) return problem(`/${name} takes the number of a message, such as #12, or nothing`);
+  return inRoom(room, (where) => action(where, Number(reference.replace('#', ''))));
 }
 
 /** The emoji may be given by its name. A name that is not known needs both its colons. */
 function react(words: string, room: string): Action {
   const [typed = '', ...rest] = words.split(/\s+/);
-  const line = rest.filter((word) => word !== 'off').join(' ');
-  if (typed === '' || !LINE_NUMBER.test(line)) return needs('react', 'EMOJI, and maybe the number of a line: #12');
+  const reference = rest.filter((word) => word !== 'off').join(' ');
+  if (typed === '' || !MESSAGE_NUMBER.test(reference)) return needs('react', 'EMOJI, and maybe the number of a message: #12');
   const [, short] = /^:?([\w+-]*):?$/.exec(typed) ?? [];
   const emoji = short === undefined ? withEmoji(typed) : emojiOf(`:${short.toLowerCase()}:`);
   if (short !== undefined && emoji.startsWith(':') && (emoji !== typed || short === '')) {
     return problem(`there is no emoji :${short.slice(0, 32)}:; Tab completes their names`);
   }
-  const index = Number(line.replace('#', ''));
+  const index = Number(reference.replace('#', ''));
   return inRoom(room, (where) => post({ type: 'react', room: where, index, emoji, on: !rest.includes('off') }));
 }
 
@@ -219,7 +219,7 @@ function setTopic(room: string, text: string): Action {
 /** @param limits the limits as they are typed: `30d, 10MB` */
 function setRetention(room: string, limits: string): Action {
   const retention = parseRetention(limits);
-  if (!retention) return needs('retain', '30d (or h, m), 1000 lines, 10MB (or kB, GB), each at most once, or forever');
+  if (!retention) return needs('retain', '30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever');
   return ofRoom('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
 }
 
@@ -229,8 +229,8 @@ const RETENTION_UNITS: Readonly<Record<string, readonly [keyof Retention, number
   m: ['ageMs', 60_000],
   h: ['ageMs', 3_600_000],
   d: ['ageMs', 86_400_000],
-  line: ['count', 1],
-  lines: ['count', 1],
+  message: ['count', 1],
+  messages: ['count', 1],
   kb: ['bytes', 1000],
   mb: ['bytes', 1_000_000],
   gb: ['bytes', 1_000_000_000],

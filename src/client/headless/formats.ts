@@ -17,7 +17,7 @@ import {
   outageText,
   threadLines,
 } from '../text/events';
-import type { RecentLines } from '../text/recent';
+import type { RecentMessages } from '../text/recent';
 import { ignoredAfter, ignoredInWords, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
 import { inertLine } from '../text/sanitize';
 
@@ -26,7 +26,7 @@ export interface LineFormat {
   /** @param room the current room @returns what the line asks for, and an id for the answer */
   parse(line: string, room: string): { readonly action: Action; readonly id: string };
   /** @param nick the user's nick before the event @param recent the lines before it */
-  show(event: ClientEvent, nick: string, recent?: RecentLines): string;
+  show(event: ClientEvent, nick: string, recent?: RecentMessages): string;
   /** @param about as for `helpLines` */
   help(about: string): string;
   /** Says that typed lines go to another room from now on. */
@@ -98,7 +98,7 @@ function linesOf(
   event: ClientEvent,
   viewer: Pick<Viewer, 'nick' | 'ignored'>,
   page: Page,
-  recent?: RecentLines,
+  recent?: RecentMessages,
 ): readonly string[] {
   const { nick, ignored } = viewer;
   switch (event.type) {
@@ -111,9 +111,9 @@ function linesOf(
     }
     case 'history':
       if (event.room === AUDIT_ROOM) return remarks(auditLines(event));
-      return withoutIgnored(ignored, event.lines)
-        .filter((line) => line.type === 'message')
-        .flatMap((line) => page.dated(line.time, logLine(line, ignored)));
+      return withoutIgnored(ignored, event.messages)
+        .filter((message) => message.type === 'message')
+        .flatMap((message) => page.dated(message.time, logLine(message, ignored)));
     case 'status':
       return remarks([`${event.state}: ${inertLine(event.reason)}`]);
     case 'seam':

@@ -12,10 +12,10 @@ import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
 import { reviewBefore } from '../commands/people';
-import { type LinesAtHand, withLineMeant } from '../commands/target-message';
+import { type MessagesAtHand, withMessageMeant } from '../commands/target-message';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
-import { RecentLines } from '../text/recent';
+import { RecentMessages } from '../text/recent';
 import { CALL_PAUSE_MS, calls } from '../text/relevance';
 import { inertLine } from '../text/sanitize';
 import type { LineFormat } from './formats';
@@ -58,7 +58,7 @@ const CLOSE_MS = 1000;
 /** With this many posts without an outcome, no more input is read. */
 const MANY_POSTS = 8192;
 /** How many lines are remembered, for quotations and for commands that name no line. */
-const RECENT_LINES = 1000;
+const RECENT_MESSAGES = 1000;
 
 /** The question for the levels, which say when to call the person. Its answer is not printed. */
 const LEVELS: Origin = { id: 'levels', line: 0 };
@@ -82,7 +82,7 @@ class Headless {
   private readonly output: Output;
   private readonly currentRoom: CurrentRoom;
   private readonly outcome = new Outcome();
-  private readonly recent = new RecentLines(RECENT_LINES);
+  private readonly recent = new RecentMessages(RECENT_MESSAGES);
   /** The nick that the user has read last. */
   private nick: string;
   private hasFoundServer = false;
@@ -179,7 +179,7 @@ class Headless {
     const { room } = this.currentRoom;
     if (commands || !text.startsWith('/')) {
       const { action, id } = format.parse(text, room);
-      return { id, action: withLineMeant(action, commands ? text : '', this.linesIn) };
+      return { id, action: withMessageMeant(action, commands ? text : '', this.messagesIn) };
     }
     if (!this.hasHintedAtCommands && isCommand(text)) {
       this.hasHintedAtCommands = true;
@@ -188,9 +188,9 @@ class Headless {
     return { action: say(room, text, 'message'), id: '' };
   }
 
-  private readonly linesIn = (room: string): LinesAtHand => ({
+  private readonly messagesIn = (room: string): MessagesAtHand => ({
     picked: undefined,
-    isPosting: this.client.unconfirmedLines > 0,
+    isPosting: this.client.unconfirmedMessages > 0,
     last: () => this.recent.last(room)?.index,
     lastOwn: () => this.recent.last(room, this.client.person),
   });
@@ -247,8 +247,8 @@ class Headless {
         this.client.ask({ type: 'history', room, before: 0, limit });
       }
     }
-    const lines = event.type === 'history' ? event.lines : event.type === 'message' ? [event] : [];
-    const last = lines.findLast(({ type, room }) => type === 'message' && isConversation(room));
+    const messages = event.type === 'history' ? event.messages : event.type === 'message' ? [event] : [];
+    const last = messages.findLast(({ type, room }) => type === 'message' && isConversation(room));
     if (last) this.client.markRead(last.room, last.index);
   }
 
@@ -329,7 +329,7 @@ class Headless {
 
   /** What has no outcome yet, in words; '' if there is nothing. */
   private openInWords(): string {
-    const { unconfirmedLines: posts, unconfirmed: commands, unanswered: questions } = this.client;
+    const { unconfirmedMessages: posts, unconfirmed: commands, unanswered: questions } = this.client;
     if (posts > 0) return `${counted(posts, 'post')} not confirmed`;
     if (commands > 0)
       return this.hasJoined ? `${counted(commands, 'command')} not confirmed` : `could not join #${this.options.room}`;
@@ -351,7 +351,7 @@ class Headless {
     this.closing = true;
     this.client.close();
     this.after(CLOSE_MS, () => {
-      if (this.client.unconfirmedLines > 0) this.complain(this.openInWords());
+      if (this.client.unconfirmedMessages > 0) this.complain(this.openInWords());
       this.client.giveUp();
     });
   }

@@ -22,12 +22,12 @@ export function checkSignal(signal: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('signal', 'an AbortSignal');
 }
 
-export function lineOf(room: string, text: string, options: PostOptions = {}): CommandOf<'say' | 'direct'> {
+export function messageCommandOf(room: string, text: string, options: PostOptions = {}): CommandOf<'say' | 'direct'> {
   const { target, isNotice } = options;
   checkTexts({ room, text });
   if (target !== undefined) checkNumber('target', target, 1);
-  const line = { text, kind: isNotice ? 'notice' : 'message', target } as const;
-  return isConversation(room) ? { type: 'direct', nick: room.slice(1), ...line } : { type: 'say', room, ...line };
+  const message = { text, kind: isNotice ? 'notice' : 'message', target } as const;
+  return isConversation(room) ? { type: 'direct', nick: room.slice(1), ...message } : { type: 'say', room, ...message };
 }
 
 export function commandOf(given: ChatCommand): Command {

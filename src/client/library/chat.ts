@@ -3,7 +3,7 @@
 import type { Attachment } from '../../chat/attachments';
 import type { AnswerCommand, PublicCommand } from '../../chat/commands';
 import type { Happened } from '../../chat/feature';
-import type { DetailedOther, LineMarks } from '../../chat/kinds';
+import type { DetailedOther, MessageMarks } from '../../chat/kinds';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import type { JsonOf } from '../../lib/schema';
 import type { SynodError } from './error';
@@ -29,7 +29,7 @@ interface Logged extends Happened {
 }
 
 /** A line that somebody has posted. Those of `history` come with what later events have made of them, such as `reactions`. */
-export interface Message extends Logged, LineMarks {
+export interface Message extends Logged, MessageMarks {
   readonly type: 'message';
   /** Counts the lines of its room: 1, 2, 3, … */
   readonly index: number;

@@ -8,7 +8,7 @@ import { numberedName } from '../../chat/names';
 import { Alarm, type Machine, settledWithin } from '../../lib/machine';
 import type { AckEvent, ErrorEvent } from '../session/events';
 import { refusalOf } from '../session/posts';
-import { badOption, commandOf, lineOf } from './arguments';
+import { badOption, commandOf, messageCommandOf } from './arguments';
 import type { Answers, Chat, ChatEvent, ConsumeOptions } from './chat';
 import { errorOf, SynodError } from './error';
 import { EventQueue } from './event-queue';
@@ -170,8 +170,8 @@ class Gathered {
     const lasting = (room: string) =>
       room === event.room && event.conversation ? numberedName(event.conversation) : room;
     this.methods = {
-      reply: (text, options) => this.add(lineOf(lasting(event.room), text, { ...options, ...(target && { target }) })),
-      post: (room, text, options) => this.add(lineOf(lasting(room), text, options)),
+      reply: (text, options) => this.add(messageCommandOf(lasting(event.room), text, { ...options, ...(target && { target }) })),
+      post: (room, text, options) => this.add(messageCommandOf(lasting(room), text, options)),
       send: (command) => this.add(commandOf({ ...command, room: lasting(command?.room) })),
     };
   }

@@ -94,14 +94,14 @@ export function chatEventOf(happened: ClientEvent, me: Me): ChatEvent | undefine
   return { type: event, ...fields, isOwn: fields.author === me.person } as RoomEvent;
 }
 
-export function messageOf(line: MessageEvent, me: Me): Message {
-  const { round, session, seq, action, notice, bot, invitation, tags, ...fields } = line;
+export function messageOf(message: MessageEvent, me: Me): Message {
+  const { round, session, seq, action, notice, bot, invitation, tags, ...fields } = message;
   return {
     ...fields,
-    isOwn: line.author === me.person,
+    isOwn: message.author === me.person,
     isAction: action === true,
     isNotice: notice === true,
     isFromBot: bot === true,
-    mentionsYou: hasWord(line.text, [me.nick]) || isForAllHere(line.text),
+    mentionsYou: hasWord(message.text, [me.nick]) || isForAllHere(message.text),
   };
 }

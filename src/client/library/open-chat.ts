@@ -14,9 +14,9 @@ import { ChatSession, type SessionHooks } from '../session/chat-session';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, isOtherLog, type UploadEvent } from '../session/events';
 import { DEFAULT_LEASE_MS, Lease } from '../session/lease';
-import { MAX_PAGE_LINES } from '../session/limits';
+import { MAX_PAGE_MESSAGES } from '../session/limits';
 import type { TransferError } from '../session/transfers';
-import { badOption, checkNumber, checkSignal, checkTexts, commandOf, lineOf } from './arguments';
+import { badOption, checkNumber, checkSignal, checkTexts, commandOf, messageCommandOf } from './arguments';
 import type {
   Answers,
   Chat,
@@ -131,10 +131,10 @@ class OpenChat implements Chat {
   }
 
   async post(room: string, text: string, options?: PostOptions): Promise<Message> {
-    const line = lineOf(room, text, options);
+    const message = messageCommandOf(room, text, options);
     let posted: Message | undefined;
     await this.answer(() =>
-      this.session.say(line, (own) => {
+      this.session.say(message, (own) => {
         posted = messageOf(own, this.session);
         this.keep(posted);
       }),
@@ -210,15 +210,15 @@ class OpenChat implements Chat {
 
   async history(room: string, { before = 0, limit = 20 } = {}): Promise<readonly Message[]> {
     checkTexts({ room });
-    const { lines } = await this.answer(() => this.session.ask({ type: 'history', room, ...pageOf(before, limit) }));
-    return lines.filter((line) => line.type === 'message').map((line) => messageOf(line, this.session));
+    const { messages } = await this.answer(() => this.session.ask({ type: 'history', room, ...pageOf(before, limit) }));
+    return messages.filter((message) => message.type === 'message').map((message) => messageOf(message, this.session));
   }
 
   async search(text: string, { before = 0, limit = 20 } = {}): Promise<Found> {
     checkTexts({ text });
     const question = { type: 'search', room: '', text, ...pageOf(before, limit) } as const;
     const found = await this.answer(() => this.session.ask(question));
-    const messages = found.lines.map((line) => ({ ...messageOf(line, this.session), matches: line.matches }));
+    const messages = found.messages.map((message) => ({ ...messageOf(message, this.session), matches: message.matches }));
     return { messages, before: found.before, isComplete: found.indexed === undefined };
   }
 
@@ -362,6 +362,6 @@ async function goodbye(session: ChatSession): Promise<void> {
 
 function pageOf(before: number, limit: number): { readonly before: number; readonly limit: number } {
   checkNumber('before', before, 0);
-  checkNumber('limit', limit, 1, MAX_PAGE_LINES);
+  checkNumber('limit', limit, 1, MAX_PAGE_MESSAGES);
   return { before, limit };
 }

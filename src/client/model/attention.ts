@@ -18,7 +18,7 @@ export interface Attention {
   /** The position of the log when the chat was first welcomed; undefined until then. */
   readonly onlineAfter: number | undefined;
   /** undefined unless the person looks at it. */
-  readonly inbox: Pick<InboxEvent, 'conversations' | 'lines'> | undefined;
+  readonly inbox: Pick<InboxEvent, 'conversations' | 'messages'> | undefined;
   /** Who else is typing, by the key of the room. `time`: when they last said so. */
   readonly typists: readonly { readonly room: string; readonly nick: string; readonly time: number }[];
   /** Where and when the others were last told that this person is typing. */
@@ -44,7 +44,7 @@ export const LEVELS_ID = 'levels';
 export const ASK_LEVELS: Effect = ask({ type: 'query', what: 'levels', name: '' }, LEVELS_ID);
 
 const LEVEL_WORDS: Readonly<Record<Level, string>> = {
-  all: 'every line here notifies you',
+  all: 'every message here notifies you',
   mentions: 'only mentions notify you here',
   muted: 'muted: nothing here notifies you, or counts as unread',
 };
@@ -71,20 +71,20 @@ export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'
 // ---- The inbox ----------------------------------------------------------------------------------------------------
 
 /** A conversation with unread lines, or a line that mentions the person. */
-export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['lines'][number];
+export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['messages'][number];
 
 /** Adds the loaded lines that mention the person in a way that servers do not know: by `@here`, or by a word of their own. */
-export function onInbox(model: ChatModel, { conversations, lines: found }: InboxEvent): ChatModel {
+export function onInbox(model: ChatModel, { conversations, messages: found }: InboxEvent): ChatModel {
   const viewer = viewerOf(model);
   const rooms = roomsOf(model).filter(({ name, level }) => !isConversation(name) && level !== 'muted');
-  const loaded = rooms.flatMap(({ lines }) =>
-    [...lines].filter((line): line is MessageEvent => line.type === 'message' && isMention(line, viewer)),
+  const loaded = rooms.flatMap(({ entries }) =>
+    [...entries].filter((entry): entry is MessageEvent => entry.type === 'message' && isMention(entry, viewer)),
   );
-  const all = new Map([...loaded, ...withoutIgnored(viewer.ignored, found)].map((line) => [line.position, line]));
+  const all = new Map([...loaded, ...withoutIgnored(viewer.ignored, found)].map((message) => [message.position, message]));
   // The servers may not know yet how far the person has read here.
-  const lines = Array.from(all.values(), ({ unread, ...line }: InboxEvent['lines'][number]) => {
-    const read = findRoom(model, line.room)?.readThrough;
-    return (read === undefined ? unread : line.index > read) ? { ...line, unread: true as const } : line;
+  const messages = Array.from(all.values(), ({ unread, ...message }: InboxEvent['messages'][number]) => {
+    const read = findRoom(model, message.room)?.readThrough;
+    return (read === undefined ? unread : message.index > read) ? { ...message, unread: true as const } : message;
   });
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
@@ -92,12 +92,12 @@ export function onInbox(model: ChatModel, { conversations, lines: found }: Inbox
       ({ room, unread }) =>
         unread > 0 && (findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, nick))),
     );
-  return { ...model, inbox: { conversations: waiting, lines: latestOf(lines) } };
+  return { ...model, inbox: { conversations: waiting, messages: latestOf(messages) } };
 }
 
 /** Conversations come first, then the mentions, the latest first. */
 export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
-  return inbox ? [...inbox.conversations, ...inbox.lines.filter(({ deleted }) => !deleted).toReversed()] : [];
+  return inbox ? [...inbox.conversations, ...inbox.messages.filter(({ deleted }) => !deleted).toReversed()] : [];
 }
 
 /** Closes the inbox, and shows what was chosen. */

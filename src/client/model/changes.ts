@@ -6,7 +6,7 @@ import { threadLines } from '../text/events';
 import { isInSameRoom } from '../text/recent';
 import { ask, type Effect, noEffects, type Updated } from './effects';
 import { List } from './list';
-import { appendNotice, findMessage, type Line, lastLogLine, type NoticeLine, replaceMessage } from './messages';
+import { appendNotice, findMessage, type RoomEntry, lastLoggedEntry, type NoticeEntry, replaceMessage } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
@@ -14,16 +14,16 @@ import { recountUnread } from './unread';
 
 /** How many lines that are not loaded a room keeps for quotations, and how many of the last lines in view may ask for one. */
 const MAX_QUOTED = 256;
-const QUOTING_LINES = 64;
+const QUOTING_ENTRIES = 64;
 /** How many of them are asked for at a time. */
 const MAX_ASKED = 4;
 const QUOTE = 'quote ';
 
 /** Shows an event in the lines that it changes. Those that are not loaded will come with the event in them. */
-export function changeLines(model: ChatModel, event: RoomEvent): ChatModel {
+export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
   const { conversation } = event;
   // Somebody who catches up gets it with the other person's present nick, before they hear of the new nick.
-  const renamed = () => roomsOf(model).find((one) => lastLogLine(one)?.conversation === conversation);
+  const renamed = () => roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
   const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
   if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
   const changed = room ? replaceRoom(model, room, changeTexts(room, event, model)) : model;
@@ -31,20 +31,20 @@ export function changeLines(model: ChatModel, event: RoomEvent): ChatModel {
   const listed = changeRooms(changed, (one) => changeListings(one, event, model));
   return {
     ...listed,
-    search: search && { ...search, lines: search.lines.filter((line) => changeList([line], event)[0] === line) },
-    inbox: inbox && { ...inbox, lines: changeList(inbox.lines, event) },
+    search: search && { ...search, messages: search.messages.filter((message) => changeList([message], event)[0] === message) },
+    inbox: inbox && { ...inbox, messages: changeList(inbox.messages, event) },
   };
 }
 
 /** @param later a reaction or a reply */
 export function changeTarget(room: RoomModel, later: MessageEvent | RoomEvent): RoomModel {
-  return later.target ? replaceMessage(room, later.target, (line) => afterLater(line, later)) : room;
+  return later.target ? replaceMessage(room, later.target, (message) => afterLater(message, later)) : room;
 }
 
 function changeTexts(room: RoomModel, event: RoomEvent, model: ChatModel): RoomModel {
   const changed =
     event.event === 'erased'
-      ? withLines(room, (line) => (line.type === 'message' ? afterLater(line, event) : line))
+      ? withEntries(room, (entry) => (entry.type === 'message' ? afterLater(entry, event) : entry))
       : changeTarget(room, event);
   const quoted = new Map(
     Array.from(room.quoted, ([index, one]) => [index, typeof one === 'string' ? one : afterLater(one, event)]),
@@ -53,69 +53,69 @@ function changeTexts(room: RoomModel, event: RoomEvent, model: ChatModel): RoomM
   return room.unread > 0 ? recountUnread({ ...changed, quoted }, viewerOf(model, room)) : { ...changed, quoted };
 }
 
-function withLines(room: RoomModel, change: (line: Line) => Line): RoomModel {
-  const lines = Array.from(room.lines, change);
-  return lines.every((line, at) => line === room.lines.at(at)) ? room : { ...room, lines: List.of(lines) };
+function withEntries(room: RoomModel, change: (entry: RoomEntry) => RoomEntry): RoomModel {
+  const entries = Array.from(room.entries, change);
+  return entries.every((entry, at) => entry === room.entries.at(at)) ? room : { ...room, entries: List.of(entries) };
 }
 
 // ---- Lists of lines -----------------------------------------------------------------------------------------------
 
 /** Shows a thread. */
 export function showListing(model: ChatModel, listing: ThreadEvent): ChatModel {
-  const line = listingLine(listing, model, model.time);
-  return changeCurrent(model, (room) => ({ ...appendNotice(room, line, line.text), hasListing: true }));
+  const entry = listingEntry(listing, model, model.time);
+  return changeCurrent(model, (room) => ({ ...appendNotice(room, entry, entry.text), hasListing: true }));
 }
 
-function listingLine(listing: ThreadEvent, { preferences }: ChatModel, time: number): NoticeLine {
+function listingEntry(listing: ThreadEvent, { preferences }: ChatModel, time: number): NoticeEntry {
   const rows = threadLines(listing, preferences.ignored);
   return { type: 'notice', text: rows.join('\n'), time, listing };
 }
 
 function changeListings(room: RoomModel, event: RoomEvent, model: ChatModel): RoomModel {
   if (!room.hasListing) return room;
-  const next = withLines(room, (line) => {
-    if (line.type !== 'notice' || !line.listing) return line;
-    const lines = changeList(line.listing.lines, event);
-    return lines === line.listing.lines ? line : listingLine({ ...line.listing, lines }, model, line.time);
+  const next = withEntries(room, (entry) => {
+    if (entry.type !== 'notice' || !entry.listing) return entry;
+    const messages = changeList(entry.listing.messages, event);
+    return messages === entry.listing.messages ? entry : listingEntry({ ...entry.listing, messages }, model, entry.time);
   });
   return next === room ? room : { ...next, scrolled: next.scrolled && { ...next.scrolled, notices: [] } };
 }
 
 /** @returns the same list if nothing changes */
-export function changeList(lines: readonly MessageEvent[], event: MessageEvent | RoomEvent): readonly MessageEvent[] {
+export function changeList(messages: readonly MessageEvent[], event: MessageEvent | RoomEvent): readonly MessageEvent[] {
   const isErased = event.type === 'presence' && event.event === 'erased';
-  const isConcerned = (line: MessageEvent) => isErased || isInSameRoom(line, event);
-  const changed = lines.map((line) => (isConcerned(line) ? afterLater(line, event) : line));
-  return changed.every((line, at) => line === lines[at]) ? lines : changed;
+  const isConcerned = (message: MessageEvent) => isErased || isInSameRoom(message, event);
+  const changed = messages.map((message) => (isConcerned(message) ? afterLater(message, event) : message));
+  return changed.every((message, at) => message === messages[at]) ? messages : changed;
 }
 
 // ---- Quotations ---------------------------------------------------------------------------------------------------
 
 /** The line that a reply answers; undefined if it is not at hand. */
 export function answeredBy(
-  { lines, quoted }: RoomModel,
+  { entries, quoted }: RoomModel,
   { target = 0 }: { readonly target?: number },
 ): MessageEvent | undefined {
-  const at = target > 0 ? findMessage(lines, target) : undefined;
-  const found = at === undefined ? quoted.get(target) : (lines.at(at) as MessageEvent);
+  const at = target > 0 ? findMessage(entries, target) : undefined;
+  const found = at === undefined ? quoted.get(target) : (entries.at(at) as MessageEvent);
   return typeof found === 'string' ? undefined : found;
 }
 
 /** Asks for the lines that the replies in view answer, if they are not loaded. */
 export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
   const room = model.current;
-  const { name, lines, scrolled } = room;
+  const { name, entries, scrolled } = room;
   const isSame =
-    lines === before.current.lines && scrolled === before.current.scrolled && room.quoted === before.current.quoted;
+    entries === before.current.entries && scrolled === before.current.scrolled && room.quoted === before.current.quoted;
   if (isSame || !room.hasReplies) return noEffects(model);
   const effects: Effect[] = [];
   const quoted = new Map(room.quoted);
   const free = MAX_ASKED - [...quoted.values()].filter((one) => one === 'asked').length;
-  const end = lines.length - (scrolled?.below ?? 0);
-  for (let at = end - 1; at >= Math.max(0, end - QUOTING_LINES) && effects.length < free; at -= 1) {
-    const line = lines.at(at);
-    const target = line?.type === 'message' ? line.target : undefined;
-    if (!target || quoted.has(target) || findMessage(lines, target) !== undefined) continue;
+  const end = entries.length - (scrolled?.below ?? 0);
+  for (let at = end - 1; at >= Math.max(0, end - QUOTING_ENTRIES) && effects.length < free; at -= 1) {
+    const entry = entries.at(at);
+    const target = entry?.type === 'message' ? entry.target : undefined;
+    if (!target || quoted.has(target) || findMessage(entries, target) !== undefined) continue;
     quoted.set(target, 'asked');
     effects.push(ask({ type: 'history', room: name, before: target + 1, limit: 1 }, `${QUOTE}${target} ${name}`));
   }
@@ -126,12 +126,12 @@ export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
 /** @param answer without lines for an error @returns undefined if the question did not come from here */
 export function onQuoted(
   model: ChatModel,
-  { id = '', lines = [] }: Partial<Pick<HistoryEvent, 'id' | 'lines'>>,
+  { id = '', messages = [] }: Partial<Pick<HistoryEvent, 'id' | 'messages'>>,
 ): ChatModel | undefined {
   if (!id.startsWith(QUOTE)) return undefined;
   const [, number, name = ''] = id.split(' ');
   const [index, room] = [Number(number), model.rooms.get(fold(name))];
   if (room?.quoted.get(index) !== 'asked') return model;
-  const line = lines.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
-  return replaceRoom(model, room, { ...room, quoted: new Map(room.quoted).set(index, line ?? 'gone') });
+  const message = messages.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
+  return replaceRoom(model, room, { ...room, quoted: new Map(room.quoted).set(index, message ?? 'gone') });
 }

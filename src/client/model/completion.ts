@@ -62,7 +62,7 @@ const MAX_CANDIDATES = 100;
 /** How many letters of an emoji's name have to be typed before it is completed. */
 const MIN_EMOJI_LETTERS = 2;
 /** How many of a room's last lines count for the order of nicks: whoever spoke there is likely to be answered. */
-const RECENT_LINES = 200;
+const RECENT_MESSAGES = 200;
 
 /** The id of the question for all rooms. */
 const ROOMS_ID = 'rooms to complete';
@@ -154,11 +154,11 @@ export function accept(model: ChatModel, { before, after, candidates, at }: Menu
 }
 
 function wordsOf(model: ChatModel): Words {
-  const { lines, people } = model.current;
+  const { entries, people } = model.current;
   const speakers = new Set<string>();
-  for (let at = 1; at <= Math.min(RECENT_LINES, lines.length); at += 1) {
-    const line = lines.at(-at);
-    if (line?.type === 'message') speakers.add(line.nick);
+  for (let at = 1; at <= Math.min(RECENT_MESSAGES, entries.length); at += 1) {
+    const entry = entries.at(-at);
+    if (entry?.type === 'message') speakers.add(entry.nick);
   }
   const here = new Set(people.map(({ nick }) => nick));
   const recent = [...speakers].filter((nick) => here.has(nick));

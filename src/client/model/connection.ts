@@ -5,7 +5,7 @@ import type { DiscontinuityEvent, StatusEvent } from '../session/events';
 import { missingText } from '../text/events';
 import { ASK_LEVELS } from './attention';
 import { andThen, noEffects, type Updated } from './effects';
-import { fetchLastLines } from './fetch-messages';
+import { fetchLastMessages } from './fetch-messages';
 import { askAbout } from './joining';
 import type { ChatModel } from './model';
 import { askMarkers } from './read-markers';
@@ -62,7 +62,7 @@ export function onStatus(model: ChatModel, link: StatusEvent): Updated {
   };
   if (!isOnline || model.link.state === 'online') return noEffects(next);
   const asked = andThen(askMarkers(next), askAboutRooms);
-  return model.connecting ? andThen(asked, fetchLastLines) : asked;
+  return model.connecting ? andThen(asked, fetchLastMessages) : asked;
 }
 
 /** People may have come and gone while there was no server, and levels may have changed. No event tells that. */

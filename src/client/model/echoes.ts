@@ -6,7 +6,7 @@ import type { Command } from '../../chat/commands';
 import type { AckEvent, CancelledEvent, MessageEvent, RestoredPost, SentEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { List } from './list';
-import { appendNotice, type FailedLine, type Line, type Said, scrollToEnd } from './messages';
+import { appendNotice, type FailedEntry, type RoomEntry, type Said, scrollToEnd } from './messages';
 import type { RoomModel } from './room';
 
 /** `queued`: not sent yet. `sent`: on its way. `committed`: in the log. */
@@ -59,7 +59,7 @@ export function afterPostNews(room: RoomModel, event: SentEvent | AckEvent | Can
     case 'ack': {
       const { id, position } = event;
       // The message may have come before its acknowledgement.
-      const isHere = room.echoes.length > 0 && hasMessage(room.lines, position);
+      const isHere = room.echoes.length > 0 && hasMessage(room.entries, position);
       return changeEcho(room, id, (echo) => (isHere ? undefined : { ...echo, state: 'committed', position }));
     }
     case 'cancelled':
@@ -80,7 +80,7 @@ export function withoutEchoOf(
 
 /** Turns the echo of a post that was refused, or whose outcome is unknown, into a failed line. */
 export function failEcho(room: RoomModel, { id, nick, text, ...how }: Echo, reason: string, time: number): RoomModel {
-  const line: FailedLine = {
+  const entry: FailedEntry = {
     type: 'failed',
     nick,
     text,
@@ -91,15 +91,15 @@ export function failEcho(room: RoomModel, { id, nick, text, ...how }: Echo, reas
   };
   const without = changeEcho(room, id, () => undefined);
   return {
-    ...appendNotice(without, line, `${text}: ${reason}`),
-    failed: [...room.failed, line].slice(-MAX_FAILED),
+    ...appendNotice(without, entry, `${text}: ${reason}`),
+    failed: [...room.failed, entry].slice(-MAX_FAILED),
   };
 }
 
 /** Removes failed lines that are posted again, and scrolls to the end of the room, where the new posts are. */
-export function withoutFailed(room: RoomModel, retried: readonly FailedLine[]): RoomModel {
-  const isLeft = (line: Line) => line.type !== 'failed' || !retried.includes(line);
-  return { ...scrollToEnd(room), lines: List.of([...room.lines].filter(isLeft)), failed: room.failed.filter(isLeft) };
+export function withoutFailed(room: RoomModel, retried: readonly FailedEntry[]): RoomModel {
+  const isLeft = (entry: RoomEntry) => entry.type !== 'failed' || !retried.includes(entry);
+  return { ...scrollToEnd(room), entries: List.of([...room.entries].filter(isLeft)), failed: room.failed.filter(isLeft) };
 }
 
 /** @param change undefined removes the echo */
@@ -121,10 +121,10 @@ function changeEchoes(
 }
 
 /** Searches from the end, because the message may have just come. */
-export function hasMessage(lines: List<Line>, position: number): boolean {
-  for (let at = lines.length - 1; at >= 0; at -= 1) {
-    const line = lines.at(at);
-    if (line?.type === 'message' && line.position <= position) return line.position === position;
+export function hasMessage(entries: List<RoomEntry>, position: number): boolean {
+  for (let at = entries.length - 1; at >= 0; at -= 1) {
+    const entry = entries.at(at);
+    if (entry?.type === 'message' && entry.position <= position) return entry.position === position;
   }
   return false;
 }

@@ -7,14 +7,14 @@ import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
 import { andThen, ask, noEffects, type Updated } from './effects';
 import { arrive, isArrival } from './goto';
-import { findAfter, firstLogLine, gapBefore, isLogLine, linesBefore, scrollToEnd } from './messages';
+import { findAfter, firstLoggedEntry, gapBefore, isLoggedEntry, messagesBefore, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
-import { afterHistory, earlierId, earlierLines, type RoomModel, type Scrolled } from './room';
+import { afterHistory, earlierId, earlierMessages, type RoomModel, type Scrolled } from './room';
 import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom, roomsOf, viewerOf } from './rooms';
 
 /** How many lines are fetched at once. */
-const HISTORY_LINES = 100;
-const GAP_LINES = 500;
+const HISTORY_MESSAGES = 100;
+const GAP_MESSAGES = 500;
 /** A gap of at most this many lines is filled automatically. */
 const MAX_UNASKED_GAP = 1000;
 
@@ -29,7 +29,7 @@ export function scrollTo(model: ChatModel, scrolled: Scrolled | undefined, reser
   const room = model.current;
   const moved = changeCurrent(model, (same) => (scrolled ? { ...same, scrolled } : scrollToEnd(same)));
   // Earlier lines are fetched long before they are visible, so that nobody waits for them.
-  const above = room.lines.length - (scrolled?.below ?? 0);
+  const above = room.entries.length - (scrolled?.below ?? 0);
   return above <= reserve ? fetchEarlier(moved) : noEffects(moved);
 }
 
@@ -37,39 +37,39 @@ export function scrollTo(model: ChatModel, scrolled: Scrolled | undefined, reser
  * Fetches the last lines of the room that is shown, if it has none. When a room is joined, the session reports its last lines
  * without being asked.
  */
-export function fetchFirstLines(model: ChatModel): Updated {
-  const { name, lines, readThrough, earlier } = model.current;
+export function fetchFirstMessages(model: ChatModel): Updated {
+  const { name, entries, readThrough, earlier } = model.current;
   const isOpen = isConversation(name) || readThrough !== undefined;
-  return isOpen && earlier === 'unasked' && !firstLogLine(lines) ? fetchEarlier(model) : noEffects(model);
+  return isOpen && earlier === 'unasked' && !firstLoggedEntry(entries) ? fetchEarlier(model) : noEffects(model);
 }
 
 /** Fetches the last lines of all rooms that the person was in before the chat opened, so that unread lines are counted. */
-export function fetchLastLines(model: ChatModel): Updated {
+export function fetchLastMessages(model: ChatModel): Updated {
   const own = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
   return own.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
 }
 
 function fetchEarlier(model: ChatModel, room = model.current): Updated {
-  if (room.name === NO_ROOM || earlierLines(room) !== 'maybe') return noEffects(model);
+  if (room.name === NO_ROOM || earlierMessages(room) !== 'maybe') return noEffects(model);
   const asked = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'asked' }));
-  const oldest = firstLogLine(room.lines);
+  const oldest = firstLoggedEntry(room.entries);
   // A presence line has the index of the message before it, and that message is needed, too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
-  const question = { type: 'history', room: room.name, before, limit: HISTORY_LINES } as const;
+  const question = { type: 'history', room: room.name, before, limit: HISTORY_MESSAGES } as const;
   return { model: asked, effects: [ask(question, earlierId(room.name))] };
 }
 
 /** Fetches the nearest gap above the last visible line. @returns undefined if there is none */
 export function fetchNearestGap(model: ChatModel): Updated | undefined {
   const room = model.current;
-  const last = room.lines.length - 1 - (room.scrolled?.below ?? 0);
+  const last = room.entries.length - 1 - (room.scrolled?.below ?? 0);
   for (let at = last; at > 0; at -= 1) if (gapBefore(room, at) > 0) return fetchGap(model, room, at);
   return undefined;
 }
 
 /** Fetches the gap before a room's last line, unless it is very long. */
 export function fetchNewGap(room: RoomModel): Updated<RoomModel> {
-  const at = room.lines.length - 1;
+  const at = room.entries.length - 1;
   const gap = gapBefore(room, at);
   return gap > 0 && gap <= MAX_UNASKED_GAP ? askForGap(room, at, 'last') : noEffects(room);
 }
@@ -81,13 +81,13 @@ export function fetchGap(model: ChatModel, room: RoomModel, at: number, part: 'f
 }
 
 function askForGap(room: RoomModel, at: number, part: 'first' | 'last'): Updated<RoomModel> {
-  const line = room.lines.at(at);
-  if (!isLogLine(line) || room.gapAsked !== undefined || linesBefore(line) <= room.deletedThrough)
+  const entry = room.entries.at(at);
+  if (!isLoggedEntry(entry) || room.gapAsked !== undefined || messagesBefore(entry) <= room.deletedThrough)
     return noEffects(room);
   const gap = gapBefore(room, at);
-  const limit = Math.min(gap, GAP_LINES);
-  const firstEnd = Math.max(linesBefore(line) - gap, room.deletedThrough) + limit;
-  const before = (part === 'first' ? Math.min(firstEnd, linesBefore(line)) : linesBefore(line)) + 1;
+  const limit = Math.min(gap, GAP_MESSAGES);
+  const firstEnd = Math.max(messagesBefore(entry) - gap, room.deletedThrough) + limit;
+  const before = (part === 'first' ? Math.min(firstEnd, messagesBefore(entry)) : messagesBefore(entry)) + 1;
   return {
     model: { ...room, gapAsked: before },
     effects: [ask({ type: 'history', room: room.name, before, limit }, GAP + room.name)],
@@ -102,21 +102,21 @@ export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
   const viewer = viewerOf(model, before);
   // The first lines of a room were said before anybody looked. For `/goto`, unread lines are counted only when the destination
   // is visible.
-  const seesEnd = isForGoto || (viewer.seesEnd && firstLogLine(before.lines) !== undefined);
+  const seesEnd = isForGoto || (viewer.seesEnd && firstLoggedEntry(before.entries) !== undefined);
   const next = replaceRoom(model, before, afterHistory(before, event, { ...viewer, seesEnd }));
   if (isForGoto) return arrive(next, event);
   return event.id === GAP + before.name ? continueGap(next, event) : noEffects(next);
 }
 
 /** Fetches the next part of a gap, unless no lines came or too many are still missing. */
-function continueGap(model: ChatModel, { room: name, lines, more }: HistoryEvent): Updated {
+function continueGap(model: ChatModel, { room: name, messages, more }: HistoryEvent): Updated {
   const before = findRoom(model, name) as RoomModel;
-  const [first] = lines;
-  const reached = first ? linesBefore(first) : (before.gapAsked ?? 0) - 1;
+  const [first] = messages;
+  const reached = first ? messagesBefore(first) : (before.gapAsked ?? 0) - 1;
   const deletedThrough = more ? before.deletedThrough : Math.max(before.deletedThrough, reached);
   const room = { ...before, gapAsked: undefined, deletedThrough };
   const next = replaceRoom(model, before, room);
-  const at = findAfter(room.lines, reached);
+  const at = findAfter(room.entries, reached);
   const gap = at === undefined ? 0 : gapBefore(room, at);
   if (!first || at === undefined || gap === 0 || gap > MAX_UNASKED_GAP) return noEffects(next);
   return fetchGap(next, room, at);

@@ -8,7 +8,7 @@ import { JOIN_FIRST } from '../commands/actions';
 import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
 import type { HistoryEvent, PlaceEvent } from '../session/events';
 import { ask, joinRoom, noEffects, type Updated } from './effects';
-import { findAfter, findMessage, lastLogLine, scrollToEnd } from './messages';
+import { findAfter, findMessage, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import {
@@ -42,8 +42,8 @@ export interface Destination {
 }
 
 /** How many lines are fetched around a message, and how many of them come before it. */
-const LINES_AROUND = 100;
-const LINES_BEFORE = 40;
+const MESSAGES_AROUND = 100;
+const MESSAGES_BEFORE = 40;
 
 const GOTO = 'goto ';
 
@@ -82,7 +82,7 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
 /** A link names its room. A position may be of a line that a search has found in another room. */
 function roomOfPlace({ search, current, nick }: ChatModel, place: Place): string | undefined {
   if (place.type !== 'position') return current.name;
-  const found = search?.lines.find(({ position }) => position === place.position);
+  const found = search?.messages.find(({ position }) => position === place.position);
   return place.room === undefined ? (found?.room ?? current.name) : linkedRoom(place.room, nick);
 }
 
@@ -107,9 +107,9 @@ export function onPlace(model: ChatModel, event: PlaceEvent): Updated | undefine
   if (id !== model.destination?.id) return noEffects(model);
   if (index > 0) return goToIndex(withRemark(model, remarkOn(model, event)), name, index);
   const room = findRoom(model, name);
-  const isEmpty = !room || (lastLogLine(room)?.index ?? 0) === 0;
-  const when = model.destination.position === undefined ? 'since then' : 'up to there: /goto #1 shows its first line';
-  return noEffects(notice(model, `${roomLabel(name)} has no lines ${isEmpty ? 'yet' : when}`));
+  const isEmpty = !room || (lastLoggedEntry(room)?.index ?? 0) === 0;
+  const when = model.destination.position === undefined ? 'since then' : 'up to there: /goto #1 shows its first message';
+  return noEffects(notice(model, `${roomLabel(name)} has no messages ${isEmpty ? 'yet' : when}`));
 }
 
 /** The server could not answer. @returns undefined if the error is about something else */
@@ -127,7 +127,7 @@ function remarkOn({ destination }: ChatModel, event: PlaceEvent): string {
   if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
   const position = destination?.position;
   if (event.position === undefined || position === undefined || event.position >= position) return '';
-  return `position ${position} is not in ${roomLabel(event.room)}: this is the line before it, at ${event.position}`;
+  return `position ${position} is not in ${roomLabel(event.room)}: this is the message before it, at ${event.position}`;
 }
 
 function withRemark(model: ChatModel, remark: string): ChatModel {
@@ -145,13 +145,13 @@ function goToIndex(model: ChatModel, name: string, index: number): Updated {
   // The answer may come before the join, which waits for the last lines of the room.
   if (!room)
     return noEffects({ ...model, destination: model.destination && { ...model.destination, index, joining: name } });
-  const at = findMessage(room.lines, index);
+  const at = findMessage(room.entries, index);
   if (at !== undefined) return reveal(model, room, at);
-  const before = index + LINES_AROUND - LINES_BEFORE;
+  const before = index + MESSAGES_AROUND - MESSAGES_BEFORE;
   const id = gotoId(room.name, `#${index}`);
   return {
     model: { ...model, destination: model.destination && { ...model.destination, id, index } },
-    effects: [ask({ type: 'history', room: room.name, before, limit: LINES_AROUND }, id)],
+    effects: [ask({ type: 'history', room: room.name, before, limit: MESSAGES_AROUND }, id)],
   };
 }
 
@@ -177,20 +177,20 @@ export function arrive(model: ChatModel, event: HistoryEvent): Updated {
   const index = destination?.index ?? 0;
   // Without the id, a second copy of the answer does not move the person again.
   const arrived: ChatModel = { ...model, destination: destination && { ...destination, id: '', uncounted: room.key } };
-  const at = findAfter(room.lines, index - 1);
-  const line = at === undefined ? undefined : room.lines.at(at);
-  if (at === undefined || line?.type !== 'message') {
-    const last = lastLogLine(room)?.index ?? 0;
-    const what = last > 0 ? `line #${index} yet: the last one is #${last}` : 'lines yet';
+  const at = findAfter(room.entries, index - 1);
+  const entry = at === undefined ? undefined : room.entries.at(at);
+  if (at === undefined || entry?.type !== 'message') {
+    const last = lastLoggedEntry(room)?.index ?? 0;
+    const what = last > 0 ? `message #${index} yet: the last one is #${last}` : 'messages yet';
     return noEffects(notice(arrived, `${roomLabel(name)} has no ${what}`));
   }
-  if (line.index === index) return reveal(arrived, room, at);
+  if (entry.index === index) return reveal(arrived, room, at);
   // The page was cut short, because its lines are long or have many reactions.
-  const isCut = event.more && event.lines.some((one) => one.index > index);
+  const isCut = event.more && event.messages.some((one) => one.index > index);
   if (isCut)
-    return { model, effects: [ask({ type: 'history', room: name, before: index + 1, limit: LINES_BEFORE }, event.id)] };
-  const remark = `line #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
-  if (event.lines.length > 0) return reveal(withRemark(arrived, `${remark} #${line.index}`), room, at);
+    return { model, effects: [ask({ type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE }, event.id)] };
+  const remark = `message #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
+  if (event.messages.length > 0) return reveal(withRemark(arrived, `${remark} #${entry.index}`), room, at);
   // The server knows which message is the oldest one left.
   const id = gotoId(name, 'first');
   const asking = withRemark(model, remark);
@@ -219,10 +219,10 @@ export function countAfterArrival(before: ChatModel, seen: ChatModel): ChatModel
 
 /** Scrolls to a message and highlights it. @param at its index in the list of lines */
 function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
-  const { key, name, lines } = room;
-  const line = lines.at(at);
-  const highlighted = line?.type === 'message' ? line.index : undefined;
-  const scrolled = { below: lines.length - 1 - at, hidden: 0, notices: [] };
+  const { key, name, entries } = room;
+  const entry = entries.at(at);
+  const highlighted = entry?.type === 'message' ? entry.index : undefined;
+  const scrolled = { below: entries.length - 1 - at, hidden: 0, notices: [] };
   const moved = replaceRoom(model, room, { ...room, highlighted, scrolled });
   // The person may have switched to another room meanwhile. What they type there must not go elsewhere.
   const isWanted = model.current.key === key || model.current.key === model.destination?.from;

@@ -8,13 +8,13 @@ import { isIgnored } from '../text/relevance';
 import type { List } from './list';
 import type { RoomModel } from './room';
 
-export type Line = LogLine | NoticeLine | OutageLine | FailedLine | PastLine;
+export type RoomEntry = LoggedEntry | NoticeEntry | OutageEntry | FailedEntry | PastEntry;
 
 /** A line of the log: a message, or a presence line (somebody joined, left, changed their nick …). */
-export type LogLine = MessageEvent | RoomEvent;
+export type LoggedEntry = MessageEvent | RoomEvent;
 
 /** A line from the client itself. */
-export interface NoticeLine {
+export interface NoticeEntry {
   readonly type: 'notice';
   readonly text: string;
   readonly time: number;
@@ -24,7 +24,7 @@ export interface NoticeLine {
 }
 
 /** Shows that the client changed from one server to another. */
-export interface OutageLine {
+export interface OutageEntry {
   readonly type: 'outage';
   readonly outage: OutageEvent;
   readonly time: number;
@@ -42,94 +42,94 @@ export function shownNick({ nick, nickNow }: Pick<Said, 'nick' | 'nickNow'>): st
 }
 
 /** An own post that was refused, or that may or may not be in the log. */
-export interface FailedLine extends Said {
+export interface FailedEntry extends Said {
   readonly type: 'failed';
   readonly reason: string;
   readonly time: number;
 }
 
 /** A message of a log that was replaced by another one, or that was kept for times without a network. */
-export interface PastLine extends Said {
+export interface PastEntry extends Said {
   readonly type: 'past';
   readonly time: number;
 }
 
 /** The most lines that are kept of a room. Earlier ones can be fetched again. */
-export const MAX_LINES = 2000;
+export const MAX_ENTRIES = 2000;
 /** The most lines that are kept while somebody reads earlier lines. */
-export const MAX_LINES_SCROLLED = 20_000;
+export const MAX_ENTRIES_SCROLLED = 20_000;
 
 /** The lines that are kept may have so many UTF-16 units on average. */
-const UNITS_OF_LINE = 4096;
+const UNITS_OF_ENTRY = 4096;
 
 /** The most notices that a scrolled room shows. */
 const MAX_NOTICES = 8;
 
-export function isLogLine(line: Line | undefined): line is LogLine {
-  return line?.type === 'message' || line?.type === 'presence';
+export function isLoggedEntry(entry: RoomEntry | undefined): entry is LoggedEntry {
+  return entry?.type === 'message' || entry?.type === 'presence';
 }
 
 /** Whether the person prefers not to see a line. */
-export function isHidden(line: Line, { ignored, joins }: Pick<Preferences, 'ignored' | 'joins'>): boolean {
-  if (line.type === 'presence' && joins === 'off' && ['join', 'leave', 'quit'].includes(line.event)) return true;
-  return (isLogLine(line) || line.type === 'past') && isIgnored(ignored, line.nick);
+export function isHidden(entry: RoomEntry, { ignored, joins }: Pick<Preferences, 'ignored' | 'joins'>): boolean {
+  if (entry.type === 'presence' && joins === 'off' && ['join', 'leave', 'quit'].includes(entry.event)) return true;
+  return (isLoggedEntry(entry) || entry.type === 'past') && isIgnored(ignored, entry.nick);
 }
 
 /** How many messages of the room come before this line. A presence line has the index of the message before it. */
-export function linesBefore(line: LogLine): number {
-  return line.type === 'message' ? line.index - 1 : line.index;
+export function messagesBefore(entry: LoggedEntry): number {
+  return entry.type === 'message' ? entry.index - 1 : entry.index;
 }
 
 /** The last line of the log before an index of the list. */
-export function logLineBefore(lines: List<Line>, at: number): LogLine | undefined {
+export function loggedEntryBefore(entries: List<RoomEntry>, at: number): LoggedEntry | undefined {
   for (let before = at - 1; before >= 0; before -= 1) {
-    const line = lines.at(before);
-    if (isLogLine(line)) return line;
+    const entry = entries.at(before);
+    if (isLoggedEntry(entry)) return entry;
   }
   return undefined;
 }
 
-export function lastLogLine({ lines }: Pick<RoomModel, 'lines'>): LogLine | undefined {
-  return logLineBefore(lines, lines.length);
+export function lastLoggedEntry({ entries }: Pick<RoomModel, 'entries'>): LoggedEntry | undefined {
+  return loggedEntryBefore(entries, entries.length);
 }
 
 /** The last message of a person that is loaded, and was not deleted. */
-export function lastMessageOf({ lines }: Pick<RoomModel, 'lines'>, person: number): MessageEvent | undefined {
-  for (let at = lines.length - 1; at >= 0; at -= 1) {
-    const line = lines.at(at);
-    if (line?.type === 'message' && line.author === person && !line.deleted) return line;
+export function lastMessageOf({ entries }: Pick<RoomModel, 'entries'>, person: number): MessageEvent | undefined {
+  for (let at = entries.length - 1; at >= 0; at -= 1) {
+    const entry = entries.at(at);
+    if (entry?.type === 'message' && entry.author === person && !entry.deleted) return entry;
   }
   return undefined;
 }
 
-export function firstLogLine(lines: List<Line>): LogLine | undefined {
-  for (const line of lines) if (isLogLine(line)) return line;
+export function firstLoggedEntry(entries: List<RoomEntry>): LoggedEntry | undefined {
+  for (const entry of entries) if (isLoggedEntry(entry)) return entry;
   return undefined;
 }
 
 /** How many messages are missing right before a line. */
-export function gapBefore({ lines }: Pick<RoomModel, 'lines'>, at: number): number {
-  const line = lines.at(at);
-  const before = isLogLine(line) ? logLineBefore(lines, at) : undefined;
-  return before && isLogLine(line) ? Math.max(0, linesBefore(line) - before.index) : 0;
+export function gapBefore({ entries }: Pick<RoomModel, 'entries'>, at: number): number {
+  const entry = entries.at(at);
+  const before = isLoggedEntry(entry) ? loggedEntryBefore(entries, at) : undefined;
+  return before && isLoggedEntry(entry) ? Math.max(0, messagesBefore(entry) - before.index) : 0;
 }
 
 /** The index in the list of the first message after a given message; undefined if it is not loaded. */
-export function findAfter(lines: List<Line>, index: number): number | undefined {
-  let [low, high] = [0, lines.length];
+export function findAfter(entries: List<RoomEntry>, index: number): number | undefined {
+  let [low, high] = [0, entries.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    const next = messageFrom(lines, middle);
-    if (next !== undefined && (lines.at(next) as MessageEvent).index <= index) low = next + 1;
+    const next = messageFrom(entries, middle);
+    if (next !== undefined && (entries.at(next) as MessageEvent).index <= index) low = next + 1;
     else high = middle;
   }
-  return messageFrom(lines, low);
+  return messageFrom(entries, low);
 }
 
 /** Where in the list the message with this index is; undefined if it is not loaded. */
-export function findMessage(lines: List<Line>, index: number): number | undefined {
-  const at = findAfter(lines, index - 1);
-  return at !== undefined && (lines.at(at) as MessageEvent).index === index ? at : undefined;
+export function findMessage(entries: List<RoomEntry>, index: number): number | undefined {
+  const at = findAfter(entries, index - 1);
+  return at !== undefined && (entries.at(at) as MessageEvent).index === index ? at : undefined;
 }
 
 /** Changes the message with this index, if it is loaded. It keeps its place, and the room stays scrolled as it is. */
@@ -138,46 +138,46 @@ export function replaceMessage(
   index: number,
   change: (message: MessageEvent) => MessageEvent,
 ): RoomModel {
-  const { lines } = room;
-  const at = findMessage(lines, index);
+  const { entries } = room;
+  const at = findMessage(entries, index);
   return at === undefined
     ? room
-    : { ...room, lines: lines.replaced(at, at + 1, [change(lines.at(at) as MessageEvent)]) };
+    : { ...room, entries: entries.replaced(at, at + 1, [change(entries.at(at) as MessageEvent)]) };
 }
 
-function messageFrom(lines: List<Line>, from: number): number | undefined {
-  for (let at = from; at < lines.length; at += 1) if (lines.at(at)?.type === 'message') return at;
+function messageFrom(entries: List<RoomEntry>, from: number): number | undefined {
+  for (let at = from; at < entries.length; at += 1) if (entries.at(at)?.type === 'message') return at;
   return undefined;
 }
 
 export function scrollToEnd(room: RoomModel): RoomModel {
-  return dropOldest({ ...room, scrolled: undefined, highlighted: undefined }, MAX_LINES);
+  return dropOldest({ ...room, scrolled: undefined, highlighted: undefined }, MAX_ENTRIES);
 }
 
 /** Adds a line at the end. */
-export function appendLine(room: RoomModel, line: Line): RoomModel {
+export function appendEntry(room: RoomModel, entry: RoomEntry): RoomModel {
   const { scrolled } = room;
-  const lines = room.lines.with(line);
-  if (!scrolled) return dropOldest({ ...room, lines }, mostLines(lines, MAX_LINES));
+  const entries = room.entries.with(entry);
+  if (!scrolled) return dropOldest({ ...room, entries }, mostEntries(entries, MAX_ENTRIES));
   const below = { ...scrolled, below: scrolled.below + 1 };
-  return dropOldest({ ...room, lines, scrolled: below }, mostLines(lines, MAX_LINES_SCROLLED));
+  return dropOldest({ ...room, entries, scrolled: below }, mostEntries(entries, MAX_ENTRIES_SCROLLED));
 }
 
 /** How many lines to keep. After a very long message that may be fewer than usual. */
-function mostLines(lines: List<Line>, usual: number): number {
+function mostEntries(entries: List<RoomEntry>, usual: number): number {
   const unitsAt = (at: number) => {
-    const line = lines.at(at);
-    return line && 'text' in line ? line.text.length : 0;
+    const entry = entries.at(at);
+    return entry && 'text' in entry ? entry.text.length : 0;
   };
-  if (unitsAt(-1) <= UNITS_OF_LINE) return usual;
+  if (unitsAt(-1) <= UNITS_OF_ENTRY) return usual;
   let [count, units] = [0, 0];
-  for (; count < lines.length && units < MAX_LINES * UNITS_OF_LINE; count += 1) units += unitsAt(-1 - count);
+  for (; count < entries.length && units < MAX_ENTRIES * UNITS_OF_ENTRY; count += 1) units += unitsAt(-1 - count);
   return Math.min(count, usual);
 }
 
 /** Adds a line that the person must see even when they are scrolled up. @param text what they see in that case */
-export function appendNotice(room: RoomModel, line: Line, text: string): RoomModel {
-  const next = appendLine(room, line);
+export function appendNotice(room: RoomModel, entry: RoomEntry, text: string): RoomModel {
+  const next = appendEntry(room, entry);
   const { scrolled } = next;
   return scrolled
     ? { ...next, scrolled: { ...scrolled, notices: [...scrolled.notices, text].slice(-MAX_NOTICES) } }
@@ -185,31 +185,31 @@ export function appendNotice(room: RoomModel, line: Line, text: string): RoomMod
 }
 
 /** Adds a new line of the log: at the end, unless a fetched page already has later lines. */
-export function addNewLine(room: RoomModel, line: LogLine): RoomModel {
-  if (hasLine(room, line)) return room;
-  const last = lastLogLine(room);
-  return last && last.position > line.position ? insertLines(room, [line]) : appendLine(room, line);
+export function addNewEntry(room: RoomModel, entry: LoggedEntry): RoomModel {
+  if (hasEntry(room, entry)) return room;
+  const last = lastLoggedEntry(room);
+  return last && last.position > entry.position ? insertEntries(room, [entry]) : appendEntry(room, entry);
 }
 
 /** Adds a line from before the room was joined: after the other lines of the log, before the notices. */
-export function addEarlierLine(room: RoomModel, line: LogLine): RoomModel {
-  const { lines, scrolled } = room;
-  if (hasLine(room, line)) return room;
-  let at = lines.length;
-  while (at > 0 && !isLogLine(lines.at(at - 1))) at -= 1;
-  const isBelow = scrolled && at >= lines.length - scrolled.below;
+export function addEarlierEntry(room: RoomModel, entry: LoggedEntry): RoomModel {
+  const { entries, scrolled } = room;
+  if (hasEntry(room, entry)) return room;
+  let at = entries.length;
+  while (at > 0 && !isLoggedEntry(entries.at(at - 1))) at -= 1;
+  const isBelow = scrolled && at >= entries.length - scrolled.below;
   const below = isBelow ? { ...scrolled, below: scrolled.below + 1 } : scrolled;
-  const longer = { ...room, lines: lines.replaced(at, at, [line]), scrolled: below };
-  return dropOldest(longer, scrolled ? MAX_LINES_SCROLLED : MAX_LINES);
+  const longer = { ...room, entries: entries.replaced(at, at, [entry]), scrolled: below };
+  return dropOldest(longer, scrolled ? MAX_ENTRIES_SCROLLED : MAX_ENTRIES);
 }
 
-function hasLine({ lines }: RoomModel, { position, session, index }: LogLine): boolean {
-  for (let at = lines.length - 1; at >= 0; at -= 1) {
-    const line = lines.at(at);
-    if (!isLogLine(line)) continue;
+function hasEntry({ entries }: RoomModel, { position, session, index }: LoggedEntry): boolean {
+  for (let at = entries.length - 1; at >= 0; at -= 1) {
+    const entry = entries.at(at);
+    if (!isLoggedEntry(entry)) continue;
     // After the cluster was set up anew, its log has other lines at the same positions.
-    if (line.position <= position)
-      return line.position === position && line.session === session && line.index === index;
+    if (entry.position <= position)
+      return entry.position === position && entry.session === session && entry.index === index;
   }
   return false;
 }
@@ -218,65 +218,65 @@ function hasLine({ lines }: RoomModel, { position, session, index }: LogLine): b
  * Inserts lines of the log at their places, each once. The visible part of the room does not move.
  * @param events in ascending order
  */
-export function insertLines(room: RoomModel, events: readonly LogLine[]): RoomModel {
-  const { lines, scrolled } = room;
+export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): RoomModel {
+  const { entries, scrolled } = room;
   const [first, last] = [events[0], events.at(-1)];
   if (!first || !last) return room;
-  const firstBelow = lines.length - (scrolled?.below ?? 0);
-  const merged: Line[] = [];
+  const firstBelow = entries.length - (scrolled?.below ?? 0);
+  const merged: RoomEntry[] = [];
   let next = 0;
   let below = 0;
-  const oldest = firstLogLine(lines);
+  const oldest = firstLoggedEntry(entries);
   // Only the part of the list between the first and the last event is merged: there may be very many lines.
   const isBehind = oldest && oldest.position < first.position;
-  const from = isBehind ? findPosition(lines, first.position, 0) : noticesBefore(lines, first.time);
-  const to = findPosition(lines, last.position + 1, from);
+  const from = isBehind ? findPosition(entries, first.position, 0) : noticesBefore(entries, first.time);
+  const to = findPosition(entries, last.position + 1, from);
   const take = (until: number, isBelow: boolean) => {
-    for (; next < events.length && (events[next] as LogLine).position < until; next += 1) {
-      merged.push(events[next] as LogLine);
+    for (; next < events.length && (events[next] as LoggedEntry).position < until; next += 1) {
+      merged.push(events[next] as LoggedEntry);
       if (isBelow) below += 1;
     }
   };
   // Before the first line of the log there are only notices.
   take(oldest?.position ?? Number.POSITIVE_INFINITY, from >= firstBelow);
   for (let at = from; at < to; at += 1) {
-    const line = lines.at(at) as Line;
-    if (isLogLine(line)) take(line.position, at >= firstBelow);
-    const again = isLogLine(line) && events[next]?.position === line.position ? events[next] : undefined;
+    const entry = entries.at(at) as RoomEntry;
+    if (isLoggedEntry(entry)) take(entry.position, at >= firstBelow);
+    const again = isLoggedEntry(entry) && events[next]?.position === entry.position ? events[next] : undefined;
     if (again) next += 1;
     // The page has what happened to the line while the person was not in the room.
-    merged.push(again && JSON.stringify(again) !== JSON.stringify(line) ? again : line);
+    merged.push(again && JSON.stringify(again) !== JSON.stringify(entry) ? again : entry);
   }
   take(Number.POSITIVE_INFINITY, to >= firstBelow);
   return {
     ...room,
-    lines: lines.replaced(from, to, merged),
+    entries: entries.replaced(from, to, merged),
     scrolled: scrolled && { ...scrolled, below: scrolled.below + below },
   };
 }
 
 /** How many notices at the start of the list are older than this time. */
-function noticesBefore(lines: List<Line>, time: number): number {
+function noticesBefore(entries: List<RoomEntry>, time: number): number {
   let at = 0;
-  for (let line = lines.at(0); line && !isLogLine(line) && line.time < time; line = lines.at(at)) at += 1;
+  for (let entry = entries.at(0); entry && !isLoggedEntry(entry) && entry.time < time; entry = entries.at(at)) at += 1;
   return at;
 }
 
 /** The index in the list of the first line of the log at or after a position; the length of the list if there is none. */
-function findPosition(lines: List<Line>, position: number, from: number): number {
-  for (let at = from; at < lines.length; at += 1) {
-    const line = lines.at(at);
-    if (isLogLine(line) && line.position >= position) return at;
+function findPosition(entries: List<RoomEntry>, position: number, from: number): number {
+  for (let at = from; at < entries.length; at += 1) {
+    const entry = entries.at(at);
+    if (isLoggedEntry(entry) && entry.position >= position) return at;
   }
-  return lines.length;
+  return entries.length;
 }
 
 /** Keeps at most the newest `most` lines: older ones can be fetched again. */
 export function dropOldest(room: RoomModel, most: number): RoomModel {
-  const { lines, scrolled } = room;
-  if (lines.length <= most) return room;
+  const { entries, scrolled } = room;
+  if (entries.length <= most) return room;
   const below = scrolled && { ...scrolled, below: Math.min(scrolled.below, most - 1) };
-  return { ...room, lines: lines.last(most), scrolled: below, earlier: 'maybe' };
+  return { ...room, entries: entries.last(most), scrolled: below, earlier: 'maybe' };
 }
 
 /**
@@ -284,10 +284,10 @@ export function dropOldest(room: RoomModel, most: number): RoomModel {
  * shows how many lines are missing.
  */
 export function dropNewest(room: RoomModel, most: number): RoomModel {
-  const { lines, scrolled } = room;
-  const dropped = lines.length - most;
+  const { entries, scrolled } = room;
+  const dropped = entries.length - most;
   if (dropped <= 0) return room;
   const below = scrolled && { ...scrolled, below: Math.max(0, scrolled.below - dropped) };
-  const last = lastLogLine(room);
-  return { ...room, lines: last ? lines.first(most - 1).with(last) : lines.first(most), scrolled: below };
+  const last = lastLoggedEntry(room);
+  return { ...room, entries: last ? entries.first(most - 1).with(last) : entries.first(most), scrolled: below };
 }

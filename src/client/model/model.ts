@@ -11,7 +11,7 @@ import type { Connection } from './connection';
 import type { ClosedDrafts } from './drafts';
 import type { Destination } from './goto';
 import type { Joining } from './joining';
-import type { NoticeLine } from './messages';
+import type { NoticeEntry } from './messages';
 import type { ReadMarkers } from './read-markers';
 import type { RoomModel } from './room';
 import type { Posting } from './run-command';
@@ -41,7 +41,7 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   /** The destination of the last `/goto`. */
   readonly destination: Destination | undefined;
   /** For a view that shows notices apart from the lines: those that it has not taken yet. Without this, they are lines of the room. */
-  readonly notices?: readonly NoticeLine[];
+  readonly notices?: readonly NoticeEntry[];
   readonly search: Search | undefined;
   /** In the order in which they are sent. */
   readonly uploads: readonly UploadEvent[];

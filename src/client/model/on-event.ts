@@ -84,8 +84,8 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'discontinuity':
       return noEffects(onAlarm(model, event));
     case 'seam': {
-      const line = { type: 'outage', outage: event, time: model.time } as const;
-      return noEffects(changeCurrent(model, (room) => appendNotice(room, line, outageText(event))));
+      const entry = { type: 'outage', outage: event, time: model.time } as const;
+      return noEffects(changeCurrent(model, (room) => appendNotice(room, entry, outageText(event))));
     }
     case 'found':
       return noEffects(onFound(model, event));
@@ -166,7 +166,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
 function withoutDeadConversation(model: ChatModel, id: string): ChatModel | undefined {
   const { entered, current } = model;
   const room = roomsOf(model).find(({ echoes }) => echoes.length === 1 && echoes[0]?.id === id);
-  const isEmpty = room && room !== current && room.lines.length === 0 && room.draft === '';
+  const isEmpty = room && room !== current && room.entries.length === 0 && room.draft === '';
   return isEmpty && entered?.id === id && entered.room === current.key && current.draft === ''
     ? closeRoom(model, room.name)
     : undefined;
@@ -212,8 +212,8 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
 /** Who set the topic, and when, if that line is loaded. */
 function topicSetter(model: ChatModel, { name, rows }: AnswerEvent<'rooms'>): string {
   const topic = rows[0]?.topic ?? '';
-  const set = [...(findRoom(model, name)?.lines ?? [])].findLast((line) => {
-    return line.type === 'presence' && line.event === 'topic' && line.text === topic;
+  const set = [...(findRoom(model, name)?.entries ?? [])].findLast((entry) => {
+    return entry.type === 'presence' && entry.event === 'topic' && entry.text === topic;
   });
   return set?.type === 'presence' ? `, set by ${set.nick} on ${dateOf(set.time)} at ${clockOf(set.time)}` : '';
 }

@@ -8,13 +8,13 @@ import type { MessageEvent, RoomEvent } from '../session/events';
 import { CALL_PAUSE_MS, calls, isIgnored, isOfOthers } from '../text/relevance';
 import { inertLine } from '../text/sanitize';
 import { onTyping } from './attention';
-import { changeLines, changeTarget } from './changes';
+import { changeMessages, changeTarget } from './changes';
 import { leaveRoom } from './drafts';
 import { andThen, type Effect, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
 import { goOnAfterJoin } from './goto';
 import { askAbout, onEntered, showJoined } from './joining';
-import { appendNotice, lastLogLine } from './messages';
+import { appendNotice, lastLoggedEntry } from './messages';
 import type { ChatModel } from './model';
 import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
 import {
@@ -66,7 +66,7 @@ function withoutNamesake(model: ChatModel, { room: name, index, position, earlie
   const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
   const room = findRoom(model, name);
   if (!room) return unmarked;
-  const last = lastLogLine(room);
+  const last = lastLoggedEntry(room);
   if (!last || last.index === 0 || last.position >= position) return model;
   const text = `somebody else has the nick ${name.slice(1)} now`;
   return replaceRoom(unmarked, room, appendNotice(forgetLog(room), { type: 'notice', text, time: model.time }, text));
@@ -84,7 +84,7 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   const { unread, name } = oldest;
   const without = closeRoom(model, name);
   if (unread === 0) return without;
-  const many = counted(unread, 'unread line');
+  const many = counted(unread, 'unread message');
   const partner = name.slice(1);
   return notice(without, `too many conversations: closed ${name} with ${many}; /msg ${partner} opens it again`);
 }
@@ -108,7 +108,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     const nick = event.event === 'nick' ? event.text : before.nick;
     return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
   }
-  if (changesTarget(event.event) || event.event === 'erased') return noEffects(changeLines(before, event));
+  if (changesTarget(event.event) || event.event === 'erased') return noEffects(changeMessages(before, event));
   if (event.again) return noEffects(showJoined(before, event) ?? before);
   const isOwnDeed = event.nick === before.nick;
   if (isOwnDeed && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
@@ -140,7 +140,7 @@ function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
 /** Whoever catches up gets a conversation with the present nicks, of which several may be new. */
 function withPresentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
   if (conversation === undefined || findRoom(model, room)) return model;
-  const known = roomsOf(model).find((one) => lastLogLine(one)?.conversation === conversation);
+  const known = roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
   return known ? renameRoom(model, known.name, room) : model;
 }
 

@@ -5,7 +5,7 @@
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
 import { ask, type Effect, noEffects, type Updated } from './effects';
-import { logLineBefore } from './messages';
+import { loggedEntryBefore } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel, Scrolled } from './room';
 import { changeCurrent, changeRooms, isLooking, roomsOf, viewerOf } from './rooms';
@@ -89,9 +89,9 @@ export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatMode
 export function markVisibleRead(model: ChatModel, visible: VisibleMessages): ChatModel {
   const room = model.current;
   if (room.readThrough === undefined || !isLooking(model)) return model;
-  const { scrolled, lines, readThrough } = room;
+  const { scrolled, entries, readThrough } = room;
   // This runs after every event, so the view is asked only if there may be something to mark.
-  const most = logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index ?? 0;
+  const most = loggedEntryBefore(entries, entries.length - (scrolled?.below ?? 0))?.index ?? 0;
   if (most <= readThrough && (scrolled || room.unread === 0)) return model;
   if (!scrolled) return changeCurrent(model, markAllRead);
   const [first, through] = visible(model, scrolled) ?? [0, 0];

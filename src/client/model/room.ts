@@ -8,18 +8,18 @@ import type { Viewer } from '../text/relevance';
 import { type Echo, hasMessage, withoutEchoOf } from './echoes';
 import { List } from './list';
 import {
-  addEarlierLine,
-  addNewLine,
+  addEarlierEntry,
+  addNewEntry,
   dropNewest,
   dropOldest,
-  type FailedLine,
-  firstLogLine,
-  insertLines,
-  isLogLine,
-  type Line,
-  lastLogLine,
-  linesBefore,
-  MAX_LINES_SCROLLED,
+  type FailedEntry,
+  firstLoggedEntry,
+  insertEntries,
+  isLoggedEntry,
+  type RoomEntry,
+  lastLoggedEntry,
+  messagesBefore,
+  MAX_ENTRIES_SCROLLED,
 } from './messages';
 import { afterNewMessage, recountUnread } from './unread';
 
@@ -28,11 +28,11 @@ export interface RoomModel {
   readonly key: string;
   /** `@nick` for a conversation. */
   readonly name: string;
-  readonly lines: List<Line>;
+  readonly entries: List<RoomEntry>;
   /** Own posts that are not in the log yet, in the order in which they were posted. */
   readonly echoes: readonly Echo[];
   /** Posts that failed, even if their lines were dropped: their text is stored nowhere else. */
-  readonly failed: readonly FailedLine[];
+  readonly failed: readonly FailedEntry[];
   readonly topic: string;
   /** Whether only people who were invited can read it. */
   readonly isPrivate: boolean;
@@ -129,7 +129,7 @@ export function newRoom(name: string, draftId: number): RoomModel {
     ...NOTHING_HEARD,
     key: fold(name),
     name,
-    lines: List.of(),
+    entries: List.of(),
     echoes: [],
     failed: [],
     topic: '',
@@ -152,10 +152,10 @@ function withLogName(room: RoomModel, name: string): RoomModel {
 export function afterMessage(before: RoomModel, event: MessageEvent, viewer: RoomViewer): RoomModel {
   const room = withLogName(event.target ? { ...before, hasReplies: true } : before, event.room);
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
-  const longer = event.earlier ? addEarlierLine(room, event) : addNewLine(room, event);
+  const longer = event.earlier ? addEarlierEntry(room, event) : addNewEntry(room, event);
   if (longer === room) return { ...room, echoes };
   // The message belongs before lines that are here already, so it was counted as one that is not loaded.
-  const isInserted = !event.earlier && lastLogLine(longer) !== event;
+  const isInserted = !event.earlier && lastLoggedEntry(longer) !== event;
   if (isInserted) return recountUnread({ ...longer, echoes }, viewer);
   // The person was not here for lines from before the join.
   const isSeen = viewer.seesEnd && event.earlier !== true;
@@ -167,7 +167,7 @@ export function afterRoomEvent(before: RoomModel, event: RoomEvent, viewer: Room
   const room = withLogName(before, event.room);
   const isOwn = event.nick === viewer.nick;
   const next = {
-    ...addNewLine(room, event),
+    ...addNewEntry(room, event),
     // Somebody who was kicked out no longer sees who is in the room.
     people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),
     isKicked: isOwn && (event.event === 'kick' || event.event === 'join') ? event.event === 'kick' : room.isKicked,
@@ -185,20 +185,20 @@ export function isJoined({ readThrough, isKicked }: RoomModel): boolean {
 }
 
 /** Adds lines that were fetched. */
-export function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent, viewer: RoomViewer): RoomModel {
-  const oldest = firstLogLine(room.lines);
-  const [first] = lines;
+export function afterHistory(room: RoomModel, { id, messages, more }: HistoryEvent, viewer: RoomViewer): RoomModel {
+  const oldest = firstLoggedEntry(room.entries);
+  const [first] = messages;
   const isOldest = id === earlierId(room.name) || (first && oldest && first.position < oldest.position);
   const earlier = isOldest ? (more ? 'maybe' : 'none') : room.earlier;
   const isStart = !more && first !== undefined;
-  const deletedThrough = isStart ? Math.max(room.deletedThrough, linesBefore(first)) : room.deletedThrough;
-  const positions = new Set(lines.map(({ position }) => position));
+  const deletedThrough = isStart ? Math.max(room.deletedThrough, messagesBefore(first)) : room.deletedThrough;
+  const positions = new Set(messages.map(({ position }) => position));
   const echoes = room.echoes.filter(({ position }) => !positions.has(position));
-  const hasReplies = room.hasReplies || lines.some(({ target }) => target);
-  const longer = { ...insertLines(room, lines), echoes, earlier, deletedThrough, hasReplies };
+  const hasReplies = room.hasReplies || messages.some(({ target }) => target);
+  const longer = { ...insertEntries(room, messages), echoes, earlier, deletedThrough, hasReplies };
   const counted = viewer.seesEnd ? longer : recountUnread(longer, viewer);
   // If there are too many lines, drops those at the other end, not those that were just fetched.
-  return isOldest ? dropNewest(counted, MAX_LINES_SCROLLED) : dropOldest(counted, MAX_LINES_SCROLLED);
+  return isOldest ? dropNewest(counted, MAX_ENTRIES_SCROLLED) : dropOldest(counted, MAX_ENTRIES_SCROLLED);
 }
 
 /** Takes the people or the topic from an answer about this room. */
@@ -214,12 +214,12 @@ export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
 
 /** Adds what another room has of the same conversation. */
 export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
-  const both = insertLines(room, [...other.lines].filter(isLogLine));
+  const both = insertEntries(room, [...other.entries].filter(isLoggedEntry));
   const drafts = new Set([room.draft, other.draft].filter((text) => text !== ''));
   const draft = [...drafts].join('\n');
   return {
     ...both,
-    echoes: [...room.echoes, ...other.echoes].filter(({ position }) => !hasMessage(both.lines, position)),
+    echoes: [...room.echoes, ...other.echoes].filter(({ position }) => !hasMessage(both.entries, position)),
     readThrough: room.readThrough ?? other.readThrough,
     failed: [...room.failed, ...other.failed],
     hasReplies: room.hasReplies || other.hasReplies,
@@ -241,9 +241,9 @@ export function earlierId(room: string): string {
 }
 
 /** Whether there are earlier lines to fetch. There are none before the room's first message. */
-export function earlierLines({ lines, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unasked'> {
-  const oldest = firstLogLine(lines);
-  if (oldest && linesBefore(oldest) === 0) return 'none';
+export function earlierMessages({ entries, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unasked'> {
+  const oldest = firstLoggedEntry(entries);
+  if (oldest && messagesBefore(oldest) === 0) return 'none';
   return earlier === 'unasked' ? 'maybe' : earlier;
 }
 
@@ -257,26 +257,26 @@ export function withoutOldDivider(room: RoomModel): RoomModel {
  * together with new ones.
  */
 export function forgetLog(room: RoomModel): RoomModel {
-  return { ...room, ...NOTHING_HEARD, lines: List.of([...room.lines].map(asPast)) };
+  return { ...room, ...NOTHING_HEARD, entries: List.of([...room.entries].map(asPast)) };
 }
 
 /** A line that can only be read: it has no place in the present log. */
-export function asPast(line: Line): Line {
-  const { time } = line;
-  switch (line.type) {
+export function asPast(entry: RoomEntry): RoomEntry {
+  const { time } = entry;
+  switch (entry.type) {
     case 'message':
       return {
         type: 'past',
-        nick: line.nick,
-        ...(line.bot && { bot: true }),
-        text: shownText(line),
-        ...marksOf(kindOf(line)),
+        nick: entry.nick,
+        ...(entry.bot && { bot: true }),
+        text: shownText(entry),
+        ...marksOf(kindOf(entry)),
         time,
       };
     case 'presence':
-      return { type: 'notice', text: eventText(line), time };
+      return { type: 'notice', text: eventText(entry), time };
     default:
-      return line;
+      return entry;
   }
 }
 

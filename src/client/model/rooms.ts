@@ -1,7 +1,7 @@
 /** The open rooms: how one is found, changed, opened, closed and shown. Pure. */
 import { fold } from '../../chat/names';
 import { inertWithTabs } from '../text/sanitize';
-import { appendNotice, type NoticeLine } from './messages';
+import { appendNotice, type NoticeEntry } from './messages';
 import type { ChatModel } from './model';
 import { newRoom, type RoomModel, type RoomViewer, withConversation, withoutOldDivider } from './room';
 
@@ -125,9 +125,9 @@ export function errorNotice(model: ChatModel, text: string): ChatModel {
   return withNotice(model, { type: 'notice', text, time: model.time, isError: true });
 }
 
-function withNotice(model: ChatModel, line: NoticeLine): ChatModel {
-  if (model.notices) return { ...model, notices: [...model.notices, line] };
-  return changeCurrent(model, (room) => appendNotice(room, line, line.text));
+function withNotice(model: ChatModel, entry: NoticeEntry): ChatModel {
+  if (model.notices) return { ...model, notices: [...model.notices, entry] };
+  return changeCurrent(model, (room) => appendNotice(room, entry, entry.text));
 }
 
 export function notIn(room: string): string {

@@ -6,8 +6,8 @@ import { utf8Length } from '../../chat/text';
 import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';
 import { reviewBefore } from '../commands/people';
-import type { LineCommand } from '../commands/table';
-import { NO_LINE, UNCONFIRMED, withLineMeant } from '../commands/target-message';
+import type { MessageCommand } from '../commands/table';
+import { NO_MESSAGE, UNCONFIRMED, withMessageMeant } from '../commands/target-message';
 import type { MessageEvent } from '../session/events';
 import type { Question } from '../session/queries';
 import { kindOf } from '../session/rooms';
@@ -22,7 +22,7 @@ import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
-import { findMessage, lastMessageOf, logLineBefore, scrollToEnd } from './messages';
+import { findMessage, lastMessageOf, loggedEntryBefore, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import type { RoomModel } from './room';
@@ -78,8 +78,8 @@ export function enter(model: ChatModel): Updated {
   const next = setDraft(model, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
   const done = deletes ? askFirst(next, deletes, draft) : runAfterReview(next, action, draft);
-  const last = (done.model.notices ?? done.model.current.lines).at(-1);
-  const isRefused = last?.type === 'notice' && last.isError && last !== model.current.lines.at(-1);
+  const last = (done.model.notices ?? done.model.current.entries).at(-1);
+  const isRefused = last?.type === 'notice' && last.isError && last !== model.current.entries.at(-1);
   if (isRefused && done.model.current.key === model.current.key)
     return { ...done, model: setDraft(done.model, draft, model.current.cursor) };
   const hasText = action.type === 'command' && 'text' in action.command && action.command.text !== '';
@@ -111,10 +111,10 @@ function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
 /** @param typed the line that the person has entered for it */
 export function run(model: ChatModel, asked: Action, typed = ''): Updated {
   const { current, person } = model;
-  const action = withLineMeant(asked, typed, () => ({
+  const action = withMessageMeant(asked, typed, () => ({
     picked: current.highlighted,
     isPosting: current.echoes.length > 0,
-    last: () => lineMeant(current),
+    last: () => messageMeant(current),
     lastOwn: () => lastMessageOf(current, person),
   }));
   switch (action.type) {
@@ -152,7 +152,7 @@ function runCommand(model: ChatModel, command: Command): Updated {
   // The servers do not know a conversation as a room, so closing it here is enough.
   if (command.type === 'leave' && isConversation(command.room))
     return noEffects(closeConversation(model, command.room));
-  if ('index' in command) return postAboutLine(model, command);
+  if ('index' in command) return postAboutMessage(model, command);
   if ('target' in command) return post(pick(model, undefined), command);
   const done = post(model, command);
   if (command.type !== 'leave') return done;
@@ -161,17 +161,17 @@ function runCommand(model: ChatModel, command: Command): Updated {
 }
 
 /** A command that names no line means the one that was picked, or else the last one in view. */
-function postAboutLine(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
-  const index = command.index || lineMeant(model.current);
-  if (!index) return noEffects(errorNotice(model, NO_LINE));
+function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
+  const index = command.index || messageMeant(model.current);
+  if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
   // A click on a reaction leaves the line marked that a link has led to.
   const isClick = command.type === 'react' && command.index > 0;
   return post(isClick ? model : pick(model, undefined), { ...command, index, ...text });
 }
 
-function lineMeant({ highlighted, lines, scrolled }: RoomModel): number | undefined {
-  return highlighted ?? (logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index || undefined);
+function messageMeant({ highlighted, entries, scrolled }: RoomModel): number | undefined {
+  return highlighted ?? (loggedEntryBefore(entries, entries.length - (scrolled?.below ?? 0))?.index || undefined);
 }
 
 /** Marks the message that the next command is about. */
@@ -180,16 +180,16 @@ export function pick(model: ChatModel, index: number | undefined): ChatModel {
 }
 
 /** Begins to type a command about a line, unless that would replace a draft. Runs one that needs no typing. */
-export function beginCommand(model: ChatModel, { start, of, action }: LineCommand): Updated {
+export function beginCommand(model: ChatModel, { start, of, action }: MessageCommand): Updated {
   const { current, person } = model;
   if (!start) return run(model, action('', '', current.name));
   if (current.draft !== '') return noEffects(notice(model, 'send or delete your draft first'));
   if (of === 'own' && current.echoes.length > 0 && !current.highlighted)
     return noEffects(errorNotice(model, UNCONFIRMED));
-  const index = of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : lineMeant(current);
-  const at = findMessage(current.lines, index ?? 0);
-  if (at === undefined) return noEffects(notice(model, of === 'own' ? 'no line of yours is in view' : NO_LINE));
-  const typed = start(current.lines.at(at) as MessageEvent);
+  const index = of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : messageMeant(current);
+  const at = findMessage(current.entries, index ?? 0);
+  if (at === undefined) return noEffects(notice(model, of === 'own' ? 'no message of yours is in view' : NO_MESSAGE));
+  const typed = start(current.entries.at(at) as MessageEvent);
   // Other lines may come while the person types.
   return noEffects(setDraft(pick(model, index), typed, typed.length));
 }
@@ -351,38 +351,38 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
   }
 }
 
-function messageAt({ lines }: RoomModel, index = 0): MessageEvent | undefined {
-  return lines.at(findMessage(lines, index) ?? lines.length) as MessageEvent | undefined;
+function messageAt({ entries }: RoomModel, index = 0): MessageEvent | undefined {
+  return entries.at(findMessage(entries, index) ?? entries.length) as MessageEvent | undefined;
 }
 
 function copy(model: ChatModel, index: number): Updated {
-  const line = messageAt(model.current, index || lineMeant(model.current));
-  if (!line || line.deleted) return noEffects(errorNotice(model, 'there is no such line in view'));
-  return { model: pick(model, undefined), effects: [{ type: 'copy', text: copiedOf(line.text) }] };
+  const message = messageAt(model.current, index || messageMeant(model.current));
+  if (!message || message.deleted) return noEffects(errorNotice(model, 'there is no such message in view'));
+  return { model: pick(model, undefined), effects: [{ type: 'copy', text: copiedOf(message.text) }] };
 }
 
 /** Without a line that is named or picked, it is about the last file in view. */
 function save(model: ChatModel, asked: number, path: string): Updated {
-  const line = namedOrLast(model.current, asked, (one) => one.file !== undefined);
-  if (!line?.file) return noEffects(errorNotice(model, 'there is no such file in view'));
-  return { model: pick(model, undefined), effects: [{ type: 'save', file: line.file, path }] };
+  const message = namedOrLast(model.current, asked, (one) => one.file !== undefined);
+  if (!message?.file) return noEffects(errorNotice(model, 'there is no such file in view'));
+  return { model: pick(model, undefined), effects: [{ type: 'save', file: message.file, path }] };
 }
 
 /** The line that is named or picked, or else the last one in view of which this is true. */
-function namedOrLast(room: RoomModel, asked: number, is: (line: MessageEvent) => boolean): MessageEvent | undefined {
-  const { lines, scrolled, highlighted } = room;
+function namedOrLast(room: RoomModel, asked: number, is: (message: MessageEvent) => boolean): MessageEvent | undefined {
+  const { entries, scrolled, highlighted } = room;
   const named = asked || highlighted;
-  const candidates = named ? [messageAt(room, named)] : [...lines.first(lines.length - (scrolled?.below ?? 0))];
-  return candidates.findLast((line): line is MessageEvent => line?.type === 'message' && is(line));
+  const candidates = named ? [messageAt(room, named)] : [...entries.first(entries.length - (scrolled?.below ?? 0))];
+  return candidates.findLast((entry): entry is MessageEvent => entry?.type === 'message' && is(entry));
 }
 
 /** Without a line that is named or picked, it is about the last long one in view. */
 function toggleFold(model: ChatModel, asked: number): ChatModel {
   const { scrolled, unfolded } = model.current;
-  const line = namedOrLast(model.current, asked, ({ text }) => folded(text) !== undefined);
-  if (!line) return errorNotice(model, 'there is no long message to show more of');
-  const others = unfolded.filter((index) => index !== line.index);
-  const next = others.length < unfolded.length ? others : [...others, line.index].slice(-MAX_UNFOLDED);
+  const message = namedOrLast(model.current, asked, ({ text }) => folded(text) !== undefined);
+  if (!message) return errorNotice(model, 'there is no long message to show more of');
+  const others = unfolded.filter((index) => index !== message.index);
+  const next = others.length < unfolded.length ? others : [...others, message.index].slice(-MAX_UNFOLDED);
   return changeCurrent(model, (room) => ({
     ...room,
     unfolded: next,
@@ -392,12 +392,12 @@ function toggleFold(model: ChatModel, asked: number): ChatModel {
 
 /** @param back 1 for the last link of the room, or of the line that is picked */
 function openLink(model: ChatModel, back: number): Updated {
-  const { lines, highlighted = 0 } = model.current;
+  const { entries, highlighted = 0 } = model.current;
   let left = back;
-  for (let at = findMessage(lines, highlighted) ?? lines.length - 1; at >= 0; at -= 1) {
-    const line = lines.at(at);
-    if (!line || !('nick' in line) || isIgnored(model.preferences.ignored, line.nick)) continue;
-    const links = linksIn(line.type === 'presence' ? eventText(line) : `${line.text} ${line.file?.url ?? ''}`);
+  for (let at = findMessage(entries, highlighted) ?? entries.length - 1; at >= 0; at -= 1) {
+    const entry = entries.at(at);
+    if (!entry || !('nick' in entry) || isIgnored(model.preferences.ignored, entry.nick)) continue;
+    const links = linksIn(entry.type === 'presence' ? eventText(entry) : `${entry.text} ${entry.file?.url ?? ''}`);
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);
     left -= links.length;
@@ -414,5 +414,5 @@ export function follow(model: ChatModel, address: string): Updated {
  * Removes all lines but failed posts: the others can be fetched again, but the text of a failed post is stored nowhere else.
  */
 function clear(room: RoomModel): RoomModel {
-  return { ...markAllRead(scrollToEnd(room)), lines: List.of(room.failed), earlier: 'maybe', divider: undefined };
+  return { ...markAllRead(scrollToEnd(room)), entries: List.of(room.failed), earlier: 'maybe', divider: undefined };
 }

@@ -2,7 +2,7 @@
 
 import { linkTo } from '../commands/place';
 import { searchFor } from '../commands/queries';
-import type { FoundEvent, FoundLine } from '../session/events';
+import type { FoundEvent, FoundMessage } from '../session/events';
 import { withoutIgnored } from '../text/relevance';
 import { ask, noEffects, type Updated } from './effects';
 import { goToPlace } from './goto';
@@ -14,7 +14,7 @@ export interface Search extends Omit<FoundEvent, 'type' | 'id'> {
 }
 
 /** The most lines that are kept of one search. */
-const MAX_LINES = 1000;
+const MAX_MESSAGES = 1000;
 
 /** The id of the question for the lines before a position. An answer to an earlier search has another one. */
 function idOf({ text, before }: Pick<Search, 'text' | 'before'>): string {
@@ -22,12 +22,12 @@ function idOf({ text, before }: Pick<Search, 'text' | 'before'>): string {
 }
 
 export function startSearch(model: ChatModel, text: string): Updated {
-  const search = { text, room: '', lines: [], before: 0, isAsked: true };
+  const search = { text, room: '', messages: [], before: 0, isAsked: true };
   return { model: { ...model, search }, effects: [ask(searchFor(text), idOf(search)), { type: 'found' }] };
 }
 
-export function hasMore({ before, lines }: Search): boolean {
-  return before > 0 && lines.length < MAX_LINES;
+export function hasMore({ before, messages }: Search): boolean {
+  return before > 0 && messages.length < MAX_MESSAGES;
 }
 
 /** Asks for older lines, if there may be any. */
@@ -41,7 +41,7 @@ export function searchOn(model: ChatModel): Updated {
 export function onFound(model: ChatModel, { type, id, ...found }: FoundEvent): ChatModel {
   const { search } = model;
   if (!search?.isAsked || id !== idOf(search)) return model;
-  return { ...model, search: { ...search, ...found, lines: [...search.lines, ...found.lines], isAsked: false } };
+  return { ...model, search: { ...search, ...found, messages: [...search.messages, ...found.messages], isAsked: false } };
 }
 
 /** Ends the search if the error is about it. */
@@ -49,11 +49,11 @@ export function onSearchError(model: ChatModel, id: string): ChatModel {
   return model.search && id === idOf(model.search) ? { ...model, search: undefined } : model;
 }
 
-export function foundItems({ search, preferences }: ChatModel): readonly FoundLine[] {
-  return withoutIgnored(preferences.ignored, search?.lines ?? []);
+export function foundItems({ search, preferences }: ChatModel): readonly FoundMessage[] {
+  return withoutIgnored(preferences.ignored, search?.messages ?? []);
 }
 
 /** Shows a line among those around it. */
-export function openFound(model: ChatModel, { room, position }: FoundLine): Updated {
+export function openFound(model: ChatModel, { room, position }: FoundMessage): Updated {
   return goToPlace(model, linkTo(room, position, model.nick));
 }

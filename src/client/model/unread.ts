@@ -5,7 +5,7 @@
  */
 import type { MessageEvent } from '../session/events';
 import { concerns, isOfOthers, type Viewer } from '../text/relevance';
-import { findAfter, lastLogLine } from './messages';
+import { findAfter, lastLoggedEntry } from './messages';
 import type { RoomModel } from './room';
 
 type Counts = Pick<RoomModel, 'unread' | 'mentions'>;
@@ -13,7 +13,7 @@ type ReadPosition = Counts & Pick<RoomModel, 'readThrough' | 'divider'>;
 
 /** Marks everything in the room as read. The divider stays where it is until the person leaves the room. */
 export function markAllRead(room: RoomModel): RoomModel {
-  const readThrough = Math.max(room.readThrough ?? 0, lastLogLine(room)?.index ?? 0);
+  const readThrough = Math.max(room.readThrough ?? 0, lastLoggedEntry(room)?.index ?? 0);
   return { ...room, unread: 0, mentions: 0, readThrough };
 }
 
@@ -26,16 +26,16 @@ export function markReadTo(room: RoomModel, index: number, viewer: Viewer): Room
 
 /** The counts after the messages from `from` to `through` were read. Looks only at these if possible. */
 function countsAfterReading(room: RoomModel, from: number, through: number, viewer: Viewer): Counts {
-  const { lines, unread, mentions } = room;
+  const { entries, unread, mentions } = room;
   let [next, read, readMentions] = [from + 1, 0, 0];
-  for (let at = findAfter(lines, from) ?? lines.length; at < lines.length && next <= through; at += 1) {
-    const line = lines.at(at);
-    if (line?.type !== 'message') continue;
-    if (line.index !== next) break;
+  for (let at = findAfter(entries, from) ?? entries.length; at < entries.length && next <= through; at += 1) {
+    const entry = entries.at(at);
+    if (entry?.type !== 'message') continue;
+    if (entry.index !== next) break;
     next += 1;
-    if (!isOfOthers(viewer, line)) continue;
+    if (!isOfOthers(viewer, entry)) continue;
     read += 1;
-    if (concerns(line, viewer)) readMentions += 1;
+    if (concerns(entry, viewer)) readMentions += 1;
   }
   const isComplete = next > through && read <= unread && readMentions <= mentions;
   return isComplete ? { unread: unread - read, mentions: mentions - readMentions } : countUnread(room, through, viewer);
@@ -54,7 +54,7 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   const isKnown = readThrough === undefined || index <= readThrough;
   if (isKnown) return { unread, mentions, readThrough, divider };
   if (isSeen) return { unread, mentions, readThrough: Math.max(readThrough, index), divider };
-  const last = Math.max(readThrough, lastLogLine(room)?.index ?? 0);
+  const last = Math.max(readThrough, lastLoggedEntry(room)?.index ?? 0);
   const missing = Math.max(0, index - 1 - last);
   const isNews = isOfOthers(viewer, event);
   const unreadNow = unread + missing + (isNews ? 1 : 0);
@@ -70,7 +70,7 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
 /** Counts again, after lines were inserted or the list of ignored people has changed. */
 export function recountUnread(room: RoomModel, viewer: Viewer): RoomModel {
   const { readThrough } = room;
-  if (readThrough === undefined || (lastLogLine(room)?.index ?? 0) <= readThrough) return room;
+  if (readThrough === undefined || (lastLoggedEntry(room)?.index ?? 0) <= readThrough) return room;
   const counts = countUnread(room, readThrough, viewer);
   return { ...room, ...counts, divider: room.unread === 0 && counts.unread > 0 ? readThrough : room.divider };
 }
@@ -94,12 +94,12 @@ export function applyReadMarker(
 }
 
 /** Whether the divider stands before this line, because it is the first unread message of others. */
-export function isFirstUnread({ lines, divider }: RoomModel, at: number, viewer: Viewer): boolean {
-  const line = lines.at(at);
-  if (divider === undefined || line?.type !== 'message' || line.index <= divider) return false;
-  if (!isOfOthers(viewer, line)) return false;
+export function isFirstUnread({ entries, divider }: RoomModel, at: number, viewer: Viewer): boolean {
+  const entry = entries.at(at);
+  if (divider === undefined || entry?.type !== 'message' || entry.index <= divider) return false;
+  if (!isOfOthers(viewer, entry)) return false;
   for (let before = at - 1; before >= 0; before -= 1) {
-    const earlier = lines.at(before);
+    const earlier = entries.at(before);
     if (earlier?.type !== 'message') continue;
     if (earlier.index <= divider) return true;
     if (isOfOthers(viewer, earlier)) return false;
@@ -108,28 +108,28 @@ export function isFirstUnread({ lines, divider }: RoomModel, at: number, viewer:
 }
 
 /** The index of the first message after `index` that is from others or not loaded. */
-export function firstUnreadAfter({ lines }: RoomModel, index: number, viewer: Viewer): number {
+export function firstUnreadAfter({ entries }: RoomModel, index: number, viewer: Viewer): number {
   let next = index + 1;
-  for (let at = findAfter(lines, index) ?? lines.length; at < lines.length; at += 1) {
-    const line = lines.at(at);
-    if (line?.type !== 'message') continue;
-    if (line.index !== next || isOfOthers(viewer, line)) return next;
+  for (let at = findAfter(entries, index) ?? entries.length; at < entries.length; at += 1) {
+    const entry = entries.at(at);
+    if (entry?.type !== 'message') continue;
+    if (entry.index !== next || isOfOthers(viewer, entry)) return next;
     next += 1;
   }
   return next;
 }
 
 function countUnread(room: RoomModel, readThrough: number, viewer: Viewer): Counts {
-  const { lines } = room;
+  const { entries } = room;
   let [loaded, others, mentions] = [0, 0, 0];
-  for (let at = findAfter(lines, readThrough) ?? lines.length; at < lines.length; at += 1) {
-    const line = lines.at(at);
-    if (line?.type !== 'message') continue;
+  for (let at = findAfter(entries, readThrough) ?? entries.length; at < entries.length; at += 1) {
+    const entry = entries.at(at);
+    if (entry?.type !== 'message') continue;
     loaded += 1;
-    if (!isOfOthers(viewer, line)) continue;
+    if (!isOfOthers(viewer, entry)) continue;
     others += 1;
-    if (concerns(line, viewer)) mentions += 1;
+    if (concerns(entry, viewer)) mentions += 1;
   }
-  const missing = Math.max(0, (lastLogLine(room)?.index ?? 0) - readThrough - loaded);
+  const missing = Math.max(0, (lastLoggedEntry(room)?.index ?? 0) - readThrough - loaded);
   return { unread: missing + others, mentions };
 }

@@ -14,7 +14,7 @@ import { NO_COMPLETION } from './completion';
 import { firstConnection } from './connection';
 import type { Drafts } from './drafts';
 import { andThen, joinRoom, noEffects, type Updated } from './effects';
-import { fetchFirstLines } from './fetch-messages';
+import { fetchFirstMessages } from './fetch-messages';
 import { countAfterArrival, goToPlace } from './goto';
 import type { ChatModel } from './model';
 import {
@@ -112,9 +112,9 @@ export function afterChange(
   cause?: ClientEvent,
 ): Updated {
   const { current, link } = changed;
-  const mayLackLines =
+  const mayLackMessages =
     link.state === 'online' && (current.name !== before.current.name || before.link.state !== 'online');
-  const fetched = mayLackLines ? fetchFirstLines(changed) : { model: changed, effects: [] };
+  const fetched = mayLackMessages ? fetchFirstMessages(changed) : { model: changed, effects: [] };
   // Lines from before a join come one by one. They are marked as read only when the join itself has come.
   const isComing = cause?.type === 'message' && cause.earlier === true;
   const quoted = andThen(fetched, (model) => fetchQuoted(before, model));

@@ -20,7 +20,7 @@ import type { FileToSend } from './transfers';
 
 export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'code' | 'after'>;
 
-type OnOwnLine = (line: MessageEvent, ack: AckEvent) => void;
+type OnOwnMessage = (message: MessageEvent, ack: AckEvent) => void;
 
 const ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session has ended' };
 
@@ -34,8 +34,8 @@ export class ChatSession {
   private readonly client: Client;
   private readonly requests = new Requests(() => this.client);
   /** Who wants to know own lines when they are read from the log: first by the id of the post, then by position. */
-  private readonly posted = new Map<string, OnOwnLine>();
-  private readonly awaited = new Map<number, (line: MessageEvent) => void>();
+  private readonly posted = new Map<string, OnOwnMessage>();
+  private readonly awaited = new Map<number, (message: MessageEvent) => void>();
   /** Who wants to know the steps of an upload, by its id. */
   private readonly uploading = new Map<string, (step: UploadEvent) => void>();
   private sessionId = '';
@@ -107,10 +107,10 @@ export class ChatSession {
     return this.requests.post(command);
   }
 
-  /** Posts a line, and resolves when it was read from the log. @param onLine gets it in its place between the lines of others */
-  say(command: Command, onLine: OnOwnLine): Promise<AckEvent | ErrorEvent> {
+  /** Posts a line, and resolves when it was read from the log. @param onMessage gets it in its place between the lines of others */
+  say(command: Command, onMessage: OnOwnMessage): Promise<AckEvent | ErrorEvent> {
     return this.requests.withId((id) => {
-      this.posted.set(id, onLine);
+      this.posted.set(id, onMessage);
       this.client.post(command, id);
     });
   }
@@ -185,12 +185,12 @@ export class ChatSession {
     }
     const id = this.requests.idOf(event);
     if (id !== undefined) {
-      const onLine = this.posted.get(id);
+      const onMessage = this.posted.get(id);
       this.posted.delete(id);
       const settle = () => this.requests.settle(id, event);
-      if (!onLine || event.type !== 'ack') return settle();
-      this.awaited.set(event.position, (line) => {
-        onLine(line, event);
+      if (!onMessage || event.type !== 'ack') return settle();
+      this.awaited.set(event.position, (message) => {
+        onMessage(message, event);
         settle();
       });
       return;
@@ -204,10 +204,10 @@ export class ChatSession {
         this.problem = event;
         break;
       case 'message': {
-        const onLine = this.awaited.get(event.position);
-        if (!onLine) break;
+        const onMessage = this.awaited.get(event.position);
+        if (!onMessage) break;
         this.awaited.delete(event.position);
-        return onLine(event);
+        return onMessage(event);
       }
       case 'ended':
         this.onOpened(this.problem);

@@ -123,8 +123,8 @@ export class Client {
   }
 
   /** Posts without an outcome, including those that were given up. */
-  get unconfirmedLines(): number {
-    return this.session.unconfirmedLines;
+  get unconfirmedMessages(): number {
+    return this.session.unconfirmedMessages;
   }
 
   /** The file that keeps posts without an outcome for the next process; '' for none. */
@@ -269,7 +269,7 @@ export class Client {
     const { wayIn } = this.options;
     if (wayIn && event.type === 'message' && event.file)
       return { ...event, file: { ...event.file, url: urlOfFile(wayIn(), event.file) } };
-    return wayIn && 'lines' in event ? { ...event, lines: event.lines.map((line) => this.withUrls(line)) } : event;
+    return wayIn && 'messages' in event ? { ...event, messages: event.messages.map((message) => this.withUrls(message)) } : event;
   }
 
   private send(frame: ClientFrame, request: ClientRequest | undefined): void {

@@ -185,7 +185,7 @@ export class Link {
 
   /** Reports that the server accepts posts more slowly than they come. */
   emitSlowed(perSecond: number): void {
-    const reason = `each client may post ${perSecond} lines a second; yours are waiting`;
+    const reason = `each client may post ${perSecond} messages a second; yours are waiting`;
     if (this.hasMajority) this.out.emitStatus('slowed', this.serverId, reason);
   }
 

@@ -36,7 +36,7 @@ export class EffectQueue {
   /** @param origin where the command or question that failed came from */
   emitError(code: string, message: string, origin = NO_ORIGIN): void {
     const { line } = origin;
-    this.emit({ type: 'error', code, message, ...idOf(origin), ...(line !== 0 && { line }) });
+    this.emit({ type: 'error', code, message, ...idOf(origin), ...(line !== 0 && { replyIndex: line }) });
   }
 
   /** Emits the state of the link if it has changed. */

@@ -5,7 +5,7 @@
 
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
-import type { DetailedOther, LineMarks } from '../../chat/kinds';
+import type { DetailedOther, MessageMarks } from '../../chat/kinds';
 import type { Answer, QueryKind } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
 import type { ServerGlance } from '../../protocol/wire/client';
@@ -39,7 +39,7 @@ export function idOf({ id }: Origin = NO_ORIGIN): { readonly id?: string } {
 }
 
 /** Somebody posted a line. One from the history comes with what later events have made of it. */
-export interface MessageEvent extends LineMarks {
+export interface MessageEvent extends MessageMarks {
   readonly type: 'message';
   /** The line's place in the log, which orders everything that happens in the cluster. */
   readonly position: number;
@@ -217,7 +217,7 @@ export function isOtherLog(code: string): boolean {
 export interface HistoryEvent {
   readonly type: 'history';
   readonly room: string;
-  readonly lines: readonly (MessageEvent | RoomEvent)[];
+  readonly messages: readonly (MessageEvent | RoomEvent)[];
   /** Whether the room has even earlier lines. */
   readonly more: boolean;
   /** The id of the question. */
@@ -225,7 +225,7 @@ export interface HistoryEvent {
 }
 
 /** A line that a search has found. `matches`: where its text has the words, each from one offset up to another, in UTF-16 units. */
-export type FoundLine = MessageEvent & { readonly matches: readonly Range[] };
+export type FoundMessage = MessageEvent & { readonly matches: readonly Range[] };
 
 /** What a search has found. */
 export interface FoundEvent {
@@ -235,7 +235,7 @@ export interface FoundEvent {
   /** As it was typed. */
   readonly text: string;
   /** Newest first. */
-  readonly lines: readonly FoundLine[];
+  readonly messages: readonly FoundMessage[];
   /** Lines before this position were not searched; 0: all were. */
   readonly before: number;
   /** Only while the server builds its index: the oldest so many percent of the log were searched. */
@@ -262,7 +262,7 @@ export interface UploadEvent {
 export interface ThreadEvent {
   readonly type: 'thread';
   readonly room: string;
-  readonly lines: readonly MessageEvent[];
+  readonly messages: readonly MessageEvent[];
   /** Whether the thread has more lines than these. */
   readonly more: boolean;
   /** The id of the question. */
@@ -275,7 +275,7 @@ export interface InboxEvent {
   /** Conversations with lines that they have not read. */
   readonly conversations: readonly { readonly room: string; readonly unread: number }[];
   /** The latest lines of their rooms that mention them, oldest first. */
-  readonly lines: readonly (MessageEvent & { readonly unread?: true })[];
+  readonly messages: readonly (MessageEvent & { readonly unread?: true })[];
   /** The id of the question. */
   readonly id?: string;
 }

@@ -115,7 +115,7 @@ export class Lease {
       const { name, room, why: text, leaseMs, wait } = this.options;
       const refusal = await this.confirm({ type: 'lock', name, claim: this.claim, room, text, leaseMs, wait });
       if (refusal) return this.stop(refusal);
-      await this.waitInLine();
+      await this.waitInQueue();
     }
     while (this.state === 'held') {
       await this.untilDue();
@@ -126,7 +126,7 @@ export class Lease {
   }
 
   /** Returns when the lock is held, or the claim has ended. */
-  private async waitInLine(): Promise<void> {
+  private async waitInQueue(): Promise<void> {
     while (!this.isOver) {
       this.hasNews = false;
       const rows = await this.session.query('locks', this.options.name);

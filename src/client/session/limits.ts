@@ -33,9 +33,9 @@ export const MAX_QUESTIONS = 256;
  */
 export const MAX_DELAYED_EVENTS = 10_000;
 /** The most lines in one page of history. The servers send no more. */
-export const MAX_PAGE_LINES = 500;
+export const MAX_PAGE_MESSAGES = 500;
 /** The most lines of a thread that are fetched. */
-export const MAX_THREAD_LINES = 200;
+export const MAX_THREAD_MESSAGES = 200;
 /** The most commands without an outcome, and the most bytes of them, that are saved for the next process. */
 export const MAX_SAVED_COMMANDS = 10_000;
 export const MAX_SAVED_BYTES = 8 * 1024 * 1024;

@@ -4,10 +4,10 @@ import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { hasWord, withoutCode } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
 import { ANYTHING } from '../../chat/search-query';
-import { type FoundLine, type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
+import { type FoundMessage, type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
 import { MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
 import type { Questions } from './queries';
-import { findLines } from './searches';
+import { findMessages } from './searches';
 
 /** Not the middle of an address for mail, or of a link. */
 const AT_NICK = /(?<![\p{L}\p{N}/_.-])@([\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127})/gu;
@@ -17,7 +17,7 @@ const AGAIN_MS = 5 * 60_000;
 const MAX_REMEMBERED = 64;
 /** How many lines with the nick are looked at for the inbox, and how many it has. */
 const INBOX_FOUND = 400;
-const INBOX_LINES = 50;
+const INBOX_MESSAGES = 50;
 
 export class Mentions {
   /** When the servers were last asked about somebody in a room. */
@@ -29,7 +29,7 @@ export class Mentions {
   ) {}
 
   /** A line of this session is in the log. If somebody whom it mentions will not read it now, an answer `absent` says so. */
-  onOwnLine({ room, text }: Pick<MessageEvent, 'room' | 'text'>, nowMs: number): void {
+  onOwnMessage({ room, text }: Pick<MessageEvent, 'room' | 'text'>, nowMs: number): void {
     if (!text.includes('@')) return;
     for (const [key, atMs] of this.asked) if (nowMs - atMs > AGAIN_MS) this.asked.delete(key);
     const named = Array.from(withoutCode(text).matchAll(AT_NICK), ([, nick = '']) => fold(nick.replace(/\.+$/, '')));
@@ -48,27 +48,27 @@ export class Mentions {
     questions.askUnread(asking, (all) => {
       const conversations = all
         .filter(({ name }) => isConversation(name))
-        .map(({ name, lines, read }) => ({ room: name, unread: lines - read }));
+        .map(({ name, messages, read }) => ({ room: name, unread: messages - read }));
       const readIn = new Map(all.map(({ name, read }) => [name, read]));
       const query = { ...ANYTHING, text: `"${nick}"`, onlyJoined: true, before: 0, limit: INBOX_FOUND };
-      const tell = (found: readonly FoundLine[]) => {
+      const tell = (found: readonly FoundMessage[]) => {
         const mentions = found
-          .filter((line) => readIn.has(line.room) && (line.nickNow ?? line.nick) !== nick && hasWord(line.text, [nick]))
-          .map(({ matches, ...line }) =>
-            line.index > (readIn.get(line.room) ?? 0) ? { ...line, unread: true as const } : line,
+          .filter((message) => readIn.has(message.room) && (message.nickNow ?? message.nick) !== nick && hasWord(message.text, [nick]))
+          .map(({ matches, ...message }) =>
+            message.index > (readIn.get(message.room) ?? 0) ? { ...message, unread: true as const } : message,
           );
-        this.emit({ type: 'inbox', conversations, lines: latestOf(mentions), ...idOf(asking.origin) });
+        this.emit({ type: 'inbox', conversations, messages: latestOf(mentions), ...idOf(asking.origin) });
       };
-      findLines(questions, query, { onError: () => tell([]) }, ({ lines }) => tell(lines));
+      findMessages(questions, query, { onError: () => tell([]) }, ({ messages }) => tell(messages));
     });
   }
 }
 
 /** The lines that an inbox has room for, in their order. Unread ones do not give way to others. */
-export function latestOf(lines: InboxEvent['lines']): InboxEvent['lines'] {
+export function latestOf(messages: InboxEvent['messages']): InboxEvent['messages'] {
   const inOrder = (a: MessageEvent, b: MessageEvent) => a.position - b.position;
-  return lines
+  return messages
     .toSorted((a, b) => Number(a.unread ?? false) - Number(b.unread ?? false) || inOrder(a, b))
-    .slice(-INBOX_LINES)
+    .slice(-INBOX_MESSAGES)
     .sort(inOrder);
 }

@@ -8,7 +8,7 @@
 
 import { Command, type CommandOf, carriedBy } from '../../chat/commands';
 import type { SessionId } from '../../chat/ids';
-import { isPostedLine } from '../../chat/kinds';
+import { isPostedMessage } from '../../chat/kinds';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { isService, nicksIn } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';
@@ -412,7 +412,7 @@ export class Posts {
 /** The acknowledgements that a session gets by reading its own posts in the log. */
 export function acksIn(runs: readonly WireRun[], session: SessionId): readonly AckRun[] {
   return runs
-    .filter((run) => run.session === session && isPostedLine(run))
+    .filter((run) => run.session === session && isPostedMessage(run))
     .map(({ seq, texts, position, round }) => {
       return { firstSeq: seq, count: texts.count, firstPosition: position, round };
     });
@@ -468,7 +468,7 @@ export function refusalOf(
     }
     if (!text.isWellFormed()) return { code: 'bad-text', message: 'the text is not valid Unicode' };
   }
-  return isPlainLine(command) ? undefined : refuseMalformed(command);
+  return isPlainMessage(command) ? undefined : refuseMalformed(command);
 }
 
 function refusalOfCarrier(command: CommandOf<'once' | 'advance'>, textBytes: number): ReturnType<typeof refusalOf> {
@@ -492,7 +492,7 @@ function refuseMalformed(command: Command): { readonly code: string; readonly me
 
 const NO_SERVICES = {
   code: 'no-such-nick',
-  message: 'Synod has no services such as NickServ; the line was sent nowhere',
+  message: 'Synod has no services such as NickServ; the message was sent nowhere',
 };
 
 function bytesOf(command: Command): number {
@@ -505,13 +505,13 @@ function bytesOf(command: Command): number {
   );
 }
 
-function isPlainLine(command: Command): command is CommandOf<'say'> {
+function isPlainMessage(command: Command): command is CommandOf<'say'> {
   return command.type === 'say' && (command.tags ?? command.target) === undefined;
 }
 
 /** All strings of a command besides its type and its names. */
 function textsIn(command: Command): readonly string[] {
-  if (isPlainLine(command)) return [command.text];
+  if (isPlainMessage(command)) return [command.text];
   const others = Object.entries(command).filter(([field]) => !['type', 'room', 'nick', 'who'].includes(field));
   return others.flatMap(([, value]) => (typeof value === 'string' ? [value] : []));
 }

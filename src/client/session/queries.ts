@@ -27,7 +27,7 @@ import {
   NO_ORIGIN,
   type Origin,
 } from './events';
-import { type ClientLimits, MAX_NAME_UNITS, MAX_QUESTIONS, MAX_THREAD_LINES } from './limits';
+import { type ClientLimits, MAX_NAME_UNITS, MAX_QUESTIONS, MAX_THREAD_MESSAGES } from './limits';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
 import type { SearchQuestion } from './searches';
@@ -166,17 +166,17 @@ export class Questions {
     const indexes = wanted.values();
     const askFor = (next: number) => {
       const onAnswer = (answer: Answer) => {
-        const line = answer.type === 'history' ? lastLineIn(answer) : undefined;
+        const message = answer.type === 'history' ? lastMessageIn(answer) : undefined;
         // The room may no longer keep it.
-        if (line && (next === 0 || line.index === next) && !found.some((one) => one.index === line.index)) {
-          found.push(line);
-          for (const linked of [line.target ?? [], line.replies ?? []].flat()) wanted.add(linked);
+        if (message && (next === 0 || message.index === next) && !found.some((one) => one.index === message.index)) {
+          found.push(message);
+          for (const linked of [message.target ?? [], message.replies ?? []].flat()) wanted.add(linked);
         }
         const { done, value } = indexes.next();
-        if (!done && found.length < MAX_THREAD_LINES) return askFor(value);
-        if (found.length === 0) return this.out.emitError('no-such-line', 'there is no such line', asking.origin);
-        const lines = found.sort((a, b) => a.index - b.index);
-        this.out.emit({ type: 'thread', room, lines, more: !done, ...idOf(asking.origin) });
+        if (!done && found.length < MAX_THREAD_MESSAGES) return askFor(value);
+        if (found.length === 0) return this.out.emitError('no-such-message', 'there is no such message', asking.origin);
+        const messages = found.sort((a, b) => a.index - b.index);
+        this.out.emit({ type: 'thread', room, messages, more: !done, ...idOf(asking.origin) });
       };
       const before = next && Math.min(next + 1, Number.MAX_SAFE_INTEGER);
       this.ask({ type: 'history', room, before, limit: 1 }, { ...asking, onAnswer });
@@ -284,11 +284,11 @@ export class Questions {
       case 'history': {
         if (question.type !== 'history') return undefined;
         const later = eventsOf(answer.later);
-        const lines = eventsOf(answer.runs)
+        const messages = eventsOf(answer.runs)
           .filter(this.own.shows)
           .flatMap((event) => eventOf(event) ?? [])
-          .map((line) => (line.type === 'message' ? withLater(line, later) : line));
-        return { type: 'history', room: question.room, lines, more: answer.more };
+          .map((message) => (message.type === 'message' ? withLater(message, later) : message));
+        return { type: 'history', room: question.room, messages, more: answer.more };
       }
       case 'answer': {
         if (question.type !== 'query') return undefined;
@@ -328,11 +328,11 @@ export class Questions {
   }
 }
 
-function lastLineIn({ runs, later }: Extract<Answer, { readonly type: 'history' }>): MessageEvent | undefined {
-  const line = eventsOf(runs)
+function lastMessageIn({ runs, later }: Extract<Answer, { readonly type: 'history' }>): MessageEvent | undefined {
+  const message = eventsOf(runs)
     .map(eventOf)
     .findLast((event) => event?.type === 'message');
-  return line && withLater(line, eventsOf(later));
+  return message && withLater(message, eventsOf(later));
 }
 
 /** The name of the room or person that a question is about; '' for none. */

@@ -4,12 +4,12 @@
  */
 
 import type { Command } from '../../chat/commands';
-import type { LineKind } from '../../chat/features/messages';
-import { amended, decodeDetails, type EventKind, isPostedLine, LINES } from '../../chat/kinds';
+import type { MessageKind } from '../../chat/features/messages';
+import { amended, decodeDetails, type EventKind, isPostedMessage, ALL_MESSAGE_KINDS } from '../../chat/kinds';
 import { fold, isConversation } from '../../chat/names';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { MessageEvent, RoomEvent } from './events';
-import { MAX_DELAYED_EVENTS, MAX_PAGE_LINES } from './limits';
+import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from './limits';
 import type { AskHistory } from './queries';
 
 /** The client enters a room in which the person is already. No event of the log says so. */
@@ -61,7 +61,7 @@ export class Rooms {
   private readonly asked = new Set<string>();
   private readonly entered = new Set<string>();
   /** How many lines each room has, as far as is known. */
-  private readonly lines = new Map<string, number>();
+  private readonly messages = new Map<string, number>();
   /** How far the log was read. */
   private position = 0;
   /** Rooms whose join was acknowledged but not read from the log yet. The position is that of the join or a later one. */
@@ -117,10 +117,10 @@ export class Rooms {
     this.position = Math.max(this.position, position);
     this.lastTime = Math.max(this.lastTime, time);
     this.joined.clear();
-    for (const { name, lines } of rooms) {
+    for (const { name, messages } of rooms) {
       if (isConversation(name)) continue;
       this.joined.add(name);
-      this.lines.set(name, Math.max(lines, this.lines.get(name) ?? 0));
+      this.messages.set(name, Math.max(messages, this.messages.get(name) ?? 0));
     }
     if (!this.isReplaced) return;
     this.isReplaced = false;
@@ -143,7 +143,7 @@ export class Rooms {
     for (const room of this.entering.splice(0)) {
       if (!this.asked.has(keyOf(room)) && this.options.onlyJoined) continue;
       this.entered.add(room);
-      const event = { kind: 'entry', room, position: this.position, index: this.lines.get(room) ?? 0 } as const;
+      const event = { kind: 'entry', room, position: this.position, index: this.messages.get(room) ?? 0 } as const;
       this.takeTurn(event, this.countWantedBefore(event));
     }
   }
@@ -154,7 +154,7 @@ export class Rooms {
     this.position = position;
     if (isOwn) for (const [asked, through] of this.joining) if (through <= position) this.joining.delete(asked);
     if (isConversation(room)) return this.takeTurn(event, 0);
-    this.lines.set(room, index);
+    this.messages.set(room, index);
     const isJoin = isOwn && kind === 'join';
     if (isJoin) this.joined.add(room);
     if (isJoin && this.asked.has(keyOf(room))) this.entered.add(room);
@@ -166,7 +166,7 @@ export class Rooms {
       this.joined.delete(room);
       if (this.entered.delete(room)) this.rejoining.delete(room);
     }
-    if (kind === 'room-deleted') this.lines.delete(room);
+    if (kind === 'room-deleted') this.messages.delete(room);
   }
 
   private onRenamed(before: string, name: string): void {
@@ -176,8 +176,8 @@ export class Rooms {
     if (this.entered.delete(before)) this.entered.add(name);
     if (this.asked.delete(keyOf(before))) this.asked.add(keyOf(name));
     this.entering = this.entering.map((room) => (room === before ? name : room));
-    this.lines.set(name, this.lines.get(before) ?? 0);
-    this.lines.delete(before);
+    this.messages.set(name, this.messages.get(before) ?? 0);
+    this.messages.delete(before);
   }
 
   /** Shows an event, once all before it are shown. @param wanted how many earlier lines of its room come first */
@@ -186,8 +186,8 @@ export class Rooms {
     const delayed: DelayedEvent = { event, question: undefined, earlier: [] };
     if (wanted > 0) {
       const page = { room: event.room, before: event.index + 1, limit: wanted };
-      delayed.question = this.askHistory(page, (lines, later) =>
-        this.onEarlier(Object.assign(delayed, { later }), lines),
+      delayed.question = this.askHistory(page, (messages, later) =>
+        this.onEarlier(Object.assign(delayed, { later }), messages),
       );
       if (delayed.question !== undefined) delayed.earlier = undefined;
       else if (this.delayed.length === 0) return this.show(event);
@@ -217,15 +217,15 @@ export class Rooms {
     this.joining.clear();
     this.entering = [];
     while (this.delayed.length > 0) this.showFirstWithout();
-    this.lines.clear();
+    this.messages.clear();
     this.shown.clear();
     this.position = 0;
     this.seenTime = this.lastTime;
     return [...this.rejoining];
   }
 
-  private onEarlier(join: DelayedEvent, lines: readonly WireEvent[]): void {
-    join.earlier = lines;
+  private onEarlier(join: DelayedEvent, messages: readonly WireEvent[]): void {
+    join.earlier = messages;
     while (this.delayed[0]?.earlier) this.showDelayed(this.delayed.shift() as DelayedEvent);
   }
 
@@ -239,17 +239,17 @@ export class Rooms {
 
   private countWantedBefore({ kind, room, index }: WireEvent | Entry): number {
     const unseen = Math.max(0, index - (this.shown.get(room) ?? 0));
-    const most = this.rejoining.has(room) ? MAX_PAGE_LINES : this.options.history;
+    const most = this.rejoining.has(room) ? MAX_PAGE_MESSAGES : this.options.history;
     // A welcome may name a room whose join is not read yet. Then the lines between the entry and the join are wanted, too.
     if (kind === 'join') this.rejoining.delete(room);
     return Math.min(unseen, most);
   }
 
   private showDelayed({ event, earlier, later = [] }: DelayedEvent): void {
-    for (const line of earlier ?? []) {
-      const isNew = line.position <= event.position && line.index > (this.shown.get(event.room) ?? 0);
-      const isWanted = line.time > this.seenTime || line.index > event.index - this.options.history;
-      if (isNew && isWanted && isPostedLine(line)) this.show(line, later);
+    for (const message of earlier ?? []) {
+      const isNew = message.position <= event.position && message.index > (this.shown.get(event.room) ?? 0);
+      const isWanted = message.time > this.seenTime || message.index > event.index - this.options.history;
+      if (isNew && isWanted && isPostedMessage(message)) this.show(message, later);
     }
     this.show(event);
   }
@@ -284,8 +284,8 @@ function keyOf(room: string): string {
 export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
   const { kind, position, room, index, round, nick, text, time, session, seq, target, conversation, nickNow } = event;
   const author = event.author || undefined;
-  const line: MessageEvent = { type: 'message', position, room, index, round, nick, author, text, time, session, seq };
-  if (kind === 'message' && event.details === undefined && !target && !conversation && !nickNow) return line;
+  const message: MessageEvent = { type: 'message', position, room, index, round, nick, author, text, time, session, seq };
+  if (kind === 'message' && event.details === undefined && !target && !conversation && !nickNow) return message;
   const details = decodeDetails(kind, event.details);
   const more = {
     ...details,
@@ -294,30 +294,30 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
     ...(nickNow && { nickNow }),
   };
   if (kind === 'invitation') {
-    return { ...line, ...more, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
+    return { ...message, ...more, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
   }
-  if (kind === 'deleted') return { ...line, ...more, deleted: true };
+  if (kind === 'deleted') return { ...message, ...more, deleted: true };
   // Object.assign, because with spreads V8 would give each event a hidden class of its own (findings/node-spread-classes.sh).
-  if (LINES.has(kind)) return Object.assign(line, more, marksOf(kind));
+  if (ALL_MESSAGE_KINDS.has(kind)) return Object.assign(message, more, marksOf(kind));
   const happened = { type: 'presence', position, room, nick, author, event: kind, text, time, session, index };
   return details && (Object.assign(happened, more) as RoomEvent);
 }
 
 /** A line with what the events that have it as their target make of it. */
-export function withLater(line: MessageEvent, later: readonly WireEvent[]): MessageEvent {
+export function withLater(message: MessageEvent, later: readonly WireEvent[]): MessageEvent {
   return later.reduce((sofar, one) => {
-    const event = one.target === line.index ? eventOf(one) : undefined;
+    const event = one.target === message.index ? eventOf(one) : undefined;
     return event ? amended(sofar, one.kind, event) : sofar;
-  }, line);
+  }, message);
 }
 
 /** A line after a later event of its room; the line itself if that does not change it. */
-export function afterLater(line: MessageEvent, later: MessageEvent | RoomEvent): MessageEvent {
+export function afterLater(message: MessageEvent, later: MessageEvent | RoomEvent): MessageEvent {
   if (later.type === 'presence' && later.event === 'erased')
-    return line.author === later.person && !line.deleted ? amended(line, 'delete', later) : line;
-  if (later.target !== line.index) return line;
-  if (later.type === 'presence') return amended(line, later.event, later);
-  return amended(line, 'reply', { ...later, ...{ line: later.index } });
+    return message.author === later.person && !message.deleted ? amended(message, 'delete', later) : message;
+  if (later.target !== message.index) return message;
+  if (later.type === 'presence') return amended(message, later.event, later);
+  return amended(message, 'reply', { ...later, ...{ replyIndex: later.index } });
 }
 
 /** Whether an event changes or deletes the text of earlier lines. */
@@ -331,6 +331,6 @@ export function marksOf(kind: EventKind): Pick<MessageEvent, 'action' | 'notice'
 }
 
 /** As which kind a line was posted. */
-export function kindOf({ action, notice }: Pick<MessageEvent, 'action' | 'notice'>): LineKind {
+export function kindOf({ action, notice }: Pick<MessageEvent, 'action' | 'notice'>): MessageKind {
   return action ? 'action' : notice ? 'notice' : 'message';
 }

@@ -4,7 +4,7 @@ import { eventsOf } from '../../chat/events';
 import { ANYTHING, parseQuery, type Query } from '../../chat/search-query';
 import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/search-words';
 import type { EffectQueue } from './effects';
-import { type FoundEvent, type FoundLine, idOf } from './events';
+import { type FoundEvent, type FoundMessage, idOf } from './events';
 import type { Answer, Asking, Questions } from './queries';
 import { eventOf } from './rooms';
 
@@ -24,32 +24,32 @@ export function search(questions: Questions, out: EffectQueue, question: SearchQ
   const { text, room, before, limit, filters } = question;
   const query = parseQuery(text, { ...ANYTHING, room, ...filters });
   if (typeof query === 'string') return out.emitError('bad-text', query, asking.origin);
-  findLines(questions, { ...query, before, limit }, asking, (found) =>
+  findMessages(questions, { ...query, before, limit }, asking, (found) =>
     out.emit({ type: 'found', room: query.room, text, ...found, ...idOf(asking.origin) }),
   );
 }
 
-export function findLines(
+export function findMessages(
   questions: Questions,
   query: Query & { readonly before: number; readonly limit: number },
   asking: Asking,
-  then: (found: Pick<FoundEvent, 'lines' | 'before' | 'indexed'>) => void,
+  then: (found: Pick<FoundEvent, 'messages' | 'before' | 'indexed'>) => void,
 ): void {
   const terms = termsOf(query.text);
-  const lines: FoundLine[] = [];
+  const messages: FoundMessage[] = [];
   let indexed = 100;
   const onAnswer = (answer: Answer) => {
     if (answer.type !== 'found') return;
-    for (const line of eventsOf(answer.runs).map(eventOf)) {
-      if (line?.type === 'message') lines.push({ ...line, matches: apart(placesOf(terms, line.text).flat()) });
+    for (const message of eventsOf(answer.runs).map(eventOf)) {
+      if (message?.type === 'message') messages.push({ ...message, matches: apart(placesOf(terms, message.text).flat()) });
     }
     const { before } = answer;
     indexed = Math.min(indexed, answer.indexed);
-    if (before > 0 && lines.length < query.limit) askBefore(before);
-    else then({ lines, before, ...(indexed < 100 && { indexed }) });
+    if (before > 0 && messages.length < query.limit) askBefore(before);
+    else then({ messages, before, ...(indexed < 100 && { indexed }) });
   };
   const askBefore = (before: number) =>
-    questions.ask({ type: 'search', ...query, before, limit: query.limit - lines.length }, { ...asking, onAnswer });
+    questions.ask({ type: 'search', ...query, before, limit: query.limit - messages.length }, { ...asking, onAnswer });
   askBefore(query.before);
 }
 

@@ -208,7 +208,7 @@ export class ClientSession {
   }
 
   /** Posts without an outcome, including those that were given up. */
-  get unconfirmedLines(): number {
+  get unconfirmedMessages(): number {
     return this.posts.unconfirmed;
   }
 
@@ -699,7 +699,7 @@ export class ClientSession {
     if (found > 0) this.questions.onRemoved(found);
     this.gaps.onEvent(event, isOwn, event.session === identity.session);
     this.rooms.onEvent(event, isOwn);
-    if (event.session === identity.session && event.kind === 'message') this.mentions.onOwnLine(event, this.nowMs);
+    if (event.session === identity.session && event.kind === 'message') this.mentions.onOwnMessage(event, this.nowMs);
     if (event.kind === 'renamed') this.markers.onNameFreed(event.room, event.text);
     if (event.kind === 'room-deleted') this.markers.onNameFreed(event.room);
   }

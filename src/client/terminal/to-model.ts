@@ -2,7 +2,7 @@
 
 import { andThen, noEffects, type Updated } from '../model/effects';
 import { scrollTo } from '../model/fetch-messages';
-import { findMessage, isHidden, type Line } from '../model/messages';
+import { findMessage, isHidden, type RoomEntry } from '../model/messages';
 import type { ChatModel } from '../model/model';
 import type { VisibleMessages } from '../model/read-markers';
 import type { Scrolled } from '../model/room';
@@ -43,17 +43,17 @@ function followDrafts(before: ChatModel, state: WindowState): WindowState {
 
 /** Shows the last search, at the line that was last opened. */
 function showFound(state: WindowState): WindowState {
-  const at = state.chat.search?.lines.length ? state.foundAt : 0;
+  const at = state.chat.search?.messages.length ? state.foundAt : 0;
   return { ...state, foundAt: at, overlay: { type: 'found', at, top: Math.max(0, at - 1) } };
 }
 
 /** Makes the highlighted message of a room the first visible one. */
 function reveal(state: WindowState, key: string): WindowState {
   const chat = changeRoom(state.chat, key, (room) => {
-    const { lines, highlighted = 0, scrolled: { notices = [] } = {} } = room;
+    const { entries, highlighted = 0, scrolled: { notices = [] } = {} } = room;
     // Notices that came with it stay out of sight, at the end of the room.
-    const earlier = { ...room, lines: lines.first(lines.length - notices.length) };
-    const scrolled = scrolledTo(earlier, findMessage(lines, highlighted) ?? 0, paneOf(state));
+    const earlier = { ...room, entries: entries.first(entries.length - notices.length) };
+    const scrolled = scrolledTo(earlier, findMessage(entries, highlighted) ?? 0, paneOf(state));
     return { ...room, scrolled: scrolled && { ...scrolled, below: scrolled.below + notices.length, notices } };
   });
   return { ...state, chat };
@@ -62,13 +62,13 @@ function reveal(state: WindowState, key: string): WindowState {
 /** Picks the message before or after the one that is picked, and keeps it in view. After the last one none is. */
 export function pickNext(state: WindowState, by: -1 | 1): WindowUpdated {
   const { chat } = state;
-  const { lines, highlighted, scrolled = { below: 0, hidden: 0, notices: [] } } = chat.current;
+  const { entries, highlighted, scrolled = { below: 0, hidden: 0, notices: [] } } = chat.current;
   const pane = paneOf(state);
-  const canBePicked = (line?: Line) => line === undefined || (line.type === 'message' && !isHidden(line, pane));
-  let at = (findMessage(lines, highlighted ?? 0) ?? lines.length - scrolled.below) + by;
-  while (at >= 0 && !canBePicked(lines.at(at))) at += by;
+  const canBePicked = (entry?: RoomEntry) => entry === undefined || (entry.type === 'message' && !isHidden(entry, pane));
+  let at = (findMessage(entries, highlighted ?? 0) ?? entries.length - scrolled.below) + by;
+  while (at >= 0 && !canBePicked(entries.at(at))) at += by;
   if (at < 0) return scroll(state, 1);
-  const index = (lines.at(at) as MessageEvent | undefined)?.index;
+  const index = (entries.at(at) as MessageEvent | undefined)?.index;
   if (index === undefined) return scroll(state, Number.NEGATIVE_INFINITY);
   const picked = pick(chat, index);
   const showAt = (place: Scrolled | undefined) =>
@@ -79,7 +79,7 @@ export function pickNext(state: WindowState, by: -1 | 1): WindowUpdated {
   if (index <= firstVisible(picked.current, scrolled, pane)) {
     return showAt(scrolledTo(picked.current, at, pane));
   }
-  const below = lines.length - 1 - at;
+  const below = entries.length - 1 - at;
   if (index <= lastVisible(picked.current, scrolled, pane)) return withChat(state, picked);
   return showAt(below === 0 ? undefined : { below, hidden: 0, notices: [] });
 }

@@ -5,7 +5,7 @@
 
 import { fold } from '../../chat/names';
 import type { Preferences } from '../../config/preferences';
-import { answeredBy, changeLines } from '../model/changes';
+import { answeredBy, changeMessages } from '../model/changes';
 import { andThen, noEffects } from '../model/effects';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet } from '../model/preferences';
@@ -136,5 +136,5 @@ function withoutCopies(state: WindowState, event: RoomEvent): WindowState {
   const editors = new Map(state.editors);
   if (room && answeredBy(room, event)?.author === chat.person) editors.delete(room.draftId);
   const isFrozen = bareRoom && bareRoom.key === room?.key;
-  return { ...state, editors, bareRoom: isFrozen ? changeLines(chat, event).current : bareRoom };
+  return { ...state, editors, bareRoom: isFrozen ? changeMessages(chat, event).current : bareRoom };
 }

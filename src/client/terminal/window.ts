@@ -31,7 +31,7 @@ import { view } from './view/view';
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
 export interface WindowClient extends SessionOfView {
   /** How many own lines have no outcome. */
-  readonly unconfirmedLines: number;
+  readonly unconfirmedMessages: number;
   /** Milliseconds until the client looks for the cluster again; undefined if that is not planned. */
   readonly nextTryMs: number | undefined;
   /** The file that keeps posts without an outcome for the next window; '' for none. */
@@ -167,9 +167,9 @@ class ChatWindow {
     this.restore();
     unlisten();
     for (const timer of this.timers) clearTimeout(timer);
-    const { unconfirmedLines: lines, savedIn } = this.client;
+    const { unconfirmedMessages: messages, savedIn } = this.client;
     this.client.dispose();
-    if (ended === EXIT.unconfirmed || (savedIn !== '' && lines > 0)) complain(unconfirmedInWords(lines, savedIn));
+    if (ended === EXIT.unconfirmed || (savedIn !== '' && messages > 0)) complain(unconfirmedInWords(messages, savedIn));
     for (const { name } of this.unsent) complain(`${name} was not sent`);
     if (ended === EXIT.failure && this.lastError !== '') complain(this.lastError);
     return ended;
@@ -304,7 +304,7 @@ class ChatWindow {
 
   /** Ends without waiting for the log. The exit status says whether all posts are in it. */
   private leave(): void {
-    this.finish(this.client.unconfirmedLines > 0 ? EXIT.unconfirmed : EXIT.ok);
+    this.finish(this.client.unconfirmedMessages > 0 ? EXIT.unconfirmed : EXIT.ok);
   }
 
   /** Draws after a short time, and only once for everything that happens until then. */
@@ -383,8 +383,8 @@ function statusOf(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
 
-function unconfirmedInWords(lines: number, savedIn: string): string {
-  const posts = `${lines} of your posts ${lines === 1 ? 'was' : 'were'} not confirmed`;
+function unconfirmedInWords(messages: number, savedIn: string): string {
+  const posts = `${messages} of your posts ${messages === 1 ? 'was' : 'were'} not confirmed`;
   return savedIn === '' ? posts : `${posts}. The next window sends them from ${savedIn}`;
 }
 

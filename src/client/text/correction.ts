@@ -1,6 +1,6 @@
 /** `s/old/new/`, which corrects one's last line. */
 import type { CommandOf } from '../../chat/commands';
-import type { RecentLine } from './recent';
+import type { RecentMessage } from './recent';
 
 const CORRECTION = /^s\/([^/\n]+)\/([^/\n]*)\/$/;
 
@@ -15,10 +15,10 @@ export function isCorrection(typed: string): boolean {
 export function correctionIn(
   typed: string,
   room: string,
-  lastOwn: () => RecentLine | undefined,
+  lastOwn: () => RecentMessage | undefined,
 ): CommandOf<'edit'> | undefined {
   const [, old, better = ''] = CORRECTION.exec(typed) ?? [];
-  const line = old === undefined ? undefined : lastOwn();
-  if (old === undefined || !line?.text.includes(old) || line.invitation || line.isCut) return undefined;
-  return { type: 'edit', room, index: line.index, text: line.text.replace(old, () => better) };
+  const message = old === undefined ? undefined : lastOwn();
+  if (old === undefined || !message?.text.includes(old) || message.invitation || message.isCut) return undefined;
+  return { type: 'edit', room, index: message.index, text: message.text.replace(old, () => better) };
 }

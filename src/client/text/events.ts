@@ -11,7 +11,7 @@ import type {
   DiscontinuityEvent,
   ErasedEvent,
   FoundEvent,
-  FoundLine,
+  FoundMessage,
   HistoryEvent,
   InboxEvent,
   InvitedEvent,
@@ -44,7 +44,7 @@ export function outageText({ reason, from, to, afterMs, lost, resent, doubled }:
     moved: `moved away from server ${from}`,
   }[reason];
   const where = `${from === to ? 'back' : 'now'} on server ${to} after ${(afterMs / 1000).toFixed(2)} s`;
-  const losses = lost === 0 ? 'nothing lost' : `${counted(lost, 'line')} lost`;
+  const losses = lost === 0 ? 'nothing lost' : `${counted(lost, 'message')} lost`;
   const again = [...(resent > 0 ? [`${resent} sent again`] : []), ...(doubled > 0 ? [`${doubled} posted twice`] : [])];
   return `${why}, ${where}; ${[losses, ...again].join(', ')}`;
 }
@@ -70,18 +70,18 @@ function whereOf({ room }: { readonly room: string }): string {
 }
 
 function messageLine(
-  line: MessageEvent,
+  message: MessageEvent,
   ignored: readonly string[] = [],
   answered?: MessageEvent,
   shown = inertLine,
 ): string {
-  const { time, nick, nickNow = nick, action, notice, target } = line;
+  const { time, nick, nickNow = nick, action, notice, target } = message;
   const text =
-    target === undefined ? shownText(line) : `[re ${quotation(target, answered, ignored)}] ${shownText(line)}`;
-  const who = inertLine(nickNow) + botMark(line);
-  const badges = badgesFor(line, ignored).map(({ label }) => ` [${inertLine(label)}]`);
+    target === undefined ? shownText(message) : `[re ${quotation(target, answered, ignored)}] ${shownText(message)}`;
+  const who = inertLine(nickNow) + botMark(message);
+  const badges = badgesFor(message, ignored).map(({ label }) => ` [${inertLine(label)}]`);
   const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${shown(text)}`;
-  return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
+  return `${clockOf(time)} ${whereOf(message)} ${said}${badges.join('')}`;
 }
 
 /** Stands behind the nick of a bot or a hook. */
@@ -103,18 +103,18 @@ export function shownText({
 }
 
 /** The start of a line that is answered, on one line. @param line undefined: it is not at hand */
-export function quotation(index: number, line: MessageEvent | undefined, ignored: readonly string[] = []): string {
-  if (!line || isIgnored(ignored, line.nick)) return `line ${index}`;
-  const text = line.deleted
-    ? shownText(line)
+export function quotation(index: number, message: MessageEvent | undefined, ignored: readonly string[] = []): string {
+  if (!message || isIgnored(ignored, message.nick)) return `message ${index}`;
+  const text = message.deleted
+    ? shownText(message)
     : clipped(
-        line.text
+        message.text
           .slice(0, 4 * QUOTED_UNITS)
           .replace(/(\s|`{3,}(\w+\n)?)+/g, ' ')
           .trim(),
         QUOTED_UNITS,
       );
-  return `${line.nickNow ?? line.nick}: ${text}`;
+  return `${message.nickNow ?? message.nick}: ${text}`;
 }
 
 /** How far the servers are with what the person has deleted. */
@@ -124,18 +124,18 @@ export function erasedText({ erased, servers }: ErasedEvent): string {
 }
 
 /** A line for a list of many. */
-function shortened(line: MessageEvent): MessageEvent {
-  const short = folded(line.text);
-  return short ? { ...line, text: `${short.start} … (${short.rest})` } : line;
+function shortened(message: MessageEvent): MessageEvent {
+  const short = folded(message.text);
+  return short ? { ...message, text: `${short.start} … (${short.rest})` } : message;
 }
 
 /** A thread, each line with its number and date. */
-export function threadLines({ room, lines, more }: ThreadEvent, ignored: readonly string[]): readonly string[] {
-  const head = `a thread in ${roomLabel(room)}: ${counted(lines.length, 'line')}${more ? ', and more' : ''}`;
-  const rows = withoutIgnored(ignored, lines).map((line) => {
-    const { index, time, nick, nickNow = nick, target } = line;
-    const isOfFirst = target === undefined || target === lines[0]?.index;
-    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${inertLine(`<${nickNow}${botMark(line)}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(shortened(line))}`)}`;
+export function threadLines({ room, messages, more }: ThreadEvent, ignored: readonly string[]): readonly string[] {
+  const head = `a thread in ${roomLabel(room)}: ${counted(messages.length, 'message')}${more ? ', and more' : ''}`;
+  const rows = withoutIgnored(ignored, messages).map((message) => {
+    const { index, time, nick, nickNow = nick, target } = message;
+    const isOfFirst = target === undefined || target === messages[0]?.index;
+    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${inertLine(`<${nickNow}${botMark(message)}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(shortened(message))}`)}`;
   });
   return [inertLine(head), ...rows];
 }
@@ -171,24 +171,24 @@ export function invitationLines(invited: InvitedEvent): readonly string[] {
 /** Says that lines were not delivered. */
 export function missingText({ room, after, before, missing }: DiscontinuityEvent): string {
   const [are, them] = missing === 1 ? ['is', 'it'] : ['are', 'them'];
-  const where = `between lines ${after} and ${before}`;
-  return `${counted(missing, 'line')} of ${roomLabel(room)} ${are} missing ${where}, though the log has ${them}`;
+  const where = `between messages ${after} and ${before}`;
+  return `${counted(missing, 'message')} of ${roomLabel(room)} ${are} missing ${where}, though the log has ${them}`;
 }
 
 /** How much a search has found, and what it has not looked at. @param shown how many of its lines are not of ignored nicks */
-export function foundWords({ room, text, lines, before, indexed }: Omit<FoundEvent, 'type'>, shown: number): string {
-  const many = shown === 0 ? 'no line' : counted(shown, 'line');
+export function foundWords({ room, text, messages, before, indexed }: Omit<FoundEvent, 'type'>, shown: number): string {
+  const many = shown === 0 ? 'no message' : counted(shown, 'message');
   const rest = [
     before > 0 && ', and maybe earlier ones',
-    lines.length > shown && `; ${counted(lines.length - shown, 'line')} of ignored nicks`,
+    messages.length > shown && `; ${counted(messages.length - shown, 'message')} of ignored nicks`,
   ];
   const partial =
-    indexed === undefined ? '' : `the index is only ${indexed} % built, so the latest lines are left out: `;
+    indexed === undefined ? '' : `the index is only ${indexed} % built, so the latest messages are left out: `;
   return inertLine(`${partial}${many}${room && ` in ${roomLabel(room)}`} for ${text}${rest.filter(Boolean).join('')}`);
 }
 
 /** A found line around its first match, on one line and safe to print. The parts at odd places are matches. */
-export function foundParts({ text, matches, file }: FoundLine, unitsBefore = EXCERPT_BEFORE): readonly string[] {
+export function foundParts({ text, matches, file }: FoundMessage, unitsBefore = EXCERPT_BEFORE): readonly string[] {
   const first = Math.max(0, (matches[0]?.[0] ?? 0) - unitsBefore);
   const start = first === 0 ? 0 : first + text.slice(first, first + unitsBefore).indexOf(' ') + 1;
   const end = start + EXCERPT_UNITS;
@@ -207,16 +207,16 @@ export function foundParts({ text, matches, file }: FoundLine, unitsBefore = EXC
 }
 
 /** A found line with its date. @param mark what becomes of a match */
-export function foundLine(line: FoundLine, mark = (match: string) => `«${match}»`): string {
-  const text = foundParts(line).map((part, at) => (at % 2 === 1 ? mark(part) : part));
-  return `${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} <${inertLine(line.nickNow ?? line.nick)}${botMark(line)}> ${text.join('')}`;
+export function foundLine(message: FoundMessage, mark = (match: string) => `«${match}»`): string {
+  const text = foundParts(message).map((part, at) => (at % 2 === 1 ? mark(part) : part));
+  return `${dateOf(message.time)} ${clockOf(message.time)} ${whereOf(message)} <${inertLine(message.nickNow ?? message.nick)}${botMark(message)}> ${text.join('')}`;
 }
 
 /** What a search has found. Lines of ignored people are only counted. */
 export function foundLines(found: FoundEvent, ignored: readonly string[]): readonly string[] {
-  const lines = withoutIgnored(ignored, found.lines);
+  const messages = withoutIgnored(ignored, found.messages);
   // The positions can be used with /why.
-  return [foundWords(found, lines.length), ...lines.map((line) => `  ${line.position}: ${foundLine(line)}`)];
+  return [foundWords(found, messages.length), ...messages.map((message) => `  ${message.position}: ${foundLine(message)}`)];
 }
 
 /** The name and the size of a file. @param text of its line: the name is not said twice */
@@ -224,17 +224,17 @@ export function fileWords({ name, bytes }: Attachment, text = ''): string {
   return `${name === text ? '' : `${name}, `}${formatBytes(bytes)}`;
 }
 
-export function auditLines({ lines }: HistoryEvent): readonly string[] {
-  const head = lines.length === 0 ? 'operators have done nothing yet' : 'what operators did';
-  const rows = lines.map(
+export function auditLines({ messages }: HistoryEvent): readonly string[] {
+  const head = messages.length === 0 ? 'operators have done nothing yet' : 'what operators did';
+  const rows = messages.map(
     ({ time, nick, text }) => `  ${dateOf(time)} ${clockOf(time)} ${inertLine(nick)} ${inertLine(text)}`,
   );
   return [head, ...rows];
 }
 
 /** A line with its date. */
-export function datedLine(line: MessageEvent): string {
-  return `${dateOf(line.time)} ${messageLine(line)}`;
+export function datedLine(message: MessageEvent): string {
+  return `${dateOf(message.time)} ${messageLine(message)}`;
 }
 
 /** The answer to a query, such as `/names`. */
@@ -244,13 +244,13 @@ export function answerLines(answer: AnswerEvent): readonly string[] {
 }
 
 /** What waits for the person. */
-export function inboxLines({ conversations, lines }: InboxEvent, ignored: readonly string[]): readonly string[] {
+export function inboxLines({ conversations, messages }: InboxEvent, ignored: readonly string[]): readonly string[] {
   const waiting = conversations.filter(({ room }) => !isIgnored(ignored, room.slice(1)));
   const rows = [
-    ...waiting.map(({ room, unread }) => `${inertLine(room)}: ${counted(unread, 'unread line')}`),
-    ...withoutIgnored(ignored, lines).map(
-      (line) =>
-        `${line.unread ? 'unread: ' : ''}${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} ${inertLine(quotation(line.index, line))}`,
+    ...waiting.map(({ room, unread }) => `${inertLine(room)}: ${counted(unread, 'unread message')}`),
+    ...withoutIgnored(ignored, messages).map(
+      (message) =>
+        `${message.unread ? 'unread: ' : ''}${dateOf(message.time)} ${clockOf(message.time)} ${whereOf(message)} ${inertLine(quotation(message.index, message))}`,
     ),
   ];
   return rows.length === 0

@@ -40,15 +40,15 @@ export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'
 }
 
 /** @param reader their nick */
-export function noteOf(line: MessageEvent, reader: string): Note {
-  const { room, index, position, time, nick, text, file, action, invitation } = line;
+export function noteOf(message: MessageEvent, reader: string): Note {
+  const { room, index, position, time, nick, text, file, action, invitation } = message;
   const others = nicksIn(room).filter((one) => one !== nick);
   const place = isGroup(room) ? ` with ${others.join(', ')}` : isConversation(room) ? '' : ` in #${room}`;
   const words = invitation === undefined ? plainOf(clipped(text, 2 * BODY_UNITS)) : `invites you to #${invitation}`;
   const said = clipped(`${action ? `${nick} ` : ''}${words || file?.name || ''}`, BODY_UNITS);
   const link = linkTo(room, position, reader);
   return {
-    tag: tagOf(line),
+    tag: tagOf(message),
     title: clipped(nick + place, TITLE_UNITS),
     body: inertLine(said.replace(/\s+/g, ' ')),
     time,

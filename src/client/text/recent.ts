@@ -8,40 +8,40 @@ import { afterLater, changesText } from '../session/rooms';
 /** Of a longer text only the start is kept, in UTF-16 units. */
 const KEPT_UNITS = 4096;
 
-export type RecentLine = MessageEvent & { readonly isCut?: true };
+export type RecentMessage = MessageEvent & { readonly isCut?: true };
 
-function kept(line: MessageEvent): RecentLine {
-  return line.text.length > KEPT_UNITS ? { ...line, text: clipped(line.text, KEPT_UNITS), isCut: true } : line;
+function kept(message: MessageEvent): RecentMessage {
+  return message.text.length > KEPT_UNITS ? { ...message, text: clipped(message.text, KEPT_UNITS), isCut: true } : message;
 }
 
-export class RecentLines {
+export class RecentMessages {
   /** The oldest first. */
-  private lines: RecentLine[] = [];
+  private messages: RecentMessage[] = [];
 
   /** @param most it keeps between this many lines and twice as many, of all rooms together */
   constructor(private readonly most: number) {}
 
   add(event: MessageEvent | RoomEvent): void {
     if (event.type === 'message') {
-      if (this.lines.length >= 2 * this.most) this.lines = this.lines.slice(this.most);
-      this.lines.push(kept(event));
+      if (this.messages.length >= 2 * this.most) this.messages = this.messages.slice(this.most);
+      this.messages.push(kept(event));
     } else if (changesText(event)) {
-      this.lines = this.lines.map((line) => (isInSameRoom(line, event) ? kept(afterLater(line, event)) : line));
+      this.messages = this.messages.map((message) => (isInSameRoom(message, event) ? kept(afterLater(message, event)) : message));
     } else if (event.event === 'renamed' || event.event === 'room-deleted') {
       // Another room may get its name.
-      this.lines = this.lines.filter((line) => !isInSameRoom(line, event));
+      this.messages = this.messages.filter((message) => !isInSameRoom(message, event));
     }
   }
 
   /** The line that an event has as its target. */
   targetOf(event: MessageEvent | RoomEvent): MessageEvent | undefined {
-    return this.lines.findLast((line) => line.index === event.target && isInSameRoom(line, event));
+    return this.messages.findLast((message) => message.index === event.target && isInSameRoom(message, event));
   }
 
   /** The last line of a room that was not deleted. @param author only of this person */
-  last(room: string, author?: number): RecentLine | undefined {
-    const isWanted = (line: MessageEvent) => !line.deleted && (author === undefined || line.author === author);
-    return this.lines.findLast((line) => isWanted(line) && fold(line.room) === fold(room));
+  last(room: string, author?: number): RecentMessage | undefined {
+    const isWanted = (message: MessageEvent) => !message.deleted && (author === undefined || message.author === author);
+    return this.messages.findLast((message) => isWanted(message) && fold(message.room) === fold(room));
   }
 }
 

@@ -1,7 +1,7 @@
 /** Which lines matter to a person: those of others, those that mention them, and none of people whom they ignore. */
 
 import type { Badge } from '../../chat/feature';
-import { badgesOf, type LineMarks } from '../../chat/kinds';
+import { badgesOf, type MessageMarks } from '../../chat/kinds';
 import type { Level } from '../../chat/levels';
 import { hasWord, isForAllHere } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
@@ -24,20 +24,20 @@ export interface Viewer {
 }
 
 /** Whether the viewer posted the line. For their other sessions, the nick decides. */
-export function isOwn({ session, nick }: Pick<Viewer, 'session' | 'nick'>, line: MessageEvent): boolean {
-  return line.session === session || line.nick === nick;
+export function isOwn({ session, nick }: Pick<Viewer, 'session' | 'nick'>, message: MessageEvent): boolean {
+  return message.session === session || message.nick === nick;
 }
 
 /** Whether the line is from somebody else whom the viewer does not ignore. */
-export function isOfOthers(viewer: Viewer, line: MessageEvent): boolean {
-  return !isOwn(viewer, line) && !isIgnored(viewer.ignored, line.nick);
+export function isOfOthers(viewer: Viewer, message: MessageEvent): boolean {
+  return !isOwn(viewer, message) && !isIgnored(viewer.ignored, message.nick);
 }
 
 type Mentioned = Pick<Viewer, 'nick' | 'highlights' | 'onlineAfter'>;
 
 /** Whether the line is in a conversation, or mentions this person. */
-export function concerns(line: MessageEvent, viewer: Mentioned): boolean {
-  return isConversation(line.room) || mentions(line, viewer);
+export function concerns(message: MessageEvent, viewer: Mentioned): boolean {
+  return isConversation(message.room) || mentions(message, viewer);
 }
 
 function mentions(
@@ -48,13 +48,13 @@ function mentions(
 }
 
 /** Whether a line of others mentions this person. In a conversation every line is for them, so none stands out. */
-export function isMention(line: MessageEvent, viewer: Viewer): boolean {
-  return !isConversation(line.room) && isOfOthers(viewer, line) && mentions(line, viewer);
+export function isMention(message: MessageEvent, viewer: Viewer): boolean {
+  return !isConversation(message.room) && isOfOthers(viewer, message) && mentions(message, viewer);
 }
 
 /** Whether a new line of somebody else is worth a notification, in a room with this level. */
-export function calls(line: MessageEvent, viewer: Mentioned, level: Level): boolean {
-  return level === 'all' || (level === 'mentions' && mentions(line, viewer));
+export function calls(message: MessageEvent, viewer: Mentioned, level: Level): boolean {
+  return level === 'all' || (level === 'mentions' && mentions(message, viewer));
 }
 
 // ---- Ignored people ---------------------------------------------------------------------------------------------
@@ -67,11 +67,11 @@ export function isIgnored(ignored: readonly string[], nick: string): boolean {
   return ignored.length > 0 && folded(ignored).has(fold(nick));
 }
 
-export function withoutIgnored<Line extends { readonly nick: string }>(
+export function withoutIgnored<Message extends { readonly nick: string }>(
   ignored: readonly string[],
-  lines: readonly Line[],
-): readonly Line[] {
-  return lines.filter(({ nick }) => !isIgnored(ignored, nick));
+  messages: readonly Message[],
+): readonly Message[] {
+  return messages.filter(({ nick }) => !isIgnored(ignored, nick));
 }
 
 function folded(ignored: readonly string[]): ReadonlySet<string> {
@@ -103,6 +103,6 @@ export function ignoredInWords(ignored: readonly string[]): string {
 }
 
 /** What a person sees below a line. @param person their number; 0 if it does not matter which are their own */
-export function badgesFor(line: LineMarks, ignored: readonly string[], person = 0): readonly Badge[] {
-  return badgesOf(line, { person, ignores: (nick) => isIgnored(ignored, nick) });
+export function badgesFor(message: MessageMarks, ignored: readonly string[], person = 0): readonly Badge[] {
+  return badgesOf(message, { person, ignores: (nick) => isIgnored(ignored, nick) });
 }

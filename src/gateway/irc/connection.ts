@@ -18,7 +18,7 @@ import type {
   WelcomeEvent,
 } from '../../client/session/events';
 import { answerLines, erasedText, outageText } from '../../client/text/events';
-import { RecentLines } from '../../client/text/recent';
+import { RecentMessages } from '../../client/text/recent';
 import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
 import { addTo, removeFrom } from '../../lib/multimap';
@@ -33,7 +33,7 @@ import { HOW_TO_LOG_IN, logInByPass } from './commands/login';
 import { showRoom } from './commands/rooms';
 import { findCommand } from './commands/table';
 import type { OpenBatch } from './commands/talk';
-import { isAboutLine, readMissed } from './history';
+import { isAboutMessage, readMissed } from './history';
 import { filterTags, formatMessage, LINE_BYTES, type OutgoingMessage, parseMessage, TAG_BYTES } from './message';
 import { ERR, RPL } from './numerics';
 import { Receipts } from './receipts';
@@ -56,7 +56,7 @@ import { tagsOf } from './tag-messages';
 /** How many posts of a client may be without an outcome. */
 const MAX_POSTS = 64;
 /** How many lines are remembered for a client, for quotations and corrections. */
-const RECENT_LINES = 32;
+const RECENT_MESSAGES = 32;
 /** A client has this long to say who it is. */
 const LOGIN_MS = 60_000;
 /** How long the chat may take to let somebody in before they are told to wait. */
@@ -144,7 +144,7 @@ export class Connection implements Handler, Recipient {
   /** Posts without an outcome. */
   private readonly posts = new Map<Reply, Promise<void>>();
   private readonly repeats = new Repeats();
-  readonly recent = new RecentLines(RECENT_LINES);
+  readonly recent = new RecentMessages(RECENT_MESSAGES);
   private batches = 0;
   /** From when on the time to say who it is counts. */
   private sinceMs: number;
@@ -415,14 +415,14 @@ export class Connection implements Handler, Recipient {
     if (this.held.size > 0) await this.markElsewhere();
     for (const [room, events] of this.held) {
       if (isGroup(room)) await this.enterGroup(room);
-      const { lines, more } = await readMissed(this.session, room, this.cache.tagsGot(this.me, room));
+      const { events: loggedEvents, more } = await readMissed(this.session, room, this.cache.tagsGot(this.me, room));
       if (more) this.notice(`you missed more in ${targetOf(room)}: synod history shows all of it`);
       // Later lines are among the events, or will come as events.
       const end = events[0]?.position ?? this.session.position + 1;
-      const missed = lines.filter(({ position }) => position < end);
+      const missed = loggedEvents.filter(({ position }) => position < end);
       for (const answer of missedAnswers(this, room, missed)) this.write(answer);
-      for (const line of missed) if (line.type === 'message') this.onSent(line);
-      const tags = missed.findLast(isAboutLine);
+      for (const event of missed) if (event.type === 'message') this.onSent(event);
+      const tags = missed.findLast(isAboutMessage);
       if (tags) this.onTagsSent(tags);
       this.held.delete(room);
       for (const event of events) this.onEvent(event);
@@ -618,32 +618,32 @@ export class Connection implements Handler, Recipient {
   }
 
   /** Sends a line of the chat. */
-  private tell(line: MessageEvent): void {
-    if (isGroup(line.room)) void this.enterGroup(line.room);
-    for (const answer of linesOfMessage(line, this)) this.write(answer);
+  private tell(message: MessageEvent): void {
+    if (isGroup(message.room)) void this.enterGroup(message.room);
+    for (const answer of linesOfMessage(message, this)) this.write(answer);
     // Clients ring for their own nick only.
-    if (line.author !== this.me.author && !isOfTwo(line.room) && isForAllHere(line.text)) {
-      const text = `${this.nick}: ${line.nick} asks for all who are here`;
-      this.write({ command: 'NOTICE', params: [targetOf(line.room), text] });
+    if (message.author !== this.me.author && !isOfTwo(message.room) && isForAllHere(message.text)) {
+      const text = `${this.nick}: ${message.nick} asks for all who are here`;
+      this.write({ command: 'NOTICE', params: [targetOf(message.room), text] });
     }
-    this.onSent(line);
+    this.onSent(message);
   }
 
   /** An own line that this client has posted, as it comes back from the log. @param resends how often it had to be sent again */
-  echo(line: MessageEvent, reply: Reply, resends = 0): void {
-    if (isGroup(line.room)) void this.enterGroup(line.room);
-    const answers = linesOfMessage(line, this, { resends });
+  echo(message: MessageEvent, reply: Reply, resends = 0): void {
+    if (isGroup(message.room)) void this.enterGroup(message.room);
+    const answers = linesOfMessage(message, this, { resends });
     if (this.capabilities.has('echo-message')) reply.only(answers);
     // Whoever writes to themselves gets it, too.
-    if (isConversation(line.room) && fold(line.room.slice(1)) === fold(this.nick)) {
+    if (isConversation(message.room) && fold(message.room.slice(1)) === fold(this.nick)) {
       for (const answer of answers) this.write(answer);
     }
-    this.onSent(line);
+    this.onSent(message);
   }
 
-  private onSent(line: MessageEvent): void {
-    this.recent.add(line);
-    this.awaitReceipt(line);
+  private onSent(message: MessageEvent): void {
+    this.recent.add(message);
+    this.awaitReceipt(message);
   }
 
   private awaitReceipt({ room, index }: Pick<MessageEvent, 'room' | 'index'>): void {
@@ -690,7 +690,7 @@ export class Connection implements Handler, Recipient {
     }
     if (isEcho && fold(room) === fold(`@${this.nick}`)) for (const answer of answers) this.write(answer);
     expected?.onSeen();
-    if (isAboutLine(event)) this.onTagsSent(event);
+    if (isAboutMessage(event)) this.onTagsSent(event);
     if (what === 'nick') this.onMonitored(nick, { nick: event.text, author: event.author });
     if (what === 'quit') this.tellGone(nick);
     if (what === 'renamed') this.onRenamed(event);

@@ -4,10 +4,10 @@ import type { ChatSession } from '../../client/session/chat-session';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { tagsOf } from './tag-messages';
 
-export type Line = MessageEvent | RoomEvent;
+export type LoggedEvent = MessageEvent | RoomEvent;
 
 /** The most lines that a server sends at once. */
-const PAGE_LINES = 500;
+const PAGE_MESSAGES = 500;
 
 /** Which lines: those after one index and before another, the last ones if there are too many. */
 export interface Range {
@@ -22,28 +22,28 @@ export interface Range {
  * The last lines of a range, with the other events between them. Page by page, from the end.
  * @returns no lines if the person may not read the room. `more`: the range has earlier lines
  */
-export async function readLines(
+export async function readEvents(
   session: ChatSession,
   room: string,
   { after, before = 0, limit }: Range,
-): Promise<{ readonly lines: readonly Line[]; readonly more: boolean }> {
-  let lines: readonly Line[] = [];
+): Promise<{ readonly events: readonly LoggedEvent[]; readonly more: boolean }> {
+  let events: readonly LoggedEvent[] = [];
   let end = before;
   for (;;) {
-    const wanted = Math.min(PAGE_LINES, limit - countOf(lines));
+    const wanted = Math.min(PAGE_MESSAGES, limit - countOf(events));
     const page = await session.ask({ type: 'history', room, before: end, limit: wanted });
-    if (page.type === 'error') return { lines, more: false };
-    const fresh = page.lines.filter(({ index }) => index > after);
-    lines = [...fresh, ...lines];
-    const first = page.lines.find(({ type }) => type === 'message');
+    if (page.type === 'error') return { events, more: false };
+    const fresh = page.messages.filter(({ index }) => index > after);
+    events = [...fresh, ...events];
+    const first = page.messages.find(({ type }) => type === 'message');
     const isRead = !page.more || first === undefined || first.index <= after + 1;
-    if (isRead || countOf(lines) >= limit) return { lines, more: !isRead };
+    if (isRead || countOf(events) >= limit) return { events, more: !isRead };
     end = first.index;
   }
 }
 
-function countOf(lines: readonly Line[]): number {
-  return lines.reduce((count, { type }) => count + (type === 'message' ? 1 : 0), 0);
+function countOf(events: readonly LoggedEvent[]): number {
+  return events.reduce((count, { type }) => count + (type === 'message' ? 1 : 0), 0);
 }
 
 /** How many missed lines a client gets from a room. */
@@ -53,22 +53,22 @@ const MAX_MISSED = 2000;
  * What a person has not read in a room, for clients that cannot ask for it: lines, and what happened to earlier ones.
  * @param tagsGot the position of the last reaction that they are known to have got
  */
-export async function readMissed(session: ChatSession, room: string, tagsGot: number): ReturnType<typeof readLines> {
+export async function readMissed(session: ChatSession, room: string, tagsGot: number): ReturnType<typeof readEvents> {
   const known = await session.query('markers');
   // Whoever joins a room has read what was there. So without a marker, all of it is new.
   const read = known?.find((marker) => marker.room === room)?.index ?? 0;
   // What follows the last line that was read has the index of that line.
-  const found = await readLines(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
-  const isMissed = (line: Line) => {
-    if (line.type === 'message') return line.index > read;
+  const found = await readEvents(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
+  const isMissed = (event: LoggedEvent) => {
+    if (event.type === 'message') return event.index > read;
     // Lines that were not read come with their latest text.
-    const isInLine = line.event === 'edit' || line.event === 'delete' ? (line.target ?? 0) > read : false;
-    return !isInLine && isAboutLine(line) && (line.index > read || line.position > tagsGot);
+    const isInMessage = event.event === 'edit' || event.event === 'delete' ? (event.target ?? 0) > read : false;
+    return !isInMessage && isAboutMessage(event) && (event.index > read || event.position > tagsGot);
   };
-  return { ...found, lines: found.lines.filter(isMissed) };
+  return { ...found, events: found.events.filter(isMissed) };
 }
 
 /** Whether it is an edit, a deletion, or tags without a line, such as a reaction. */
-export function isAboutLine(line: Line): line is RoomEvent {
-  return line.type === 'presence' && (line.target !== undefined || tagsOf(line) !== undefined);
+export function isAboutMessage(event: LoggedEvent): event is RoomEvent {
+  return event.type === 'presence' && (event.target !== undefined || tagsOf(event) !== undefined);
 }

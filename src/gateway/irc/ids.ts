@@ -14,12 +14,12 @@ export interface LogPlace {
 
 type InRoom = { readonly room: string; readonly conversation?: number | undefined };
 
-export function idOfLine({ room, conversation }: InRoom, index: number): string {
+export function idOfMessage({ room, conversation }: InRoom, index: number): string {
   return `${conversation?.toString(36) ?? new Digest().text(fold(room)).hex()}-${index.toString(36)}`;
 }
 
 export function idOfEvent(event: RoomEvent): string {
-  return `${idOfLine(event, event.index)}-${event.position.toString(36)}`;
+  return `${idOfMessage(event, event.index)}-${event.position.toString(36)}`;
 }
 
 /** @returns undefined: no such id */
@@ -31,9 +31,9 @@ export function parseId(id: string): LogPlace | undefined {
 }
 
 /** The index of the line of this room that has an id; undefined: it is the id of something else. */
-export function lineOfId(room: string, id: string): number | undefined {
+export function indexOfId(room: string, id: string): number | undefined {
   const { index = 0, position } = parseId(id) ?? {};
   // The number of a conversation is not known here. It is shorter than the hash of a room.
-  const isHere = isConversation(room) ? id.indexOf('-') < 16 : id === idOfLine({ room }, index);
+  const isHere = isConversation(room) ? id.indexOf('-') < 16 : id === idOfMessage({ room }, index);
   return isHere && position === 0 && index > 0 ? index : undefined;
 }

@@ -5,9 +5,9 @@ import type { MessageEvent } from '../../client/session/events';
 import { shownText } from '../../client/text/events';
 import type { DuePush, EndedCall } from '../../protocol/wire/pushes';
 import type { PushMessage } from '../push/sender';
-import { lineOf } from '../push/web-message';
+import { messageOf } from '../push/web-message';
 import { GatewayCache } from './cache';
-import { idOfLine } from './ids';
+import { idOfMessage } from './ids';
 import { bytesLeft, formatMessage } from './message';
 import { isOfTwo, targetOf, timeText } from './relay';
 
@@ -17,8 +17,8 @@ const NOBODY_KNOWN = new GatewayCache();
 /** @param server the name of the gateway */
 export function ircMessage(push: DuePush, server: string): PushMessage {
   const { form, nick, ended } = push;
-  const line = lineOf(push);
-  if (line) return { payload: payloadOf(line, nick), ended: [] };
+  const message = messageOf(push);
+  if (message) return { payload: payloadOf(message, nick), ended: [] };
   const isTold = ({ why }: EndedCall) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
   const last = ended.findLast(isTold);
   // One line tells of one deletion, or of all that was read in one room. The rest follows.
@@ -27,19 +27,19 @@ export function ircMessage(push: DuePush, server: string): PushMessage {
   const positions = ended.filter(isCovered).map(({ position }) => position);
   if (!last) return { payload: '', ended: positions };
   const [command, what] =
-    last.why === 'read' ? ['MARKREAD', `timestamp=${timeText(last.time)}`] : ['REDACT', idOfLine(last, last.index)];
+    last.why === 'read' ? ['MARKREAD', `timestamp=${timeText(last.time)}`] : ['REDACT', idOfMessage(last, last.index)];
   return { payload: formatMessage({ source: server, command, params: [targetOf(last.room), what] }), ended: positions };
 }
 
-function payloadOf(line: MessageEvent, reader: string): string {
-  const { room, index, time, action, notice, invitation } = line;
-  const tags = { msgid: idOfLine(line, index), time: timeText(time) };
-  const source = NOBODY_KNOWN.sourceOf(line);
+function payloadOf(message: MessageEvent, reader: string): string {
+  const { room, index, time, action, notice, invitation } = message;
+  const tags = { msgid: idOfMessage(message, index), time: timeText(time) };
+  const source = NOBODY_KNOWN.sourceOf(message);
   const target = isOfTwo(room) ? reader : targetOf(room);
   if (invitation !== undefined)
     return formatMessage({ tags, source, command: 'INVITE', params: [target, `#${invitation}`] });
   const command = notice ? 'NOTICE' : 'PRIVMSG';
   const params = (text: string) => [target, action ? `\u0001ACTION ${text}\u0001` : text];
-  const text = shorten(shownText(line), bytesLeft(source, command, params('')));
+  const text = shorten(shownText(message), bytesLeft(source, command, params('')));
   return formatMessage({ tags, source, command, params: params(text) });
 }

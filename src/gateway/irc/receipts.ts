@@ -17,18 +17,18 @@ const MARK_MS = 60_000;
 const MARK_MS_FOR_EACH = 30;
 
 /** The index of the last line in each room. */
-type Lines = Map<string, number>;
+type Indexes = Map<string, number>;
 
 export class Receipts {
   /** Lines that the client has confirmed, and that the log does not have as read. */
-  private readonly got: Lines = new Map();
+  private readonly got: Indexes = new Map();
   private gotSinceMs: number | undefined;
   /** Those that the system has taken, and that it has not confirmed. */
-  private readonly written: Lines = new Map();
+  private readonly written: Indexes = new Map();
   private sinceMs: number | undefined;
   /** The PING that waits for a line to go with, as of the last tick. */
   private due: string | undefined;
-  private asked: { readonly token: string; readonly lines: Lines } | undefined;
+  private asked: { readonly token: string; readonly indexes: Indexes } | undefined;
 
   /**
    * @param onGot the client has got the lines of a room up to this index
@@ -55,10 +55,10 @@ export class Receipts {
 
   /** Another room may get this name. @param next what the room is called now; undefined: it was deleted */
   onNameFreed(room: string, next?: string): void {
-    for (const lines of [this.got, this.written, this.asked?.lines]) {
-      const index = lines?.get(room);
-      lines?.delete(room);
-      if (lines && next !== undefined && index !== undefined) raise(lines, next, index);
+    for (const indexes of [this.got, this.written, this.asked?.indexes]) {
+      const index = indexes?.get(room);
+      indexes?.delete(room);
+      if (indexes && next !== undefined && index !== undefined) raise(indexes, next, index);
     }
   }
 
@@ -79,12 +79,12 @@ export class Receipts {
   private ask(token: string): string {
     this.sinceMs = undefined;
     this.due = undefined;
-    this.asked = { token, lines: new Map(this.written) };
+    this.asked = { token, indexes: new Map(this.written) };
     return token;
   }
 
   onPong(tokens: readonly string[]): void {
-    if (this.asked && tokens.includes(this.asked.token)) this.confirm(this.asked.lines);
+    if (this.asked && tokens.includes(this.asked.token)) this.confirm(this.asked.indexes);
   }
 
   /** The client has got all that the system has taken. */
@@ -99,15 +99,15 @@ export class Receipts {
     this.got.clear();
   }
 
-  private confirm(lines: Lines): void {
+  private confirm(indexes: Indexes): void {
     this.asked = undefined;
-    for (const [room, index] of lines) {
+    for (const [room, index] of indexes) {
       if (this.written.get(room) === index) this.written.delete(room);
       raise(this.got, room, index);
     }
   }
 }
 
-function raise(lines: Lines, room: string, index: number): void {
-  lines.set(room, Math.max(index, lines.get(room) ?? 0));
+function raise(indexes: Indexes, room: string, index: number): void {
+  indexes.set(room, Math.max(index, indexes.get(room) ?? 0));
 }

@@ -5,11 +5,11 @@ import { clipped } from '../../chat/text';
 import type { MessageEvent, RoomEvent, TypingEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { eventText, quotation, shownText } from '../../client/text/events';
-import type { RecentLines } from '../../client/text/recent';
+import type { RecentMessages } from '../../client/text/recent';
 import { toDate } from '../../lib/format';
 import type { GatewayCache, Who } from './cache';
 import { MAX_LINES } from './capabilities';
-import { idOfEvent, idOfLine } from './ids';
+import { idOfEvent, idOfMessage } from './ids';
 import { batchOf, bytesLeft, formatTags, type OutgoingMessage, parseTags } from './message';
 import { clientTags, replyTags, TYPING, tagsOf } from './tag-messages';
 import { splitLine } from './text';
@@ -20,7 +20,7 @@ export interface Recipient {
   readonly capabilities: ReadonlySet<string>;
   readonly cache: GatewayCache;
   /** The last lines that it got. */
-  readonly recent: RecentLines;
+  readonly recent: RecentMessages;
 }
 
 /** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each recipient. */
@@ -59,24 +59,24 @@ function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipie
  * @param how `isLate`: it is from before, so without a time tag the text has the time. `resends`: how often its author sent it again
  */
 export function linesOfMessage(
-  line: MessageEvent,
+  message: MessageEvent,
   recipient: Recipient,
   { isLate = false, resends = 0 } = {},
 ): readonly OutgoingMessage[] {
-  if (line.deleted) return [];
-  const { [JOINTS]: joints, ...marks } = clientTags(parseTags(line.tags ?? ''));
-  const { action, notice, time, invitation } = line;
-  const tags = { ...marks, ...replyTags(line), ...(resends > 0 && { 'synod/resent': String(resends) }) };
+  if (message.deleted) return [];
+  const { [JOINTS]: joints, ...marks } = clientTags(parseTags(message.tags ?? ''));
+  const { action, notice, time, invitation } = message;
+  const tags = { ...marks, ...replyTags(message), ...(resends > 0 && { 'synod/resent': String(resends) }) };
   const { cache, capabilities } = recipient;
-  const isQuoting = line.target !== undefined && !capabilities.has('message-tags');
-  const quoted = isQuoting ? `[re ${quotation(line.target ?? 0, recipient.recent.targetOf(line))}] ` : '';
-  const text = quoted + shownText(line);
-  const source = cache.sourceOf(line);
-  const isOwn = line.author === recipient.me.author;
-  const target = addresseeOf(line, recipient);
-  const { account, isBot } = cache.profileOf(line);
-  const shared = { time: timeText(time), ...(account !== '' && { account }), ...((line.bot || isBot) && { bot: '' }) };
-  const first = { msgid: idOfLine(line, line.index), ...shared, ...tags };
+  const isQuoting = message.target !== undefined && !capabilities.has('message-tags');
+  const quoted = isQuoting ? `[re ${quotation(message.target ?? 0, recipient.recent.targetOf(message))}] ` : '';
+  const text = quoted + shownText(message);
+  const source = cache.sourceOf(message);
+  const isOwn = message.author === recipient.me.author;
+  const target = addresseeOf(message, recipient);
+  const { account, isBot } = cache.profileOf(message);
+  const shared = { time: timeText(time), ...(account !== '' && { account }), ...((message.bot || isBot) && { bot: '' }) };
+  const first = { msgid: idOfMessage(message, message.index), ...shared, ...tags };
   if (invitation !== undefined) {
     // Whoever invites somebody has got a reply to that.
     if (isOwn) return [];
@@ -86,7 +86,7 @@ export function linesOfMessage(
   const clock = isLate && !capabilities.has('server-time') ? `[${dateOf(time)} ${clockOf(time)}] ` : '';
   const params = (part: string) => [target, action ? `\u0001ACTION ${clock}${part}\u0001` : `${clock}${part}`];
   const bytes = bytesLeft(source, command, params(''));
-  const lines = linesIn(text, text === line.text ? joints : '');
+  const lines = linesIn(text, text === message.text ? joints : '');
   if (!action && capabilities.has('draft/multiline')) {
     const parts = lines.flatMap(({ part, isConcat }) => {
       const [start = '', ...more] = splitLine(part, bytes, true);
@@ -97,7 +97,7 @@ export function linesOfMessage(
         return { tags: isConcat ? { [CONCAT]: '' } : {}, source, command, params: [target, part] };
       });
       const start = { tags: first, source, params: ['draft/multiline', target] };
-      return batchOf(`m${line.position.toString(36)}`, start, answers);
+      return batchOf(`m${message.position.toString(36)}`, start, answers);
     }
   }
   const later = formatTags(tags).length > REPEATED_CHARS ? shared : { ...shared, ...tags };
@@ -186,8 +186,8 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
       return [{ tags: { ...tags, ...replyTags(event) }, source, command: 'NOTICE', params }];
     }
     case 'delete':
-      if (!capabilities.has('draft/message-redaction')) return [inWords(`${nick} deleted a line`)];
-      return [line('REDACT', addresseeOf(event, recipient), idOfLine(event, event.target ?? 0))];
+      if (!capabilities.has('draft/message-redaction')) return [inWords(`${nick} deleted a message`)];
+      return [line('REDACT', addresseeOf(event, recipient), idOfMessage(event, event.target ?? 0))];
     case 'room-deleted':
       return [line('KICK', target, me.nick, eventText(event))];
     case 'online':

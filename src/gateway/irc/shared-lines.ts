@@ -17,10 +17,10 @@ interface Shared {
 }
 
 /** Whether the lines of a message in a room are the same for all clients with these capabilities, its author aside. */
-export function isAlikeForAll(line: MessageEvent, capabilities: ReadonlySet<string>): boolean {
+export function isAlikeForAll(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
   // A quotation is of what the client has got itself.
-  const isQuoting = line.target !== undefined && !capabilities.has('message-tags');
-  return !isQuoting && !isForAllHere(line.text);
+  const isQuoting = message.target !== undefined && !capabilities.has('message-tags');
+  return !isQuoting && !isForAllHere(message.text);
 }
 
 export class SharedLines {

@@ -3,7 +3,7 @@
 import type { Command } from '../../chat/commands';
 import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
-import { idOfLine, lineOfId } from './ids';
+import { idOfMessage, indexOfId } from './ids';
 import { filterTags, formatTags, parseTags, type Tags } from './message';
 
 /** Never in the log. */
@@ -24,13 +24,13 @@ export function commandOf(room: string, tags: Tags): Command {
 
 /** The index of the line that tags answer; undefined: they name no line of this room. */
 export function targetIn(room: string, tags: Tags): number | undefined {
-  return lineOfId(room, REPLY.map((name) => tags[name]).find(Boolean) ?? '');
+  return indexOfId(room, REPLY.map((name) => tags[name]).find(Boolean) ?? '');
 }
 
 /** The tags that name the target of an event. */
 export function replyTags(event: MessageEvent | RoomEvent): Tags {
   const { target } = event;
-  return target === undefined ? {} : Object.fromEntries(REPLY.map((name) => [name, idOfLine(event, target)]));
+  return target === undefined ? {} : Object.fromEntries(REPLY.map((name) => [name, idOfMessage(event, target)]));
 }
 
 /** @returns undefined: the event is no TAGMSG */

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: IRC marks styles and CTCP with control characters
 /** Texts of the chat as IRC has them: one line each, with other marks for bold letters and for `/me`. */
-import type { LineKind } from '../../chat/features/messages';
+import type { MessageKind } from '../../chat/features/messages';
 import { shorten } from '../../chat/text';
 
 const ACTION = /^\u0001ACTION(?![^ \u0001]) ?(.*)$/s;
@@ -20,8 +20,8 @@ const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g;
 /** What a client posts. `ctcp`: it asks the other client something, which is no line of a chat. */
 export function readText(
   text: string,
-  kind: Exclude<LineKind, 'action'>,
-): { readonly text: string; readonly kind: LineKind } | 'ctcp' {
+  kind: Exclude<MessageKind, 'action'>,
+): { readonly text: string; readonly kind: MessageKind } | 'ctcp' {
   const [, done] = ACTION.exec(text) ?? [];
   if (done !== undefined) return { text: plain(done), kind: kind === 'message' ? 'action' : kind };
   return CTCP.test(text) ? 'ctcp' : { text: plain(text), kind };

@@ -29,7 +29,7 @@ export interface Vapid {
 
 export async function deliver(
   { publicKey, privateKey, origin }: Vapid,
-  { endpoint, p256dh, auth, line }: DuePush,
+  { endpoint, p256dh, auth, message }: DuePush,
   payload: string,
   topic: number,
   network: Network = INTERNET,
@@ -51,7 +51,7 @@ export async function deliver(
     'Content-Type': 'application/octet-stream',
     'Content-Encoding': 'aes128gcm',
     TTL: String(KEEP_SECONDS),
-    Urgency: line.length > 0 ? 'high' : 'normal',
+    Urgency: message.length > 0 ? 'high' : 'normal',
     // It differs for each device, so that the service cannot tell who gets the same line.
     Topic: createHmac('sha256', auth).update(String(topic)).digest('base64url').slice(0, 32),
   };

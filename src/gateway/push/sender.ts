@@ -171,10 +171,10 @@ export class PushSender {
   }
 
   private async push(session: ChatSession, push: DuePush): Promise<void> {
-    const { subscription, line } = push;
+    const { subscription, message } = push;
     this.underWay.set(subscription, push.person);
     const { payload, ended } = this.options.write(push);
-    const position = line[0]?.position ?? 0;
+    const position = message[0]?.position ?? 0;
     const { result } =
       payload === '' ? { result: 'taken' } : await this.deliver(push, payload, position || Math.max(...ended));
     const outcome: Omit<CommandOf<'pushed'>, 'type' | 'subscription'> = result === 'failed' || result === 'gone'

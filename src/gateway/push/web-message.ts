@@ -7,15 +7,15 @@ import type { DuePush, EndedCall } from '../../protocol/wire/pushes';
 import type { PushMessage } from './sender';
 
 /** undefined: the push is about calls that are over. */
-export function lineOf({ line }: DuePush): MessageEvent | undefined {
-  const [event] = eventsOf(line).map(eventOf);
+export function messageOf({ message }: DuePush): MessageEvent | undefined {
+  const [event] = eventsOf(message).map(eventOf);
   return event?.type === 'message' ? event : undefined;
 }
 
 export function pageMessage(push: DuePush): PushMessage {
-  const line = lineOf(push);
+  const message = messageOf(push);
   const isTold = ({ why }: EndedCall) => (isOfSafari(push.endpoint) ? why === 'deleted' : why !== 'quietly');
   const close = push.ended.filter(isTold).map(tagOf);
-  const said: PagePush | undefined = line ? noteOf(line, push.nick) : close.length > 0 ? { close } : undefined;
+  const said: PagePush | undefined = message ? noteOf(message, push.nick) : close.length > 0 ? { close } : undefined;
   return { payload: said ? JSON.stringify(said) : '', ended: push.ended.map(({ position }) => position) };
 }

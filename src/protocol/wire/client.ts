@@ -172,7 +172,7 @@ const AckRun = record({ firstSeq: runStart, count: countTo(MAX_RUN), firstPositi
 export type AckRun = Of<typeof AckRun>;
 
 /** A room or conversation: its name, how many lines it has, and the index of the last one that the person has read. */
-const RoomState = record({ name: text, lines: count, read: count });
+const RoomState = record({ name: text, messages: count, read: count });
 export type RoomState = Of<typeof RoomState>;
 
 /**

@@ -6,7 +6,7 @@
 
 import type { ChatEvent } from '../../chat/events';
 import { SessionId } from '../../chat/ids';
-import { EventKind, LINES } from '../../chat/kinds';
+import { EventKind, ALL_MESSAGE_KINDS } from '../../chat/kinds';
 import { Texts, textsTo } from '../../chat/text';
 import { checked, converted, count, countTo, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 
@@ -17,7 +17,7 @@ export const MAX_RUN = 256 * 1024;
 export const runStart = countTo(Number.MAX_SAFE_INTEGER - MAX_RUN);
 
 const EventTexts = textsTo(MAX_RUN);
-const NOT_LINES = 'several events that are not lines in one run';
+const NOT_MESSAGES = 'several events that are not messages in one run';
 
 /** An event as one reader sees it. The room of a conversation is `@` + the other person's nick. */
 export type WireEvent = ChatEvent;
@@ -56,8 +56,8 @@ const WireRun = checked(
     conversation: maybeCount,
     nickNow: maybeText,
   }),
-  ({ kind, texts }) => texts.count === 1 || LINES.has(kind),
-  NOT_LINES,
+  ({ kind, texts }) => texts.count === 1 || ALL_MESSAGE_KINDS.has(kind),
+  NOT_MESSAGES,
 );
 export type WireRun = Of<typeof WireRun>;
 
@@ -65,7 +65,7 @@ export type WireRun = Of<typeof WireRun>;
 function readRun(row: readonly unknown[], at: number, name: string): WireRun {
   const kind = EventKind.read(row, at, 'kind');
   const texts = EventTexts.read(row, at + 9, 'texts');
-  if (texts.count > 1 && !LINES.has(kind)) throw new SchemaError(`${name}: ${NOT_LINES}`);
+  if (texts.count > 1 && !ALL_MESSAGE_KINDS.has(kind)) throw new SchemaError(`${name}: ${NOT_MESSAGES}`);
   return {
     kind,
     room: text.read(row, at + 1, 'room'),
@@ -113,7 +113,7 @@ function joined(runs: readonly WireRun[]): readonly WireRun[] {
 function continues(last: WireRun, next: WireRun): boolean {
   const { count: length } = last.texts;
   return (
-    LINES.has(next.kind) &&
+    ALL_MESSAGE_KINDS.has(next.kind) &&
     next.position === last.position + length &&
     next.index === last.index + length &&
     next.seq === last.seq + length &&

@@ -1,5 +1,5 @@
 /** What a server tells the gateway that sends pushes (ADR 46). */
-import { CALLED_LINE, DESTINATION, MAX_CALLS, NEW_CALL } from '../../chat/features/push';
+import { CALLED_MESSAGE, DESTINATION, MAX_CALLS, NEW_CALL } from '../../chat/features/push';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 
@@ -30,7 +30,7 @@ export function unpackBusy(packed: Uint8Array): Busy {
 
 /** A call that is over. `room`: as the person calls it. `quietly`: the device need not be told. */
 const EndedCall = record({
-  ...CALLED_LINE,
+  ...CALLED_MESSAGE,
   room: text,
   conversation: optional(count),
   why: oneOf(['read', 'deleted', 'other', 'quietly']),
@@ -43,7 +43,7 @@ const DuePush = record({
   ...DESTINATION,
   person: count,
   nick: text,
-  line: WireRuns,
+  message: WireRuns,
   ended: listOf(EndedCall, MAX_CALLS),
 });
 export type DuePush = Of<typeof DuePush>;

@@ -29,10 +29,10 @@ import {
 } from '../../protocol/wire/client';
 import type { Attachment } from '../../protocol/wire/frames';
 import type { History } from '../../store/history/history';
-import { firstLine, positionOf, type RoomSpan } from '../../store/history/places';
+import { firstMessage, positionOf, type RoomSpan } from '../../store/history/places';
 import {
   eventOfRoom,
-  isLine,
+  isMessage,
   type Missed,
   type PageQuery,
   readMissed,
@@ -49,7 +49,7 @@ import { readFound, searchedRooms } from '../search/results';
 import { type AttachedClient, address } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { readContent } from './downloads';
-import { LineChecks } from './message-checks';
+import { MessageChecks } from './message-checks';
 import { Openings } from './openings';
 import { payerFor } from './tree-rate';
 import type { TypingNews } from './typing-updates';
@@ -85,7 +85,7 @@ export const MAX_SUBMITTED = 128;
 
 export class ClientRequests {
   private readonly openings: Openings;
-  private readonly checks: LineChecks;
+  private readonly checks: MessageChecks;
 
   constructor(
     private readonly parts: ServerParts,
@@ -95,7 +95,7 @@ export class ClientRequests {
     private readonly pushes: PushRequests,
   ) {
     this.openings = new Openings(parts);
-    this.checks = new LineChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
+    this.checks = new MessageChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
   }
 
   onRequest(attachment: Attachment, request: ClientRequest | { readonly bad: string }): void {
@@ -170,8 +170,8 @@ export class ClientRequests {
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
     // These may wait for the log or the index, and must not hold up the session's reading.
-    const line = request.type === 'piece' || request.type === 'search' ? `${request.type} ${session}` : session;
-    const isTaken = this.parts.questions.ask(line, start, payerFor(this.parts.chat, person));
+    const queue = request.type === 'piece' || request.type === 'search' ? `${request.type} ${session}` : session;
+    const isTaken = this.parts.questions.ask(queue, start, payerFor(this.parts.chat, person));
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
   }
 
@@ -228,7 +228,7 @@ export class ClientRequests {
       this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'upgrading', message });
       return;
     }
-    if (commands.some(({ type }) => type === 'lines' || type === 'direct')) this.typing.onSubmit(client);
+    if (commands.some(({ type }) => type === 'messages' || type === 'direct')) this.typing.onSubmit(client);
     this.checks.add(client, group, request.group);
   }
 
@@ -281,7 +281,7 @@ export class ClientRequests {
       () => this.afterErasures(reading),
       (result, read) => done(read + (this.isOpen(client, session) ? answer(result) : 0)),
       () => {
-        const message = `a file with these lines is damaged on server ${options.id}; ask who runs it to start synod verify`;
+        const message = `a file with these messages is damaged on server ${options.id}; ask who runs it to start synod verify`;
         if (this.isOpen(client, session)) this.tell(client, { type: 'error', id, seq: 0, code: 'damaged', message });
         done(0);
       },
@@ -334,7 +334,7 @@ export class ClientRequests {
     this.read(client, id, done, reading, (page) => {
       // Other events get half of a page at most. A page without a line would look like the beginning of the room.
       const all = this.shown(page.runs);
-      const others = all.filter((run) => !isLine(run));
+      const others = all.filter((run) => !isMessage(run));
       const runs = thinned(all, this.fitting(others.toReversed(), 1 / 2).length);
       if (this.readable(client, id, room) === undefined) return 0;
       // Keeps the latest ones. The client can ask for what is before them.
@@ -429,8 +429,8 @@ export class ClientRequests {
     const room = this.readable(client, request.id, request.room);
     if (room === undefined) return done(0);
     // The room may have ended by the time that it is read.
-    const { lines, floor } = this.parts.chat.roomsByKey.get(room) as Room;
-    const reading = () => answerPlace(request, { room, lines, floor }, this.parts.history);
+    const { messages, floor } = this.parts.chat.roomsByKey.get(room) as Room;
+    const reading = () => answerPlace(request, { room, messages, floor }, this.parts.history);
     this.read(client, request.id, done, reading, (answer) => {
       this.tell(client, answer);
       return 0;
@@ -461,7 +461,7 @@ export class ClientRequests {
       before: before === 0 ? Number.POSITIVE_INFINITY : before,
       limit: Math.min(Math.max(limit, 1), options.limits.server.pageEvents),
       floor: chat.floorOf(room),
-      floorLine: (chat.roomsByKey.get(room) as Room).floor.index,
+      floorIndex: (chat.roomsByKey.get(room) as Room).floor.index,
     };
   }
 
@@ -554,8 +554,8 @@ export class ClientRequests {
 }
 
 function notThere({ room, index, position }: RequestOf<'why'>): string {
-  if (index > 0) return `${room} has no line ${index}, or no longer keeps it`;
-  return position === 0 ? `${room} has no lines yet` : `position ${position} is not in ${room}`;
+  if (index > 0) return `${room} has no message ${index}, or no longer keeps it`;
+  return position === 0 ? `${room} has no messages yet` : `position ${position} is not in ${room}`;
 }
 
 /** The most bytes that these runs take in a message. */
@@ -570,14 +570,14 @@ function bytesOfOne({ texts, details = '' }: EventRun): number {
 function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: History): Work<ServerMessage> {
   const { id, room, time, position: upTo } = request;
   if (upTo === 0) {
-    const index = yield* firstLine(span, history, (line) => line.time >= time);
-    return { type: 'place', id, index: index > span.lines ? 0 : index, position: 0 };
+    const index = yield* firstMessage(span, history, (message) => message.time >= time);
+    return { type: 'place', id, index: index > span.messages ? 0 : index, position: 0 };
   }
-  const index = (yield* firstLine(span, history, (line) => line.position > upTo)) - 1;
+  const index = (yield* firstMessage(span, history, (message) => message.position > upTo)) - 1;
   const position = yield* positionOf(span, history, index);
   if (position !== undefined && position <= upTo) return { type: 'place', id, index, position };
-  const message = `${room} no longer has the lines before ${span.floor.index + 1}`;
-  return { type: 'error', id, seq: 0, code: 'no-such-line', message };
+  const message = `${room} no longer has the messages before ${span.floor.index + 1}`;
+  return { type: 'error', id, seq: 0, code: 'no-such-message', message };
 }
 
 /** The round of an event, and its ballot as long as the log has it. */

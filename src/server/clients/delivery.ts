@@ -5,7 +5,7 @@
 
 import type { Applied, EventRun, Outcome } from '../../chat/events';
 import type { PersonKey } from '../../chat/ids';
-import { LINES } from '../../chat/kinds';
+import { ALL_MESSAGE_KINDS } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
@@ -57,7 +57,7 @@ export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireR
 
 /** The same of an event that is looked up: its room and the author of a line have their present names. */
 export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
-  const nickNow = LINES.has(run.kind) ? chat.nickNow(run) : undefined;
+  const nickNow = ALL_MESSAGE_KINDS.has(run.kind) ? chat.nickNow(run) : undefined;
   return { ...viewOf(run, reader, chat), room: chat.nameFor(reader, run.room), nickNow };
 }
 

@@ -5,13 +5,13 @@
  * Later groups of the session wait meanwhile, so that all stay in order.
  */
 
-import { type Group, linesAskedBy } from '../../chat/commands';
-import type { ChatEvent, CheckedLine } from '../../chat/events';
-import { LINE_KINDS } from '../../chat/features/messages';
+import { type Group, messagesAskedBy } from '../../chat/commands';
+import type { ChatEvent, CheckedMessage } from '../../chat/events';
+import { MESSAGE_KINDS } from '../../chat/features/messages';
 import type { PersonKey } from '../../chat/ids';
 import { withoutErased } from '../../chat/scrub';
 import { encodeEntry } from '../../protocol/wire/batch';
-import { lineAt } from '../../store/history/reading';
+import { messageAt } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 import type { AttachedClient } from './assigned';
@@ -27,7 +27,7 @@ const MAX_WAITING = 32;
 /** The most lines that are looked up for one group. Only the answers of many consumers can ask for more, and are told to try again. */
 const MAX_LOOKED_UP = 128;
 
-export class LineChecks {
+export class MessageChecks {
   /** The first of each client is being checked. */
   private readonly waiting = new WeakMap<AttachedClient, Submitted[]>();
 
@@ -46,7 +46,7 @@ export class LineChecks {
 
   private next(client: AttachedClient, waiting: Submitted[]): void {
     for (let first = waiting[0]; first; first = waiting[0]) {
-      if (linesAskedBy(first.group).length > 0) return this.check(client, first.group, waiting);
+      if (messagesAskedBy(first.group).length > 0) return this.check(client, first.group, waiting);
       waiting.shift();
       this.onChecked(client, first.group, first.bytes);
     }
@@ -60,10 +60,10 @@ export class LineChecks {
     const giveUp = () => void this.waiting.delete(client);
     const start = (done: (bytes: number) => void) => {
       const erasedAt = this.parts.chat.lastErasure.round;
-      const onFound = (lines: readonly CheckedLine[], bytes: number) => {
+      const onFound = (messages: readonly CheckedMessage[], bytes: number) => {
         done(bytes);
         waiting.shift();
-        this.onChecked(client, group, encodeEntry({ type: 'checked', group, lines, erasedAt }));
+        this.onChecked(client, group, encodeEntry({ type: 'checked', group, messages, erasedAt }));
         this.next(client, waiting);
       };
       const onNone = () => onFound([], 0);
@@ -75,25 +75,25 @@ export class LineChecks {
     if (!questions.ask(`checks of ${session}`, start, payerFor(this.parts.chat, person))) giveUp();
   }
 
-  private *lookUp(person: PersonKey, group: Group): Work<readonly CheckedLine[]> {
+  private *lookUp(person: PersonKey, group: Group): Work<readonly CheckedMessage[]> {
     const { chat, history } = this.parts;
-    const found: CheckedLine[] = [];
-    for (const { room: name, index } of linesAskedBy(group).slice(0, MAX_LOOKED_UP)) {
+    const found: CheckedMessage[] = [];
+    for (const { room: name, index } of messagesAskedBy(group).slice(0, MAX_LOOKED_UP)) {
       const room = chat.resolveRoom(person, name);
-      if (room === undefined || index === 0 || index > (chat.roomsByKey.get(room)?.lines ?? 0)) continue;
+      if (room === undefined || index === 0 || index > (chat.roomsByKey.get(room)?.messages ?? 0)) continue;
       const { owed } = history;
-      const run = yield* unlessDamaged(lineAt(history, room, index));
-      const [line] = withoutErased(run ? [run] : [], [...owed, ...history.owed, chat.unerased]);
-      if (line) found.push(checkedOf(line));
+      const run = yield* unlessDamaged(messageAt(history, room, index));
+      const [message] = withoutErased(run ? [run] : [], [...owed, ...history.owed, chat.unerased]);
+      if (message) found.push(checkedOf(message));
     }
     return found;
   }
 }
 
-function checkedOf({ room, index, position, round, seq, author, kind }: Omit<ChatEvent, 'text'>): CheckedLine {
+function checkedOf({ room, index, position, round, seq, author, kind }: Omit<ChatEvent, 'text'>): CheckedMessage {
   // Neither a command nor an import made it, as with the notice of a recovery. Whoever caused that must not hide it.
   const isOfNobody = seq === 0 && round > 0;
-  const isText = LINE_KINDS.some((one) => one === kind);
+  const isText = MESSAGE_KINDS.some((one) => one === kind);
   return {
     room,
     index,

@@ -15,7 +15,7 @@ const BUSY_OF_ONE = 4;
 /** Answers a question, now or later. Call `done` exactly once, with the size of the answer in bytes. */
 export type Start = (done: (bytes: number) => void) => void;
 
-interface Line {
+interface Queue {
   readonly waiting: Start[];
   isBusy: boolean;
 }
@@ -23,7 +23,7 @@ interface Line {
 interface Asker {
   payer: Payer;
   /** By session. Who was answered last comes last. */
-  readonly lines: Map<string, Line>;
+  readonly queues: Map<string, Queue>;
   busy: number;
   /** How many more bytes they may get now. Below 0 if the last answer was larger than that. */
   credit: number;
@@ -49,17 +49,17 @@ export class QuestionQueue {
   ask(session: string, start: Start, payer: Payer = { key: session }): boolean {
     const asker = this.askers.get(payer.key) ?? {
       payer,
-      lines: new Map(),
+      queues: new Map(),
       busy: 0,
       credit: this.limits.answerBytesAtOnce,
     };
     asker.payer = payer;
-    const line: Line = asker.lines.get(session) ?? { waiting: [], isBusy: false };
-    if (line.waiting.length + (line.isBusy ? 1 : 0) >= this.limits.questionsOfClient) return false;
+    const queue: Queue = asker.queues.get(session) ?? { waiting: [], isBusy: false };
+    if (queue.waiting.length + (queue.isBusy ? 1 : 0) >= this.limits.questionsOfClient) return false;
     this.askers.set(payer.key, asker);
-    asker.lines.set(session, line);
-    line.waiting.push(start);
-    this.next(asker, session, line);
+    asker.queues.set(session, queue);
+    queue.waiting.push(start);
+    this.next(asker, session, queue);
     return true;
   }
 
@@ -71,28 +71,28 @@ export class QuestionQueue {
     this.trees.tidy(nowMs);
     for (const [person, asker] of this.askers) {
       asker.credit = Math.min(answerBytesAtOnce, asker.credit + more);
-      for (const [session, line] of [...asker.lines]) this.next(asker, session, line);
-      if (asker.credit === answerBytesAtOnce && asker.lines.size === 0) this.askers.delete(person);
+      for (const [session, queue] of [...asker.queues]) this.next(asker, session, queue);
+      if (asker.credit === answerBytesAtOnce && asker.queues.size === 0) this.askers.delete(person);
     }
   }
 
-  private next(asker: Asker, session: string, line: Line): void {
-    if (line.isBusy || asker.busy >= BUSY_OF_ONE || asker.credit <= 0) return;
+  private next(asker: Asker, session: string, queue: Queue): void {
+    if (queue.isBusy || asker.busy >= BUSY_OF_ONE || asker.credit <= 0) return;
     if (this.trees.waitMs(asker.payer, this.nowMs ?? 0) > 0) return;
-    const start = line.waiting.shift();
+    const start = queue.waiting.shift();
     if (!start) return;
-    line.isBusy = true;
+    queue.isBusy = true;
     asker.busy += 1;
     // Charged in advance, so that the people of a tree cannot all start at once.
     this.trees.charge(asker.payer, QUESTION_BYTES, this.nowMs ?? 0);
     start((bytes) => {
       this.trees.charge(asker.payer, bytes, this.nowMs ?? 0);
-      line.isBusy = false;
+      queue.isBusy = false;
       asker.busy -= 1;
       asker.credit -= bytes + QUESTION_BYTES;
-      asker.lines.delete(session);
-      if (line.waiting.length > 0) asker.lines.set(session, line);
-      this.next(asker, session, line);
+      asker.queues.delete(session);
+      if (queue.waiting.length > 0) asker.queues.set(session, queue);
+      this.next(asker, session, queue);
     });
   }
 }

@@ -251,7 +251,7 @@ export class Restoring {
 
   /** Goes on without the file, and asks for it again now and then. */
   private giveUp(name: string): void {
-    const text = `${name} is damaged or missing, and no other server has it: its lines cannot be read; run synod verify`;
+    const text = `${name} is damaged or missing, and no other server has it: its messages cannot be read; run synod verify`;
     if (this.parts.files.onLost(name)) this.parts.send({ type: 'log', level: 'warn', text });
   }
 

@@ -15,7 +15,7 @@ import { levelOf, mayBePushed } from './recipients';
 const KNOWN_MS = 10 * 60_000;
 
 export type Due =
-  | { readonly type: 'line'; readonly call: Call }
+  | { readonly type: 'message'; readonly call: Call }
   | { readonly type: 'ended'; readonly calls: readonly EndedCall[] }
   | { readonly type: 'later'; readonly afterMs: number };
 
@@ -32,8 +32,8 @@ export function dueOf(
     return why ? endedCall(chat, subscriber, call, why) : [];
   });
   const call = calls.find(({ isShown }) => !isShown);
-  const due: Due | undefined = ended.length > 0 ? { type: 'ended', calls: ended } : call && { type: 'line', call };
-  const heldMs = due?.type === 'line' ? activeMs(chat, subscriber, time) : 0;
+  const due: Due | undefined = ended.length > 0 ? { type: 'ended', calls: ended } : call && { type: 'message', call };
+  const heldMs = due?.type === 'message' ? activeMs(chat, subscriber, time) : 0;
   const afterMs = Math.max(heldMs, leftOf(retryAt - time, MOST_RETRY_MS));
   return due && afterMs > 0 ? { type: 'later', afterMs } : due;
 }

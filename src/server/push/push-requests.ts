@@ -13,7 +13,7 @@ import {
   type Subscription,
 } from '../../chat/features/push';
 import type { PersonKey } from '../../chat/ids';
-import { isPostedLine } from '../../chat/kinds';
+import { isPostedMessage } from '../../chat/kinds';
 import type { Person } from '../../chat/people';
 import { clipped, Texts } from '../../chat/text';
 import { TokenBucket } from '../../lib/rate';
@@ -26,7 +26,7 @@ import {
   type PushesRequest,
   unpackBusy,
 } from '../../protocol/wire/pushes';
-import { editedLine, type Missed, readMissed } from '../../store/history/reading';
+import { editedMessage, type Missed, readMissed } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
 import { type AttachedClient, address } from '../clients/assigned';
 import { presentViewOf } from '../clients/delivery';
@@ -37,7 +37,7 @@ import { calledRanges, findCalls } from './recipients';
 /** The most pushes in one answer. */
 const MOST_PUSHES = 32;
 /** How much of a line goes to the sender, in UTF-16 units. */
-const LINE_UNITS = 1000;
+const MESSAGE_UNITS = 1000;
 /** How often one client's activity may go into the log. */
 const ACTIVE_PER_SECOND = 1;
 const ACTIVE_AT_ONCE = 4;
@@ -60,7 +60,7 @@ interface Chosen {
 /** What was read for an answer. */
 export interface PushWork {
   readonly missed: Missed;
-  readonly chosen: readonly (Chosen & { readonly line: EventRun | undefined })[];
+  readonly chosen: readonly (Chosen & { readonly message: EventRun | undefined })[];
   readonly againMs: number;
   readonly lookedAt: number;
 }
@@ -120,15 +120,15 @@ export class PushRequests {
     const { chosen, againMs } = this.choose(people ?? new Set(), unpackBusy(busy));
     const { pageEvents: events, pageBytes: bytes } = options.limits.server;
     const missed = yield* readMissed(history, ranges, from, { events, bytes });
-    const lines = new Map<number, EventRun | undefined>();
-    const withLines: PushWork['chosen'][number][] = [];
+    const messages = new Map<number, EventRun | undefined>();
+    const withMessages: PushWork['chosen'][number][] = [];
     for (const one of chosen) {
-      const call = one.due.type === 'line' ? one.due.call : undefined;
-      if (call && !lines.has(call.position))
-        lines.set(call.position, yield* unlessDamaged(editedLine(history, call.room, call.index)));
-      withLines.push({ ...one, line: call && lines.get(call.position) });
+      const call = one.due.type === 'message' ? one.due.call : undefined;
+      if (call && !messages.has(call.position))
+        messages.set(call.position, yield* unlessDamaged(editedMessage(history, call.room, call.index)));
+      withMessages.push({ ...one, message: call && messages.get(call.position) });
     }
-    return { missed, chosen: withLines, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };
+    return { missed, chosen: withMessages, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };
   }
 
   /** @param shown leaves out what was deleted @returns the answer, and how many items were looked at for it */
@@ -153,7 +153,7 @@ export class PushRequests {
       calls,
       through,
       saved: chat.table(Pushes).sender.position,
-      pushes: chosen.map((one) => this.pushOf(one, one.line && shown([one.line])[0])),
+      pushes: chosen.map((one) => this.pushOf(one, one.message && shown([one.message])[0])),
       againMs: isSender && Number.isFinite(againMs) ? againMs : undefined,
     };
     return { answer, lookedAt: lookedAt + work.lookedAt };
@@ -169,7 +169,7 @@ export class PushRequests {
     const { chat } = this.parts;
     const subscriber = chat.table(Pushes).of(person);
     const isThere = subscriber?.subscriptions.some(({ number }) => number === subscription.number);
-    return isThere === true && !(due.type === 'line' && isLost(chat, person, due.call));
+    return isThere === true && !(due.type === 'message' && isLost(chat, person, due.call));
   }
 
   /**
@@ -212,14 +212,14 @@ export class PushRequests {
     const { person } = subscriber;
     const { number: owner, nick } = chat.people.get(person) as Person;
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };
-    if (due.type === 'ended') return { ...push, line: [], ended: due.calls };
-    if (!run || !isLineOf(due.call, run))
-      return { ...push, line: [], ended: [endedCall(chat, subscriber, due.call, 'quietly')] };
-    const short = { ...run, texts: Texts.of([clipped(run.texts.at(0), LINE_UNITS)]) };
-    return { ...push, line: [presentViewOf(short, person, chat)], ended: [] };
+    if (due.type === 'ended') return { ...push, message: [], ended: due.calls };
+    if (!run || !isMessageOf(due.call, run))
+      return { ...push, message: [], ended: [endedCall(chat, subscriber, due.call, 'quietly')] };
+    const short = { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
+    return { ...push, message: [presentViewOf(short, person, chat)], ended: [] };
   }
 }
 
-function isLineOf({ position }: Call, run: EventRun): boolean {
-  return run.position === position && isPostedLine(run) && run.kind !== 'deleted';
+function isMessageOf({ position }: Call, run: EventRun): boolean {
+  return run.position === position && isPostedMessage(run) && run.kind !== 'deleted';
 }

@@ -1,7 +1,7 @@
 /** Which new lines call for which subscriptions. It is the rule of `calls` in client/text/relevance.ts, for many people at once. */
 import type { ChatEvent } from '../../chat/events';
 import { MAX_CALLED, MAX_CALLS, Pushes, type Subscription } from '../../chat/features/push';
-import { isPostedLine } from '../../chat/kinds';
+import { isPostedMessage } from '../../chat/kinds';
 import { type Level, usualLevel } from '../../chat/levels';
 import { isForAllHere, wordsIn } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
@@ -32,7 +32,7 @@ interface Listener {
 /** The subscribers in a room. */
 interface Audience {
   readonly everybody: readonly Listener[];
-  readonly ofAllLines: readonly Listener[];
+  readonly ofAllMessages: readonly Listener[];
   /** The others, by the first word of their nick. */
   readonly byWord: ReadonlyMap<string, ReadonlySet<Listener>>;
 }
@@ -69,8 +69,8 @@ export function findCalls(chat: ChatState, { events, through }: Missed) {
   for (const event of events) {
     const room = chat.roomsByKey.get(event.room);
     const isDeletion = event.kind === 'delete';
-    const isNewLine = isPostedLine(event) && event.kind !== 'deleted' && chat.time - event.time < OLDEST_MS;
-    if (!room || !(isDeletion || isNewLine)) continue;
+    const isNewMessage = isPostedMessage(event) && event.kind !== 'deleted' && chat.time - event.time < OLDEST_MS;
+    if (!room || !(isDeletion || isNewMessage)) continue;
     const audience = audiences.get(room.key) ?? audienceOf(chat, room);
     audiences.set(room.key, audience);
     const listeners = isDeletion ? audience.everybody : calledBy(chat, event, room, audience);
@@ -90,37 +90,37 @@ function audienceOf(chat: ChatState, room: Room): Audience {
   });
   const byWord = new Map<string, Set<Listener>>();
   for (const one of everybody) if (one.level === 'mentions') addTo(byWord, one.words[0] ?? '', one);
-  return { everybody, ofAllLines: everybody.filter(({ level }) => level === 'all'), byWord };
+  return { everybody, ofAllMessages: everybody.filter(({ level }) => level === 'all'), byWord };
 }
 
-function calledBy(chat: ChatState, line: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
-  const said = new Set(audience.byWord.size > 0 ? wordsIn(line.text) : []);
+function calledBy(chat: ChatState, message: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
+  const said = new Set(audience.byWord.size > 0 ? wordsIn(message.text) : []);
   const named = [...said]
     .flatMap((word) => [...(audience.byWord.get(word) ?? [])])
     .filter(({ words }) => words.every((word) => said.has(word)));
   const isHere = ({ level, person }: Listener) =>
-    level === 'mentions' && chat.sessionsOf(person.key).some(({ online, since }) => online && since < line.position);
-  const here = isForAllHere(line.text) ? audience.everybody.filter(isHere) : [];
+    level === 'mentions' && chat.sessionsOf(person.key).some(({ online, since }) => online && since < message.position);
+  const here = isForAllHere(message.text) ? audience.everybody.filter(isHere) : [];
   // In a flood, later lines would replace these calls at once.
-  const ofAll = room.lines - line.index < MAX_CALLS ? audience.ofAllLines : [];
+  const ofAll = room.messages - message.index < MAX_CALLS ? audience.ofAllMessages : [];
   return [...new Set([...ofAll, ...named, ...here])];
 }
 
-function newCalls(chat: ChatState, line: ChatEvent, listeners: readonly Listener[]): readonly NewCall[] {
-  const { position, author } = line;
-  const nick = fold(line.nick);
+function newCalls(chat: ChatState, message: ChatEvent, listeners: readonly Listener[]): readonly NewCall[] {
+  const { position, author } = message;
+  const nick = fold(message.nick);
   const to = listeners
-    .filter(({ person }) => person.number !== author && mayBePushed(chat, person, line))
+    .filter(({ person }) => person.number !== author && mayBePushed(chat, person, message))
     .flatMap(({ subscriptions }) => subscriptions)
     .filter(({ through, ignored }) => through < position && !ignored.includes(nick));
-  return inParts(line, false, to);
+  return inParts(message, false, to);
 }
 
 function endedCalls({ room, target }: ChatEvent, listeners: readonly Listener[]): readonly NewCall[] {
   const callOf = ({ calls }: Subscription) => calls.find((one) => one.index === target && one.room === room);
   const to = listeners.flatMap(({ subscriptions }) => subscriptions.filter(callOf));
-  const line = to[0] && callOf(to[0]);
-  return line ? inParts(line, true, to) : [];
+  const message = to[0] && callOf(to[0]);
+  return message ? inParts(message, true, to) : [];
 }
 
 function inParts(

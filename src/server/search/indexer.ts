@@ -150,12 +150,12 @@ export class Indexer {
     // After a start the index may be ahead, until the server has heard again which rounds are committed.
     if (!this.isOfThisLog(progress)) return this.isServing() && isDue ? clear() : undefined;
     if (!isDue) return undefined;
-    if (progress.position < position && hasWork) return this.nextLines(progress.position, nowMs);
+    if (progress.position < position && hasWork) return this.nextMessages(progress.position, nowMs);
     return this.isChecked ? undefined : { type: 'check' };
   }
 
   /** @returns undefined: they have to be read first */
-  private nextLines(after: number, nowMs: number): IndexTask | undefined {
+  private nextMessages(after: number, nowMs: number): IndexTask | undefined {
     const { history, chat } = this.parts;
     const source = history.sources.find(({ through }) => through > after) as VolumeInfo | Events;
     const all = source instanceof Events ? source.searchedAfter(after).filter(isOfRoom) : this.blocksOf(source);
@@ -219,7 +219,7 @@ function endOfStep(blocks: readonly Block[], after: number): number {
 
 /** Leaves out events that no search finds, such as nick changes. Most blocks are dense with messages, and are not even decoded. */
 function searchedPartOf(block: Block): readonly Block[] {
-  if (block.bytes <= DENSE_BYTES * (block.lines - block.linesBefore)) return [block];
+  if (block.bytes <= DENSE_BYTES * (block.messages - block.messagesBefore)) return [block];
   const runs = runsOf(block);
   const searched = runs.filter(({ kind }) => SEARCHED.has(kind));
   return searched.length === runs.length ? [block] : blocksOfRuns(searched);

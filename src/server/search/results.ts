@@ -8,7 +8,7 @@ import { placesOf, searchedText, termsOf } from '../../chat/search-words';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
 import type { History } from '../../store/history/history';
-import { editedLine } from '../../store/history/reading';
+import { editedMessage } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
 import type { Place } from '../../store/search/tasks';
 
@@ -31,8 +31,8 @@ export function* readFound(history: History, places: readonly Place[], text: str
   const terms = termsOf(text);
   const runs: EventRun[] = [];
   let bytes = 0;
-  for (const { position, room, line } of places) {
-    const run = yield* unlessDamaged(editedLine(history, room, line));
+  for (const { position, room, messageIndex } of places) {
+    const run = yield* unlessDamaged(editedMessage(history, room, messageIndex));
     if (run?.position !== position || run.kind === 'lost') continue;
     const { file }: { readonly file?: { readonly name: string } } = decodeDetails(run.kind, run.details) ?? {};
     if (placesOf(terms, searchedText(run.texts.at(0), file?.name)).every(({ length }) => length > 0)) runs.push(run);

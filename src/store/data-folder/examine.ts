@@ -24,7 +24,7 @@ export interface HeldValue {
 }
 
 /** Lines that cannot be read. */
-export interface LostLines extends Pick<Hole, 'from' | 'to'> {
+export interface LostMessages extends Pick<Hole, 'from' | 'to'> {
   /** The room's name. */
   readonly room: string;
   /** When something happened before and after them that is still there, milliseconds since the epoch; 0: nothing did. */
@@ -39,7 +39,7 @@ export interface Examined {
   /** What is wrong, one problem per line. */
   readonly problems: readonly string[];
   /** What is missing because of that. */
-  readonly lost: readonly LostLines[];
+  readonly lost: readonly LostMessages[];
   /** By round. */
   readonly values: ReadonlyMap<number, HeldValue>;
   /** The names of the snapshots that must be equal on all servers, by round. */
@@ -141,10 +141,10 @@ async function historyOf(
   try {
     const check = await checkVolumes(snapshot, storage);
     const megabytes = (check.bytes / 1e6).toFixed(1);
-    const lost = check.lost > 0 ? `; ${check.lost} lines were lost before` : '';
+    const lost = check.lost > 0 ? `; ${check.lost} messages were lost before` : '';
     const summary = `history of ${check.events} events in ${snapshot.volumes.length} volumes, ${megabytes} MB${lost}`;
     const damaged = check.damaged.map(({ name }) => `${name} is missing or damaged`);
-    return { summary, problems: [...damaged, ...check.problems], lost: lostLinesOf(snapshot, check) };
+    return { summary, problems: [...damaged, ...check.problems], lost: lostMessagesOf(snapshot, check) };
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     return { summary: 'a history that cannot be read', problems: [error.message], lost: [] };
@@ -155,20 +155,20 @@ async function historyOf(
 export function checkVolumes({ chat, volumes }: Snapshot, storage: Storage): Promise<HistoryCheck> {
   const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
   const stored = chat.table(Files).rows();
-  const files = stored.map(({ number, pieces: lines, after }) => {
+  const files = stored.map(({ number, pieces: messages, after }) => {
     const floor = { position: after, index: 0, time: 0 };
-    return { room: keyOfFile(number), lines, lastPosition: chat.position, lastTime: chat.time, floor };
+    return { room: keyOfFile(number), messages, lastPosition: chat.position, lastTime: chat.time, floor };
   });
   return finish(checkHistory(volumes, [...rooms, ...files]), storage);
 }
 
-export function lostLinesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostLines[] {
+export function lostMessagesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostMessages[] {
   const stored = chat.table(Files).rows();
   const files = new Map(stored.map((file) => [keyOfFile(file.number), file]));
   return holes.map(({ room, from, to, after, before }) => {
     const file = files.get(room);
     const times = { sinceMs: after.time, untilMs: before.time };
-    if (file) return { room: chat.nameOf(file.room), from: file.line, to: file.line, ...times, isFile: true };
+    if (file) return { room: chat.nameOf(file.room), from: file.messageIndex, to: file.messageIndex, ...times, isFile: true };
     return { room: chat.nameOf(room), from, to, ...times };
   });
 }

@@ -13,13 +13,13 @@ import { withoutDamage } from '../history/damage';
 import type { VolumeInfo } from '../history/segment';
 import { type Storage, StorageError } from '../journal/storage';
 import { finish } from '../journal/work';
-import { checkVolumes, type LostLines, loadLog, lostLinesOf } from './examine';
+import { checkVolumes, type LostMessages, loadLog, lostMessagesOf } from './examine';
 import { type Snapshot, snapshotChunks } from './snapshot-file';
 import { openStored } from './stored';
 
 export interface Repair {
   /** Lines that are lost. */
-  readonly lost: readonly LostLines[];
+  readonly lost: readonly LostMessages[];
   /** With a damaged journal, everything after this time may be lost, milliseconds since the epoch; undefined: it is whole. */
   readonly keptUntilMs: number | undefined;
   /**
@@ -71,7 +71,7 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
     for (const { name } of files) if (!isWhole || name !== snapshot?.file.name) damaged.add(name);
   }
   return {
-    lost: snapshot && check ? lostLinesOf(snapshot, check) : [],
+    lost: snapshot && check ? lostMessagesOf(snapshot, check) : [],
     keptUntilMs: damage === undefined ? undefined : timeBefore(log, start),
     apply: async () => {
       const written = snapshot && check && !isWhole ? await replace(snapshot, check, storage) : [];
@@ -93,7 +93,7 @@ function isBetter(one: Start, other: Start): boolean {
 }
 
 function lostIn(check: HistoryCheck | undefined): number {
-  return (check?.holes ?? []).reduce((lines, { from, to }) => lines + to - from + 1, 0);
+  return (check?.holes ?? []).reduce((messages, { from, to }) => messages + to - from + 1, 0);
 }
 
 function endOf({ accepted }: StoredState, from: number): number {

@@ -10,7 +10,7 @@
 
 import { areUtf8 } from '#utf8';
 import type { EventRun } from '../../chat/events';
-import { BINARY, kindOfNumber, LINES, numberOfKind } from '../../chat/kinds';
+import { BINARY, kindOfNumber, ALL_MESSAGE_KINDS, numberOfKind } from '../../chat/kinds';
 import { Texts } from '../../chat/text';
 import { invariant } from '../../lib/assert';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
@@ -30,9 +30,9 @@ const MIN_VIEW_BYTES = 4096;
 export interface Block {
   readonly room: string;
   /** How many lines the room has before the block, … */
-  readonly linesBefore: number;
+  readonly messagesBefore: number;
   /** … and with it. */
-  readonly lines: number;
+  readonly messages: number;
   /** Of the first event. */
   readonly position: number;
   /** Of the last event. */
@@ -63,10 +63,10 @@ export class BlockWriter {
   private bytes = 0;
   private room = '';
   private start = 0;
-  private linesBefore = 0;
+  private messagesBefore = 0;
   private known = 0;
   private events = 0;
-  private lines = 0;
+  private messages = 0;
   private position = 0;
   private round = 0;
   private time = 0;
@@ -79,14 +79,14 @@ export class BlockWriter {
   /** @returns the block, if it is full now; what comes is in another one */
   add(run: EventRun): Block | undefined {
     const { kind, room, texts, position, index, round, time } = run;
-    const isLine = LINES.has(kind);
-    const linesBefore = isLine ? index - 1 : index;
+    const isMessage = ALL_MESSAGE_KINDS.has(kind);
+    const messagesBefore = isMessage ? index - 1 : index;
     if (this.events === 0) {
       this.room = room;
       this.start = this.position = position;
-      this.linesBefore = this.lines = linesBefore;
+      this.messagesBefore = this.messages = messagesBefore;
     }
-    invariant(linesBefore === this.lines && position >= this.position, `${room}: position ${position} is out of order`);
+    invariant(messagesBefore === this.messages && position >= this.position, `${room}: position ${position} is out of order`);
     const { writer } = this;
     const author = this.authorOf(run);
     const { target = 0, details = '' } = run;
@@ -113,7 +113,7 @@ export class BlockWriter {
     this.position = position + texts.count;
     this.round = round;
     this.time = time;
-    if (isLine) this.lines += texts.count;
+    if (isMessage) this.messages += texts.count;
     this.events += texts.count;
     if (this.events < BLOCK_EVENTS && this.bytes + writer.length < BLOCK_BYTES) return undefined;
     const block = this.blockOf(writer.take());
@@ -124,9 +124,9 @@ export class BlockWriter {
   }
 
   private blockOf(rest: Uint8Array): Block {
-    const { room, linesBefore, lines, start, position } = this;
+    const { room, messagesBefore, messages, start, position } = this;
     const [pieces, bytes] = [[...this.pieces, rest], this.bytes + rest.length];
-    return { room, linesBefore, lines, position: start, last: position - 1, pieces, bytes };
+    return { room, messagesBefore, messages, position: start, last: position - 1, pieces, bytes };
   }
 
   /** Writes who the author is. */
@@ -171,8 +171,8 @@ export function writeBlock(block: Block, writer: ByteWriter): void {
   const { room, bytes } = block;
   writer.reserve(maxBytesOf(block));
   writer.text(room);
-  writer.number(block.linesBefore);
-  writer.number(block.lines - block.linesBefore);
+  writer.number(block.messagesBefore);
+  writer.number(block.messages - block.messagesBefore);
   writer.number(block.position);
   writer.number(block.last - block.position);
   writer.number(bytes);
@@ -191,12 +191,12 @@ export function blocksIn(chunk: Uint8Array): readonly Block[] {
 /** @throws HistoryError */
 export function readBlock(reader: ByteReader): Block {
   const room = reader.text();
-  const linesBefore = reader.number();
-  const lines = linesBefore + reader.number();
+  const messagesBefore = reader.number();
+  const messages = messagesBefore + reader.number();
   const position = reader.number();
   const last = position + reader.number();
   const bytes = reader.number();
-  return { room, linesBefore, lines, position, last, pieces: [reader.raw(bytes)], bytes };
+  return { room, messagesBefore, messages, position, last, pieces: [reader.raw(bytes)], bytes };
 }
 
 /** What happened in a block. Its texts are views of it. @throws HistoryError */
@@ -205,7 +205,7 @@ export function runsOf(block: Block): readonly EventRun[] {
   const content = pieces.length === 1 ? (pieces[0] as Uint8Array) : Buffer.concat(pieces);
   const authors: Author[] = [];
   const runs: EventRun[] = [];
-  let { position, linesBefore: lines } = block;
+  let { position, messagesBefore: messages } = block;
   let [round, time] = [0, 0];
   for (const reader = new ByteReader(content); !reader.isAtEnd; ) {
     const number = reader.number();
@@ -223,16 +223,16 @@ export function runsOf(block: Block): readonly EventRun[] {
     time += reader.signed();
     const seq = author.seq + reader.signed();
     const texts = readTexts(reader, BINARY.has(kind));
-    const isLine = LINES.has(kind);
-    if (seq < 0 || time < 0 || (texts.count > 1 && !isLine)) throw new HistoryError('a run that cannot be');
+    const isMessage = ALL_MESSAGE_KINDS.has(kind);
+    if (seq < 0 || time < 0 || (texts.count > 1 && !isMessage)) throw new HistoryError('a run that cannot be');
     const { session, nick, person } = author;
-    const index = isLine ? lines + 1 : lines;
+    const index = isMessage ? messages + 1 : messages;
     runs.push({ kind, position, round, time, room, index, session, nick, author: person, seq, texts, target, details });
     author.seq = seq + texts.count;
     position += texts.count;
-    if (isLine) lines += texts.count;
+    if (isMessage) messages += texts.count;
   }
-  if (position !== block.last + 1 || lines !== block.lines) throw new HistoryError('a block of a wrong reach');
+  if (position !== block.last + 1 || messages !== block.messages) throw new HistoryError('a block of a wrong reach');
   return runs;
 }
 

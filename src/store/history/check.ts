@@ -25,10 +25,10 @@ export interface HistoryCheck {
 }
 
 /** A room of the state, and how far its lines go. */
-export interface RoomLines {
+export interface RoomMessages {
   readonly room: string;
   /** The index of its last line. */
-  readonly lines: number;
+  readonly messages: number;
   /** Of its last event. */
   readonly lastPosition: number;
   readonly lastTime: number;
@@ -38,23 +38,23 @@ export interface RoomLines {
 
 /** Where the blocks of a room have come to. */
 interface Reached extends Moment {
-  readonly lines: number;
+  readonly messages: number;
 }
 
 /** @param volumes those that a snapshot names, and `rooms` are as they were there */
-export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly RoomLines[]): Work<HistoryCheck> {
+export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly RoomMessages[]): Work<HistoryCheck> {
   const [holes, problems, damaged]: [Hole[], string[], VolumeInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
   const reached = new Map<string, Reached>();
   let [blocks, bytes, events, lost] = [0, 0, 0, 0];
   const reachedIn = (room: string): Reached => {
-    const { index: lines, position, time } = floors.get(room) ?? NO_FLOOR;
-    return reached.get(room) ?? { lines, position, time };
+    const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
+    return reached.get(room) ?? { messages, position, time };
   };
   /** What comes next in a room has so many lines before it. */
-  const onNext = (room: string, linesBefore: number, next: Moment) => {
+  const onNext = (room: string, messagesBefore: number, next: Moment) => {
     const after = reachedIn(room);
-    if (linesBefore > after.lines) holes.push({ room, from: after.lines + 1, to: linesBefore, after, before: next });
+    if (messagesBefore > after.messages) holes.push({ room, from: after.messages + 1, to: messagesBefore, after, before: next });
   };
   const onBlock = (block: Block) => {
     const { room, position, last } = block;
@@ -62,15 +62,15 @@ export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly Ro
     bytes += block.bytes;
     // Of what is gone, some may be left: deleted lines, and rooms that have ended.
     if (last <= (floors.get(room)?.position ?? last)) return;
-    const known = reached.get(room)?.lines ?? 0;
-    if (block.linesBefore < known) problems.push(`${room}: line ${known} is there twice`);
+    const known = reached.get(room)?.messages ?? 0;
+    if (block.messagesBefore < known) problems.push(`${room}: message ${known} is there twice`);
     const runs = runsOf(block);
-    onNext(room, block.linesBefore, { position, time: runs[0]?.time ?? 0 });
+    onNext(room, block.messagesBefore, { position, time: runs[0]?.time ?? 0 });
     for (const run of runs) {
       events += run.texts.count;
       if (run.kind === 'lost') lost += run.texts.count;
     }
-    reached.set(room, { lines: block.lines, position: last, time: runs.at(-1)?.time ?? 0 });
+    reached.set(room, { messages: block.messages, position: last, time: runs.at(-1)?.time ?? 0 });
   };
   for (const info of volumes) {
     if (!(yield* readBlocks(info, onBlock))) damaged.push(info);
@@ -79,12 +79,12 @@ export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly Ro
       problems.push(`${info.name} does not have the hash in its name`);
     }
   }
-  for (const { room, lines, lastPosition, lastTime, floor } of rooms) {
+  for (const { room, messages, lastPosition, lastTime, floor } of rooms) {
     // Where retention let go of everything, nothing is left to be counted.
     if (!reached.has(room) && lastPosition <= floor.position) continue;
-    onNext(room, lines, { position: lastPosition + 1, time: lastTime });
-    if (reachedIn(room).lines > lines) {
-      problems.push(`${room}: the last line is ${reachedIn(room).lines}, it should be ${lines}`);
+    onNext(room, messages, { position: lastPosition + 1, time: lastTime });
+    if (reachedIn(room).messages > messages) {
+      problems.push(`${room}: the last message is ${reachedIn(room).messages}, it should be ${messages}`);
     }
   }
   return { blocks, bytes, events, lost, damaged, holes, problems };

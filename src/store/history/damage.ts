@@ -15,7 +15,7 @@ const MOST_CHUNK_BYTES = 1024 * 1024;
 /** Each read waits for the event loop. With fewer chunks in it, a busy server would erase more slowly than its log grows. */
 const CHUNKS_AT_ONCE = 64;
 const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
-const TEXT = 'this line is lost, because a disk was damaged';
+const TEXT = 'this message is lost, because a disk was damaged';
 
 /** Lines of a room that cannot be read. */
 export interface Hole {
@@ -105,18 +105,18 @@ export function* withoutDamage(
     // Where exactly the lines were is lost as well. There is room for all of them, because they were there.
     const position = Math.max(hole.after.position, info.after) + 1;
     const end = Math.min(hole.before.position, info.through + 1);
-    const lines = Math.min(hole.to - hole.from + 1, end - position);
-    if (lines <= 0) return [hole];
+    const messages = Math.min(hole.to - hole.from + 1, end - position);
+    if (messages <= 0) return [hole];
     const lost = new Events(info.after);
-    lost.add(lostLines(hole, position, lines));
+    lost.add(lostMessages(hole, position, messages));
     blocks.push(...lost.blocks());
-    return hole.from + lines > hole.to ? [] : [{ ...hole, from: hole.from + lines }];
+    return hole.from + messages > hole.to ? [] : [{ ...hole, from: hole.from + messages }];
   });
   return { volume: blocks.length === 0 ? undefined : yield* keepVolume(info, inOrder(blocks)), holes: others };
 }
 
-function lostLines({ room, from, after }: Hole, position: number, lines: number): EventRun {
-  const texts = Texts.of(new Array<string>(lines).fill(TEXT));
+function lostMessages({ room, from, after }: Hole, position: number, messages: number): EventRun {
+  const texts = Texts.of(new Array<string>(messages).fill(TEXT));
   const { time } = after;
   return { kind: 'lost', position, round: 0, time, room, index: from, ...NOBODY, seq: 0, texts };
 }

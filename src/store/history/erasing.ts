@@ -9,7 +9,7 @@ import { type Block, blocksOfRuns, runsOf } from './block';
 import { readBlocks } from './damage';
 import type { History } from './history';
 import { hashOf, inOrder, keepVolume, lowest, Volume, type VolumeInfo } from './segment';
-import { INDEXED_LINES, indexKey, roomOfIndex } from './targets';
+import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './targets';
 
 /** Volumes in a row, and the one that takes their place; undefined: nothing is left of them. */
 export interface Replacement {
@@ -88,7 +88,7 @@ function* touchedBy(erasure: Erasure, history: History, volumes: readonly Volume
   /** The hashes of indexes and files. */
   const keys = new Set<number>();
   let oldest = volumes.length;
-  for (const { room, index, position } of erasure.lines) {
+  for (const { room, index, position } of erasure.messages) {
     const at = firstWith(position);
     for (const info of volumes.slice(at, at + 1)) touched.add(info);
     keys.add(hashOf(indexKey(room, index)));
@@ -98,8 +98,8 @@ function* touchedBy(erasure: Erasure, history: History, volumes: readonly Volume
     const { room, from, to } = floor;
     const at = firstWith(from.position + 1);
     for (const info of yield* belowFloor(floor, history, volumes.slice(at))) touched.add(info);
-    for (let line = from.index; line < to.index + INDEXED_LINES; line += INDEXED_LINES)
-      keys.add(hashOf(indexKey(room, line)));
+    for (let index = from.index; index < to.index + INDEXED_MESSAGES; index += INDEXED_MESSAGES)
+      keys.add(hashOf(indexKey(room, index)));
     oldest = Math.min(oldest, at);
   }
   for (const { number, after } of erasure.files) {
@@ -119,7 +119,7 @@ function* belowFloor({ room, to }: MovedFloor, history: History, volumes: readon
   for (const info of volumes) {
     const blocks = yield* unlessDamaged(firstBlocks(room, history, info));
     const [first] = blocks ?? [];
-    if (first && first.position > to.position && first.linesBefore >= to.index) break;
+    if (first && first.position > to.position && first.messagesBefore >= to.index) break;
     if (first || !blocks) found.push(info);
   }
   return found;

@@ -1,24 +1,24 @@
 /** Pages of the history, wherever its events lie. What is in memory takes no task. */
 
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/events';
-import { LINES } from '../../chat/kinds';
+import { ALL_MESSAGE_KINDS } from '../../chat/kinds';
 import { isDamagedFile } from '../journal/storage';
 import { unlessDamaged, type Work } from '../journal/work';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
 import { hashOf, lowest, type RoomPart } from './segment';
-import { INDEXED_LINES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './targets';
+import { INDEXED_MESSAGES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './targets';
 
 /** Comings and goings in a page for each line asked for, at most: there may be many of them between two lines. */
-const OTHERS_A_LINE = 3;
+const OTHERS_A_MESSAGE = 3;
 /** Later events in a page, at most. */
 export const MAX_LATER = 2048;
 /** Blocks read for one page of what a session missed, of all its rooms together, about. */
 const MISSED_BLOCKS = 64;
 
 /** Whether it is counted by its room's index. */
-export function isLine({ kind }: Pick<ChatEvent, 'kind'>): boolean {
-  return LINES.has(kind);
+export function isMessage({ kind }: Pick<ChatEvent, 'kind'>): boolean {
+  return ALL_MESSAGE_KINDS.has(kind);
 }
 
 // ---- Blocks of a room ----------------------------------------------------------------------------------------------
@@ -52,11 +52,11 @@ export function* readDown(
 export function* readBelow(
   history: History,
   room: string,
-  line: number,
+  index: number,
   enough: (block: Block) => boolean,
 ): Work<boolean> {
   // No room has more lines than there were events.
-  const blocks = line > history.position ? undefined : yield* blocksTo(history, room, line);
+  const blocks = index > history.position ? undefined : yield* blocksTo(history, room, index);
   if (!blocks) return yield* readDown(history, room, Number.POSITIVE_INFINITY, enough);
   if (blocks.toReversed().some(enough)) return false;
   return yield* readDown(history, room, (blocks[0]?.position ?? 1) - 1, enough);
@@ -66,21 +66,21 @@ export function* readBelow(
  * The block with a line of a room, and before it those that are read with it.
  * @returns none: the room does not keep the line; undefined: it has no such line yet
  */
-export function* blocksTo(history: History, room: string, line: number): Work<readonly Block[] | undefined> {
+export function* blocksTo(history: History, room: string, index: number): Work<readonly Block[] | undefined> {
   const hash = hashOf(room);
   let damage: unknown;
   for (const source of history.sources) {
     let parts: readonly RoomPart[] = [];
     try {
-      parts = (yield* history.open(source)).partsOf(room, hash, line);
+      parts = (yield* history.open(source)).partsOf(room, hash, index);
     } catch (error) {
       // The line may be in a later one.
       if (!isDamagedFile(error)) throw error;
       damage = error;
     }
     for (const part of parts) {
-      const blocks = yield* part.read(part.pieceWith(line));
-      const found = blocks.findIndex((block) => block.linesBefore < line && block.lines >= line);
+      const blocks = yield* part.read(part.pieceWith(index));
+      const found = blocks.findIndex((block) => block.messagesBefore < index && block.messages >= index);
       if (found >= 0) return blocks.slice(0, found + 1);
       if (damage) throw damage;
       // Without any, it is another room with the same hash.
@@ -92,10 +92,10 @@ export function* blocksTo(history: History, room: string, line: number): Work<re
 }
 
 /** One line of a room as it was posted, as a run of one; undefined: the room does not keep it, or has no such line. */
-export function* lineAt(history: History, room: string, line: number): Work<EventRun | undefined> {
-  const block = (yield* blocksTo(history, room, line))?.at(-1);
-  const run = block && runsOf(block).findLast((one) => isLine(one) && one.index <= line);
-  return run && sliceRun(run, line - run.index, line - run.index + 1);
+export function* messageAt(history: History, room: string, index: number): Work<EventRun | undefined> {
+  const block = (yield* blocksTo(history, room, index))?.at(-1);
+  const run = block && runsOf(block).findLast((one) => isMessage(one) && one.index <= index);
+  return run && sliceRun(run, index - run.index, index - run.index + 1);
 }
 
 function eventsIn(block: Block, from: number, to: number): readonly ChatEvent[] {
@@ -120,11 +120,11 @@ export interface PageQuery {
   /** What is at or below this position is gone, by the room's retention. */
   readonly floor: number;
   /** So are the lines up to this index, and what happened before them. */
-  readonly floorLine?: number;
+  readonly floorIndex?: number;
 }
 
 /** What these runs, the last ones of the room in their order, have for the page. */
-export function lastLines(runs: readonly EventRun[], { before, limit, floor, floorLine = 0 }: PageQuery): Page {
+export function lastMessages(runs: readonly EventRun[], { before, limit, floor, floorIndex = 0 }: PageQuery): Page {
   const last = runs.findLast(({ index }) => index < before);
   const oldest = last ? Math.min(before, last.index + last.texts.count) - limit : 0;
   const found: EventRun[] = [];
@@ -132,14 +132,14 @@ export function lastLines(runs: readonly EventRun[], { before, limit, floor, flo
   for (const run of runs) {
     const { position, index, texts } = run;
     // Offsets of the first event above the floor, of the first one of the page, and after the last one.
-    const kept = Math.max(0, floor + 1 - position, floorLine - index + (isLine(run) ? 1 : 0));
+    const kept = Math.max(0, floor + 1 - position, floorIndex - index + (isMessage(run) ? 1 : 0));
     const from = Math.max(kept, oldest - index);
     const to = Math.min(texts.count, before - index);
     if (from < to) found.push(sliceRun(run, from, to));
     more ||= kept < Math.min(from, texts.count);
   }
   // Reactions are many, and must not push out a new topic.
-  const most = OTHERS_A_LINE * limit;
+  const most = OTHERS_A_MESSAGE * limit;
   return {
     runs: thinned(
       thinned(found, most, ({ target }) => !target),
@@ -152,20 +152,20 @@ export function lastLines(runs: readonly EventRun[], { before, limit, floor, flo
 
 /** All lines, and of the other events the last ones. @param counts which of them this is about; the others stay */
 export function thinned(runs: readonly EventRun[], most: number, counts = (_: EventRun) => true): readonly EventRun[] {
-  const others = runs.filter((run) => !isLine(run) && counts(run));
+  const others = runs.filter((run) => !isMessage(run) && counts(run));
   if (others.length <= most) return runs;
   const dropped = new Set(others.slice(0, others.length - most));
   return runs.filter((run) => !dropped.has(run));
 }
 
 export function* readPage(history: History, query: PageQuery): Work<Page> {
-  const { room, before, floor, floorLine = 0 } = query;
+  const { room, before, floor, floorIndex = 0 } = query;
   let page: Page = { runs: [], more: false };
   try {
     yield* readBelow(history, room, before, (block) => {
       // While there are no `more`, all that was read and is of use is in the page.
-      page = lastLines([...runsOf(block), ...page.runs], query);
-      return page.more || block.position <= floor || block.linesBefore < floorLine;
+      page = lastMessages([...runsOf(block), ...page.runs], query);
+      return page.more || block.position <= floor || block.messagesBefore < floorIndex;
     });
   } catch (error) {
     // What comes after the damage is a page as well.
@@ -186,8 +186,8 @@ export interface PageWithLater extends Page {
 /** If its lines have very many later events, the page has only the last ones of them. */
 export function* readPageWithLater(history: History, query: PageQuery): Work<PageWithLater> {
   const page = yield* readPage(history, query);
-  const lines = page.runs.filter(isLine);
-  const [first, last] = [lines[0], lines.at(-1)];
+  const messages = page.runs.filter(isMessage);
+  const [first, last] = [messages[0], messages.at(-1)];
   if (!first || !last) return { ...page, later: [] };
   const to = last.index + last.texts.count - 1;
   let from = first.index;
@@ -195,12 +195,12 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   // More may happen while this reads. The last turn finds all in memory, so nothing comes between it and the answer.
   for (let after = first.position; after < history.position; ) {
     const through = history.position;
-    for (let line = to; line >= from; line -= 1 + (line % INDEXED_LINES)) {
-      const found = yield* readIndex(history, indexKey(query.room, line), after, through);
+    for (let index = to; index >= from; index -= 1 + (index % INDEXED_MESSAGES)) {
+      const found = yield* readIndex(history, indexKey(query.room, index), after, through);
       const own = found.filter(({ target = 0 }) => target >= from && target <= to);
       later = later.concat(own.filter(({ kind }) => kind !== 'edit'));
       edits = edits.concat(own.filter(({ kind }) => kind === 'edit'));
-      if (later.length > MAX_LATER) from = Math.max(from, line - (line % INDEXED_LINES));
+      if (later.length > MAX_LATER) from = Math.max(from, index - (index % INDEXED_MESSAGES));
     }
     after = through;
   }
@@ -208,7 +208,7 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   const excess = later.sort((a, b) => (b.target ?? 0) - (a.target ?? 0) || b.position - a.position)[MAX_LATER];
   from = Math.max(from, Math.min(to, (excess?.target ?? 0) + 1));
   const kept = later.slice(0, MAX_LATER).filter(({ target = 0 }) => target >= from);
-  const shorter = from > first.index && { ...lastLines(page.runs, { ...query, limit: to - from + 1 }), more: true };
+  const shorter = from > first.index && { ...lastMessages(page.runs, { ...query, limit: to - from + 1 }), more: true };
   return {
     more: (shorter || page).more,
     runs: withEdits((shorter || page).runs, edits),
@@ -216,10 +216,10 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   };
 }
 
-/** Like `lineAt`, with the latest text of the line. */
-export function* editedLine(history: History, room: string, line: number): Work<EventRun | undefined> {
-  const run = yield* lineAt(history, room, line);
-  return run && withEdits([run], yield* readIndex(history, indexKey(room, line), run.position, history.position))[0];
+/** Like `messageAt`, with the latest text of the line. */
+export function* editedMessage(history: History, room: string, index: number): Work<EventRun | undefined> {
+  const run = yield* messageAt(history, room, index);
+  return run && withEdits([run], yield* readIndex(history, indexKey(room, index), run.position, history.position))[0];
 }
 
 /** The events of an index between two positions; if they are very many, the latest. What is damaged is left out. */
@@ -262,7 +262,7 @@ export function* eventOfRoom(
   if (index > 0 || position === 0) {
     const before = index > 0 ? index + 1 : Number.POSITIVE_INFINITY;
     const { runs } = yield* readPage(history, { room, before, limit: 1, floor });
-    event = eventsOf(runs).findLast(isLine);
+    event = eventsOf(runs).findLast(isMessage);
     return index === 0 || event?.index === index ? event : undefined;
   }
   yield* readDown(history, room, position, (block) => {

@@ -51,7 +51,7 @@ export interface RoomPart {
   /** The last piece that begins at or below a position; 0: none does. */
   pieceAt(position: number): number;
   /** The piece that has a line, if one does. */
-  pieceWith(line: number): number;
+  pieceWith(index: number): number;
   /** The position at which a piece begins; for the first one, maybe a lower one. */
   startOf(piece: number): number;
   /** All blocks of the room in a piece, in order. @throws HistoryError */
@@ -99,7 +99,7 @@ export class Volume {
   }
 
   /** One for each room with that hash, if it has so many lines: mostly one, or none. */
-  partsOf(room: string, hash: number, lines = 0): readonly RoomPart[] {
+  partsOf(room: string, hash: number, messages = 0): readonly RoomPart[] {
     const parts: RoomPart[] = [];
     const hashAt = (number: number) => (this.rooms[ROOM_WORDS * number] as number) >>> 8;
     const rooms = this.rooms.length / ROOM_WORDS;
@@ -108,7 +108,7 @@ export class Volume {
       number < rooms && hashAt(number) === hash;
       number += 1
     ) {
-      if (linesAt(this.rooms, ROOM_WORDS * number) >= lines) parts.push(this.partOf(room, number));
+      if (messagesAt(this.rooms, ROOM_WORDS * number) >= messages) parts.push(this.partOf(room, number));
     }
     return parts;
   }
@@ -128,13 +128,13 @@ export class Volume {
     const first = Math.max(0, lowest(this.chunks, (chunk) => this.startOf(chunk) > 2 * number) - 1);
     const pieces = lowest(this.chunks, (chunk) => this.startOf(chunk) > 2 * number + 1) - first;
     const positionOf = (piece: number) => this.info.after + this.field(first + piece, 2);
-    const linesBefore = (piece: number) => linesAt(this.table, CHUNK_WORDS * (first + piece));
+    const messagesBefore = (piece: number) => messagesAt(this.table, CHUNK_WORDS * (first + piece));
     const start = (piece: number) => this.startOf(first + piece) >>> 1;
     const readChunk = (piece: number) => this.readChunks(first + piece, 1);
     return {
       pieces,
       pieceAt: (position) => lowest(pieces - 1, (piece) => positionOf(piece + 1) > position),
-      pieceWith: (line) => lowest(pieces - 1, (piece) => linesBefore(piece + 1) >= line),
+      pieceWith: (index) => lowest(pieces - 1, (piece) => messagesBefore(piece + 1) >= index),
       startOf: positionOf,
       *read(piece) {
         const blocks = yield* readChunk(piece);
@@ -162,7 +162,7 @@ export class Volume {
 }
 
 /** The number of lines in two words, of which the first one has something else in its upper bits. */
-function linesAt(words: Uint32Array, at: number): number {
+function messagesAt(words: Uint32Array, at: number): number {
   return ((words[at] as number) & 0xff) * 2 ** 32 + (words[at + 1] as number);
 }
 
@@ -227,10 +227,10 @@ export class Events {
     return events;
   }
 
-  partsOf(room: string, _hash: number, lines = 0): readonly RoomPart[] {
+  partsOf(room: string, _hash: number, messages = 0): readonly RoomPart[] {
     const events = this.rooms.get(room);
     const blocks = events ? blocksOf(events) : [];
-    if ((blocks.at(-1)?.lines ?? -1) < lines) return [];
+    if ((blocks.at(-1)?.messages ?? -1) < messages) return [];
     // biome-ignore lint/correctness/useYield: nothing has to be read
     const read = function* (): Work<readonly Block[]> {
       return blocks;
@@ -294,7 +294,7 @@ export function* keepVolume(
 function* chunksOf(after: number, blocks: Iterable<Block>): Iterable<Uint8Array> {
   const writer = new ByteWriter(2 * CHUNK_BYTES);
   const [rooms, table]: [number[], number[]] = [[], []];
-  const withLines = (value: number, lines: number) => [value * 256 + Math.floor(lines / 2 ** 32), lines];
+  const withMessages = (value: number, messages: number) => [value * 256 + Math.floor(messages / 2 ** 32), messages];
   let last: Block | undefined;
   let offset = 0;
   const take = () => {
@@ -302,19 +302,19 @@ function* chunksOf(after: number, blocks: Iterable<Block>): Iterable<Uint8Array>
     return writer.flush();
   };
   for (const block of blocks) {
-    const { room, position, linesBefore } = block;
+    const { room, position, messagesBefore } = block;
     const isNew = room !== last?.room;
-    if (last && isNew) rooms.push(...withLines(hashOf(last.room), last.lines));
+    if (last && isNew) rooms.push(...withMessages(hashOf(last.room), last.messages));
     if (writer.length === 0) {
-      table.push(...withLines(rooms.length + (isNew ? 0 : 1), linesBefore), position - after, offset);
+      table.push(...withMessages(rooms.length + (isNew ? 0 : 1), messagesBefore), position - after, offset);
     }
     writeBlock(block, writer);
     last = block;
     if (writer.length >= CHUNK_BYTES) yield take();
   }
-  if (last) rooms.push(...withLines(hashOf(last.room), last.lines));
+  if (last) rooms.push(...withMessages(hashOf(last.room), last.messages));
   if (writer.length > 0) yield take();
-  const words = [VERSION, rooms.length / ROOM_WORDS, ...rooms, ...table, ...withLines(rooms.length, 0), 0, offset];
+  const words = [VERSION, rooms.length / ROOM_WORDS, ...rooms, ...table, ...withMessages(rooms.length, 0), 0, offset];
   writer.reserve(4 * words.length);
   for (const word of words) writer.word(word);
   yield writer.flush();

@@ -1,15 +1,15 @@
 /**
  * Finds the events that have old lines as their target, without reading what was said since. A volume has each such event a second
- * time, in an index: one for every `INDEXED_LINES` lines of a room. An index is stored like a room of its own, so the volume's
+ * time, in an index: one for every `INDEXED_MESSAGES` lines of a room. An index is stored like a room of its own, so the volume's
  * directory says whether it has one. No index has lines: an event `reply` stands for a line that answers another one.
  * Its events have the index 0.
  */
-import { changeLines, type EventRun } from '../../chat/events';
-import { encodeDetails, LINES } from '../../chat/kinds';
+import { changeMessages, type EventRun } from '../../chat/events';
+import { encodeDetails, ALL_MESSAGE_KINDS } from '../../chat/kinds';
 import { Texts } from '../../chat/text';
 
 /** For how many lines of a room there is one index. */
-export const INDEXED_LINES = 64;
+export const INDEXED_MESSAGES = 64;
 /** How many events of one author an index keeps: the latest. So no one person can crowd out those of others. */
 export const MAX_OF_AUTHOR = 256;
 /** How many it keeps of all together. */
@@ -18,8 +18,8 @@ export const MAX_INDEXED = 16_384;
 const SEPARATOR = ' ';
 
 /** The key of the index for a line. */
-export function indexKey(room: string, line: number): string {
-  return `${room}${SEPARATOR}${Math.floor(line / INDEXED_LINES)}`;
+export function indexKey(room: string, index: number): string {
+  return `${room}${SEPARATOR}${Math.floor(index / INDEXED_MESSAGES)}`;
 }
 
 /** @param key of a room, or of one of its indexes */
@@ -47,7 +47,7 @@ export class TargetIndex {
   }
 
   add(run: EventRun): void {
-    const entry = { ...run, ...(LINES.has(run.kind) && asReply(run)), room: this.key, index: 0 };
+    const entry = { ...run, ...(ALL_MESSAGE_KINDS.has(run.kind) && asReply(run)), room: this.key, index: 0 };
     if (run.kind === 'edit') return void this.edits.set(run.target, entry);
     // Authors of an import may be no people.
     const author = run.author || run.nick;
@@ -59,7 +59,7 @@ export class TargetIndex {
 }
 
 function asReply({ index }: EventRun): Pick<EventRun, 'kind' | 'texts' | 'details'> {
-  return { kind: 'reply', texts: Texts.of(['']), details: encodeDetails({ kind: 'reply', line: index }) };
+  return { kind: 'reply', texts: Texts.of(['']), details: encodeDetails({ kind: 'reply', replyIndex: index }) };
 }
 
 /** Lines with their latest texts. @param later events that have them as their target, by position */
@@ -67,8 +67,8 @@ export function withEdits(runs: readonly EventRun[], later: readonly EventRun[])
   const edits = new Map(later.filter(({ kind }) => kind === 'edit').map(({ target, texts }) => [target, texts]));
   if (edits.size === 0) return runs;
   return runs.flatMap((run) => {
-    if (!LINES.has(run.kind) || run.kind === 'deleted') return [run];
-    return changeLines(run, (index) => {
+    if (!ALL_MESSAGE_KINDS.has(run.kind) || run.kind === 'deleted') return [run];
+    return changeMessages(run, (index) => {
       const texts = edits.get(index);
       return texts && { texts, details: JSON.stringify({ ...JSON.parse(run.details ?? '{}'), edited: true }) };
     });

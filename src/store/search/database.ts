@@ -13,7 +13,7 @@ import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
 import { Digest } from '../../chat/digest';
 import { Erasure, type StoredErasure } from '../../chat/erasure';
 import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/events';
-import { decodeDetails, LINES, SEARCHED } from '../../chat/kinds';
+import { decodeDetails, ALL_MESSAGE_KINDS, SEARCHED } from '../../chat/kinds';
 import { fold } from '../../chat/names';
 import { withoutErased } from '../../chat/scrub';
 import { searchedText, termsOf, wordsOf } from '../../chat/search-words';
@@ -21,7 +21,7 @@ import { blocksIn, runsOf } from '../history/block';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Place, type Progress } from './tasks';
 
 /** An index of another version is built again. */
-const VERSION = 1;
+const VERSION = 2;
 const FILE = 'index.db';
 /** A search that has taken this long answers with what it has, so that others get their turn. Milliseconds. */
 const TURN_MS = 200;
@@ -35,8 +35,8 @@ const SETTINGS = `
 const TABLES = `
   CREATE TABLE progress (birth TEXT, position INTEGER, epoch TEXT, erased INTEGER);
   CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT UNIQUE);
-  CREATE TABLE lines (position INTEGER PRIMARY KEY, room, line, author, nick, time, file);
-  CREATE INDEX lines_of_room ON lines (room, line);
+  CREATE TABLE messages (position INTEGER PRIMARY KEY, room, message_index, author, nick, time, file);
+  CREATE INDEX messages_of_room ON messages (room, message_index);
   CREATE TABLE parts (first INTEGER PRIMARY KEY, size, earliest, latest);
   INSERT INTO progress VALUES ('', 0, '', 0);
   PRAGMA user_version = ${VERSION}`;
@@ -131,7 +131,7 @@ class Opened {
         this.rows<{ id: number; key: string }>('SELECT * FROM rooms').map(({ id, key }) => [key, id]),
       );
       this.parts = this.rows<Part>('SELECT * FROM parts ORDER BY first');
-      this.unchecked = this.parts.length === 0 ? [] : ['rooms', 'lines', ...this.parts.map(tableOf)];
+      this.unchecked = this.parts.length === 0 ? [] : ['rooms', 'messages', ...this.parts.map(tableOf)];
     } catch (error) {
       attempt(() => this.close());
       throw error;
@@ -194,17 +194,17 @@ class Opened {
       .sort((a, b) => a.position - b.position);
     const { length } = this.parts;
     for (const event of events)
-      if (LINES.has(event.kind) && event.kind !== 'deleted' && event.kind !== 'lost') this.addLine(event);
+      if (ALL_MESSAGE_KINDS.has(event.kind) && event.kind !== 'deleted' && event.kind !== 'lost') this.addMessage(event);
     for (const event of events) if (event.kind === 'edit') this.edit(event);
     for (const { first, size, earliest, latest } of this.parts.slice(Math.max(0, length - 1)))
       this.execute('REPLACE INTO parts VALUES (?, ?, ?, ?)', first, size, earliest, latest);
   }
 
-  private addLine({ kind, position, room: key, index, author, nick, time, text, details }: ChatEvent): void {
+  private addMessage({ kind, position, room: key, index, author, nick, time, text, details }: ChatEvent): void {
     const { file }: { readonly file?: { readonly name: string } } = (details && decodeDetails(kind, details)) || {};
     const row = { position, room: this.idOf(key), author, nick: hashOf(nick), file: file?.name ?? null };
     this.execute(
-      'INSERT INTO lines VALUES (?, ?, ?, ?, ?, ?, ?)',
+      'INSERT INTO messages VALUES (?, ?, ?, ?, ?, ?, ?)',
       position,
       row.room,
       index,
@@ -222,7 +222,7 @@ class Opened {
   }
 
   private edit({ room, target = 0, text }: ChatEvent): void {
-    const [row] = this.rows<Row>('SELECT * FROM lines WHERE room = ? AND line = ?', this.idOf(room), target);
+    const [row] = this.rows<Row>('SELECT * FROM messages WHERE room = ? AND message_index = ?', this.idOf(room), target);
     const part = row && this.parts.findLast(({ first }) => first <= row.position);
     if (part) this.execute(`UPDATE ${tableOf(part)} SET words = ? WHERE rowid = ?`, indexed(row, text), row.position);
   }
@@ -249,11 +249,11 @@ class Opened {
 
   // ---- Erasing ------------------------------------------------------------------------------------------------------
 
-  private erase({ lines, floors, authors }: StoredErasure): void {
+  private erase({ messages, floors, authors }: StoredErasure): void {
     const note = (where: string, ...values: number[]) =>
-      this.execute(`INSERT OR IGNORE INTO gone SELECT position FROM lines WHERE ${where}`, ...values);
-    for (const { position } of lines) note('position = ?', position);
-    for (const { room, to } of floors) note('room = ? AND line <= ?', this.rooms.get(room) ?? 0, to.index);
+      this.execute(`INSERT OR IGNORE INTO gone SELECT position FROM messages WHERE ${where}`, ...values);
+    for (const { position } of messages) note('position = ?', position);
+    for (const { room, to } of floors) note('room = ? AND message_index <= ?', this.rooms.get(room) ?? 0, to.index);
     for (const { author, through } of authors) note('author = ? AND position <= ?', author, through);
     this.parts.forEach((part, at) => {
       const [table, end] = [tableOf(part), this.parts[at + 1]?.first ?? Number.MAX_SAFE_INTEGER];
@@ -261,7 +261,7 @@ class Opened {
       if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${own})`, part.first, end) > 0)
         this.db.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`);
     });
-    this.db.exec('DELETE FROM lines WHERE position IN gone; DELETE FROM gone');
+    this.db.exec('DELETE FROM messages WHERE position IN gone; DELETE FROM gone');
   }
 
   // ---- Finding ------------------------------------------------------------------------------------------------------
@@ -277,13 +277,13 @@ class Opened {
       if (part.first >= before || part.latest < since || part.earliest >= until) continue;
       const table = tableOf(part);
       const rows = this.rows<Place & { id: number }>(
-        `SELECT position, room AS id, line FROM ${table} CROSS JOIN lines ON position = ${table}.rowid
+        `SELECT position, room AS id, message_index AS messageIndex FROM ${table} CROSS JOIN messages ON position = ${table}.rowid
          WHERE ${table} MATCH ? AND ${table}.rowid < CAST(? AS INTEGER) AND time >= ? AND time < ?
            AND +room IN (SELECT value FROM json_each(?))
          ORDER BY ${table}.rowid DESC LIMIT ?`,
         ...[match, before, since, until, rooms, limit - places.length],
       );
-      places.push(...rows.map(({ position, id, line }) => ({ position, room: keys.get(id) as string, line })));
+      places.push(...rows.map(({ position, id, messageIndex }) => ({ position, room: keys.get(id) as string, messageIndex })));
       if (places.length === limit) return { places, before: places.at(-1)?.position ?? 0 };
       if (part !== this.parts[0] && this.options.nowMs() > endMs) return { places, before: part.first };
     }

@@ -48,7 +48,7 @@ export interface Place {
   readonly position: number;
   /** Its key. */
   readonly room: string;
-  readonly line: number;
+  readonly messageIndex: number;
 }
 
 export interface IndexResult {

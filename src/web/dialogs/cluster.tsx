@@ -10,7 +10,7 @@ import { facts, refusalWords } from './format';
 import { Entry, Group, Missing, Portrait, Tile } from './layout';
 import { useAnswer, useScene } from './queries';
 
-const AUDIT_LINES = 50;
+const AUDIT_MESSAGES = 50;
 
 export function Servers() {
   const scene = useScene();
@@ -60,15 +60,15 @@ export function Audit() {
     type: 'history',
     room: AUDIT_ROOM,
     before: pages.at(-1) ?? 0,
-    limit: AUDIT_LINES,
+    limit: AUDIT_MESSAGES,
   });
   if (page?.type !== 'history') return <Missing refusal={page && refusalWords(page.message)} />;
-  const [first] = page.lines;
+  const [first] = page.messages;
   return (
     <>
       <Group hint="Only operators of the cluster see this.">
         {!first && <p class="nothing">Operators have done nothing yet.</p>}
-        {page.lines.toReversed().map(({ position, nick, text, time }) => (
+        {page.messages.toReversed().map(({ position, nick, text, time }) => (
           <Entry
             key={position}
             picture={<Avatar nick={nick} />}

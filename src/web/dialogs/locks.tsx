@@ -43,7 +43,7 @@ export function Locks() {
   return (
     <>
       {me && (
-        <Group hint="A lock says that you are using something. It is yours until you release it. If somebody has it, you wait in line.">
+        <Group hint="A lock says that you are using something. It is yours until you release it. If somebody has it, you wait in the queue.">
           <Form label="Take" look="primary" deed={(value) => take(bare(value('name')), value('why'))}>
             <Field label="Lock" name="name" required placeholder="staging" />
             <Field label="Why (optional)" name="why" placeholder="A test run" autocapitalize="sentences" />
@@ -68,9 +68,9 @@ export function Locks() {
                 title={name}
                 tags={[claims.length > 1 && `${claims.length - 1} waiting`]}
               >
-                {mayWait && <Button label="Wait in line" of={name} deed={() => take(name, '')} />}
+                {mayWait && <Button label="Wait in the queue" of={name} deed={() => take(name, '')} />}
               </Entry>
-              <Line claims={claims} mayEnd={mayEnd} />
+              <Queue claims={claims} mayEnd={mayEnd} />
             </>
           );
         }}
@@ -79,7 +79,7 @@ export function Locks() {
   );
 }
 
-function Line({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Claim): boolean }) {
+function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Claim): boolean }) {
   const { requests, model } = useScene().chat;
   const [isWhole, setWhole] = useState(false);
   return (
@@ -121,7 +121,7 @@ function Line({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Clai
       {!isWhole && claims.length > FIRST_CLAIMS && (
         <li>
           <button type="button" class="entry onward" onClick={() => setWhole(true)}>
-            Show the whole line
+            Show the whole queue
           </button>
         </li>
       )}

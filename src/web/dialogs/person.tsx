@@ -189,7 +189,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           <Entry title="Release their locks" detail="Also those of their bots">
             <Button
               label="Release"
-              ask={`${who} loses all locks and places in line, and may still be working.`}
+              ask={`${who} loses all locks and places in the queue, and may still be working.`}
               deed={() => requests.post({ type: 'unlock', name: '*', claim: '', nick: who })}
             />
           </Entry>
@@ -210,7 +210,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           </Entry>
         )}
         {!isSelf && !isRemoved && (
-          <Entry title="Remove from the chat" detail="Their lines and their nick stay">
+          <Entry title="Remove from the chat" detail="Their messages and their nick stay">
             <Button
               label="Remove"
               look="danger"

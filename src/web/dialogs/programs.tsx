@@ -126,7 +126,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         label="Remove"
         of={nick}
         look="danger"
-        ask={`The ${secret} of ${nick} stops working, and it leaves its rooms. Its lines stay.`}
+        ask={`The ${secret} of ${nick} stops working, and it leaves its rooms. Its messages stay.`}
         deed={() => requests.post({ type: 'remove-bot', nick })}
       />
     </Entry>

@@ -17,7 +17,7 @@ type Settings = RowOf<'settings'>;
 /** The limits of what a room keeps: the label of each field, its unit, and how many of what is counted that has. */
 const KEPT = [
   { name: 'ageMs', label: 'Days', unit: 'day', size: 86_400_000 },
-  { name: 'count', label: 'Lines', unit: 'line', size: 1 },
+  { name: 'count', label: 'Messages', unit: 'message', size: 1 },
   { name: 'bytes', label: 'Megabytes', unit: 'megabyte', size: 1_000_000 },
 ] as const;
 
@@ -150,7 +150,7 @@ function Rules({ name: room, rules, retention }: Settings) {
         <Switch title="Open topic" detail="Every member can change the topic" {...rule('free-topic')} />
         {me?.operator && <Switch title="New people start here" {...rule('auto-join')} />}
       </Group>
-      <Group title="Keep at most" hint="Older lines are deleted for everybody. An empty field is no limit.">
+      <Group title="Keep at most" hint="Older messages are deleted for everybody. An empty field is no limit.">
         <Form label="Save" of="What is kept" done="Saved." deed={retain}>
           {KEPT.map(({ name, label, size }) => (
             <Field
@@ -212,7 +212,7 @@ function Life({ room, settings }: { room: string; settings: Settings | undefined
           <Button
             label="Delete"
             look="danger"
-            ask={`This deletes #${room} with ${counted(settings.lines, 'line')} and its files, for everybody.`}
+            ask={`This deletes #${room} with ${counted(settings.messages, 'message')} and its files, for everybody.`}
             deed={({ confirmed }) => requests.post({ type: 'delete-room', room, confirmed }).then(closing)}
           />
         </Entry>

@@ -66,7 +66,7 @@ export class App extends Component<{ chat: Chat }> {
       event.preventDefault();
       if (next) goTo(chat, next.name);
     } else if (key === 'Escape') {
-      if (target.matches('.room .lines, .room .lines *')) focusRoom();
+      if (target.matches('.room .messages, .room .messages *')) focusRoom();
       else closePanel(chat);
     } else if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !target.matches('input, textarea')) {
       // The letter goes where the focus is afterwards.
@@ -128,7 +128,7 @@ function panelOf(chat: Chat) {
   const thread = chat.threads.shown;
   switch (chat.navigation.panel) {
     case 'thread':
-      return thread && <ThreadView key={thread.lines[0]?.position} chat={chat} thread={thread} />;
+      return thread && <ThreadView key={thread.messages[0]?.position} chat={chat} thread={thread} />;
     case 'search':
       return <Search chat={chat} />;
     case 'inbox':
@@ -159,7 +159,7 @@ function Banner({ chat }: { chat: Chat }) {
 }
 
 function statusOf({ link, troubleSince = 0, time, connecting, current }: ChatModel): string {
-  if (connecting && current.lines.at(0)?.type === 'past')
+  if (connecting && current.entries.at(0)?.type === 'past')
     return 'No connection yet. These are the last messages that you had. What you write is sent later.';
   if (link.state === 'online' || time - troubleSince < MOMENT_MS) return '';
   return link.state === 'connecting' ? 'No connection. What you write is sent when it is back.' : link.reason;

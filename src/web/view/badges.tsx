@@ -14,15 +14,15 @@ import { pickReaction, showThread } from './message-menu';
 
 interface Props {
   readonly chat: Chat;
-  readonly line: MessageEvent;
+  readonly message: MessageEvent;
 }
 
 /** What a message has by what it says: a button to see all of it, or to take an invitation. */
-export function Below({ chat, line, isUnfolded }: Props & { isUnfolded: boolean }) {
-  const { index, invitation } = line;
-  const rest = folded(line.text)?.rest;
+export function Below({ chat, message, isUnfolded }: Props & { isUnfolded: boolean }) {
+  const { index, invitation } = message;
+  const rest = folded(message.text)?.rest;
   const [text, onClick] =
-    invitation !== undefined && !isOwn(chat.model, line)
+    invitation !== undefined && !isOwn(chat.model, message)
       ? [`Join #${invitation}`, () => chat.open(invitation)]
       : [
           rest && (isUnfolded ? 'Show less' : `Show ${rest}`),
@@ -39,12 +39,12 @@ export function Below({ chat, line, isUnfolded }: Props & { isUnfolded: boolean 
 }
 
 /** What later events have added to a message: reactions and replies. */
-export function Badges({ chat, line, isInThread }: Props & { isInThread: boolean }) {
+export function Badges({ chat, message, isInThread }: Props & { isInThread: boolean }) {
   const { preferences, person } = chat.model;
-  const badges = badgesFor(line, preferences.ignored, person).filter(({ command }) => command || !isInThread);
+  const badges = badgesFor(message, preferences.ignored, person).filter(({ command }) => command || !isInThread);
   if (badges.length === 0) return null;
   const send = (command: object) =>
-    chat.act((model) => run(model, post({ ...command, room: model.current.name, index: line.index } as Command)));
+    chat.act((model) => run(model, post({ ...command, room: model.current.name, index: message.index } as Command)));
   const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ command }) => !command)];
   return (
     <div class="badges">
@@ -66,13 +66,13 @@ export function Badges({ chat, line, isInThread }: Props & { isInThread: boolean
           class="add"
           tabIndex={-1}
           title="Add a reaction"
-          onClick={(event) => pickReaction(chat, line, placeOf(event))}
+          onClick={(event) => pickReaction(chat, message, placeOf(event))}
         >
           <Icon name="smile" />
         </button>
       )}
       {replies && (
-        <button type="button" class="replies" tabIndex={-1} onClick={() => showThread(chat, line)}>
+        <button type="button" class="replies" tabIndex={-1} onClick={() => showThread(chat, message)}>
           <Icon name="thread" /> {replies.label}
         </button>
       )}

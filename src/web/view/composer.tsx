@@ -15,7 +15,7 @@ import { Avatar } from './avatar';
 import { focusInput } from './focus';
 import { Icon, IconButton } from './icon';
 import { placeOf } from './menu';
-import { beginEdit, lineAt } from './message-menu';
+import { beginEdit, messageAt } from './message-menu';
 
 const MAX_SHOWN = 6;
 const MAX_WORD_UNITS = 256;
@@ -183,7 +183,7 @@ export class Composer extends Component<{ chat: Chat; place: Place }> {
             <Icon name={isEdit ? 'edit' : 'reply'} />
             <small>
               <b>{isEdit ? 'Editing your message' : 'Replying to'}</b>{' '}
-              {!isEdit && <bdi>{inertLine(quotation(about, lineAt(chat, about)))}</bdi>}
+              {!isEdit && <bdi>{inertLine(quotation(about, messageAt(chat, about)))}</bdi>}
             </small>
             <IconButton icon="close" label="Cancel" onClick={() => chat.writing.cancel(place)} />
           </div>
@@ -246,8 +246,8 @@ function keepFocus(event: Event): void {
 }
 
 function turnPage(place: Place, by: number): void {
-  const lines = document.querySelector(`.${place} .lines`) as HTMLElement;
+  const list = document.querySelector(`.${place} .messages`) as HTMLElement;
   // At the top there is nothing to scroll, but there may be earlier lines.
-  if (by < 0 && lines.scrollTop === 0) lines.querySelector<HTMLElement>('.earlier')?.click();
-  lines.scrollTop += 0.9 * by * lines.clientHeight;
+  if (by < 0 && list.scrollTop === 0) list.querySelector<HTMLElement>('.earlier')?.click();
+  list.scrollTop += 0.9 * by * list.clientHeight;
 }

@@ -7,9 +7,9 @@ import { Component, createRef, type VNode } from 'preact';
 import { answeredBy } from '../../client/model/changes';
 import { andThen, noEffects, type Updated } from '../../client/model/effects';
 import { fetchGap, scrollTo } from '../../client/model/fetch-messages';
-import { gapBefore, isHidden, isLogLine, type Line, linesBefore } from '../../client/model/messages';
+import { gapBefore, isHidden, isLoggedEntry, type RoomEntry, messagesBefore } from '../../client/model/messages';
 import type { ChatModel } from '../../client/model/model';
-import { earlierLines, type RoomModel } from '../../client/model/room';
+import { earlierMessages, type RoomModel } from '../../client/model/room';
 import { changeCurrent, NO_ROOM, viewerOf } from '../../client/model/rooms';
 import { isFirstUnread } from '../../client/model/unread';
 import { dateOf, isSameDay } from '../../client/text/dates';
@@ -17,30 +17,30 @@ import { isMention } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 import { Beginning } from './beginning';
 import { Icon } from './icon';
-import { continues, dayOf, EchoView, LineView } from './message';
-import { lineGestures } from './message-gestures';
+import { continues, dayOf, EchoView, EntryView } from './message';
+import { messageGestures } from './message-gestures';
 
 /** No line is lower. */
-const LINE_PX = 24;
+const ENTRY_PX = 24;
 /** How many screens of such lines are drawn. */
 const [SCREENS_AT_FIRST, SCREENS_AT_END] = [0.4, 1.5];
 /** This near to the end counts as the end. */
 const END_PX = 8;
 
-const keys = new WeakMap<Line, number>();
+const keys = new WeakMap<RoomEntry, number>();
 let keysGiven = 0;
 
 /** A line of the log keeps its key when it is replaced, and with it its row in the document. */
-function keyOf(line: Line): number | string {
-  if (isLogLine(line)) return `${line.position} ${line.session}`;
-  if (!keys.has(line)) keys.set(line, ++keysGiven);
-  return keys.get(line) as number;
+function keyOf(entry: RoomEntry): number | string {
+  if (isLoggedEntry(entry)) return `${entry.position} ${entry.session}`;
+  if (!keys.has(entry)) keys.set(entry, ++keysGiven);
+  return keys.get(entry) as number;
 }
 
 export class Conversation extends Component<{ chat: Chat }> {
   private readonly pane = createRef<HTMLElement>();
   private readonly resizing = new ResizeObserver(() => this.place());
-  private readonly gestures = lineGestures(this.props.chat);
+  private readonly gestures = messageGestures(this.props.chat);
   /** The room as it was drawn, and the index in its list of each row. */
   private room!: RoomModel;
   private drawn: number[] = [];
@@ -102,13 +102,13 @@ export class Conversation extends Component<{ chat: Chat }> {
       destination,
       dateOf(time),
       writing.about('room'),
-      this.lastLines,
+      this.lastEntries,
     ];
   }
 
   /** How many lines are drawn unless the room is scrolled. */
-  private get lastLines(): number {
-    return screenLines() * (this.filling === 'done' ? SCREENS_AT_END : SCREENS_AT_FIRST);
+  private get lastEntries(): number {
+    return screenEntries() * (this.filling === 'done' ? SCREENS_AT_END : SCREENS_AT_FIRST);
   }
 
   private get element(): HTMLElement {
@@ -132,12 +132,12 @@ export class Conversation extends Component<{ chat: Chat }> {
 
   private place(): void {
     const { element, anchor } = this;
-    const { scrolled, highlighted, lines } = this.room;
+    const { scrolled, highlighted, entries } = this.room;
     const wanted = [highlighted, this.props.chat.model.destination];
     const found =
       wanted.some((part, at) => part !== this.shownPlace[at]) && element.querySelector<HTMLElement>('.highlighted');
     // Measuring costs a layout, and the page is starting.
-    if (this.props.chat.model.connecting && lines.length + this.room.echoes.length === 0) return;
+    if (this.props.chat.model.connecting && entries.length + this.room.echoes.length === 0) return;
     this.placedSize = this.size;
     if (element.clientHeight === 0) return;
     this.shownPlace = wanted;
@@ -145,7 +145,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     if (found) top = found.offsetTop - element.clientHeight / 3;
     else if (scrolled && anchor?.[0].isConnected) top = anchor[0].offsetTop - anchor[1];
     else if (scrolled) {
-      const last = this.rows[this.drawn.findLastIndex((at) => at < lines.length - scrolled.below)];
+      const last = this.rows[this.drawn.findLastIndex((at) => at < entries.length - scrolled.below)];
       top = last ? last.offsetTop + last.offsetHeight - element.clientHeight : 0;
     }
     // Setting it stops a swipe, so only if it differs. One that has just begun is still near the end.
@@ -172,16 +172,16 @@ export class Conversation extends Component<{ chat: Chat }> {
     const { scrollTop, clientHeight, scrollHeight } = this.element;
     const visible = this.visibleRows();
     const lastAt = this.drawn[this.rows.indexOf(visible.at(-1) as HTMLElement)] ?? -1;
-    const last = this.room.lines.at(lastAt);
+    const last = this.room.entries.at(lastAt);
     const lastKey = last && keyOf(last);
     const isEnd = scrollHeight - scrollTop - clientHeight < END_PX && this.hasEnd;
-    this.props.chat.visibleLines = visible.length;
+    this.props.chat.visibleEntries = visible.length;
     this.props.chat.act((model) => {
-      const { name, lines, highlighted } = model.current;
+      const { name, entries, highlighted } = model.current;
       if (name !== this.room.name) return model;
       let below = 0;
-      while (below < lines.length - 1 && keyOf(lines.at(-1 - below) as Line) !== lastKey) below += 1;
-      const moved = scrollTo(model, isEnd ? undefined : { below, hidden: 0, notices: [] }, 3 * screenLines());
+      while (below < entries.length - 1 && keyOf(entries.at(-1 - below) as RoomEntry) !== lastKey) below += 1;
+      const moved = scrollTo(model, isEnd ? undefined : { below, hidden: 0, notices: [] }, 3 * screenEntries());
       return andThen(moved, (next) => fetchNearGap(changeCurrent(next, (room) => ({ ...room, highlighted }))));
     });
   }
@@ -189,23 +189,23 @@ export class Conversation extends Component<{ chat: Chat }> {
   render({ chat }: this['props']) {
     const { model } = chat;
     const room = model.current;
-    const { lines, scrolled, echoes, unread } = room;
-    const { start, end, drawn } = linesToDraw(model, this.lastLines);
+    const { entries, scrolled, echoes, unread } = room;
+    const { start, end, drawn } = entriesToDraw(model, this.lastEntries);
     this.room = room;
     this.drawn = drawn;
-    this.hasEnd = end === lines.length;
+    this.hasEnd = end === entries.length;
     this.shown = this.inputs;
     const isKnown = !model.connecting && room.name !== NO_ROOM;
-    const hasEarlier = start === 0 ? earlierLines(room) !== 'none' : isGapBefore(room, start);
+    const hasEarlier = start === 0 ? earlierMessages(room) !== 'none' : isGapBefore(room, start);
     const fetchEarlier = () =>
       chat.act((now) =>
         start === 0 ? scrollTo(now, scrolled, Number.POSITIVE_INFINITY) : fetchGap(now, now.current, start),
       );
-    const last = lines.at(drawn.at(-1) ?? lines.length);
+    const last = entries.at(drawn.at(-1) ?? entries.length);
     return (
       <div class="conversation">
         <section
-          class="lines"
+          class="messages"
           aria-label="Conversation"
           // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus
           tabIndex={0}
@@ -244,33 +244,33 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   const about = writing.about('room');
   const days = new Map<string, { time: number; rows: VNode[] }>();
   let rows: VNode[] = [];
-  let before: Line | undefined;
+  let before: RoomEntry | undefined;
   for (const at of drawn) {
-    const line = room.lines.at(at) as Line;
+    const entry = room.entries.at(at) as RoomEntry;
     // A clock may have been set back, and the order of the lines must not change for that.
-    if (!before || !(isSameDay(before.time, line.time) || days.has(dateOf(line.time)))) {
+    if (!before || !(isSameDay(before.time, entry.time) || days.has(dateOf(entry.time)))) {
       rows = [];
-      days.set(dateOf(line.time), { time: line.time, rows });
+      days.set(dateOf(entry.time), { time: entry.time, rows });
     }
-    const message = line.type === 'message' && line;
+    const message = entry.type === 'message' && entry;
     const isMarked = message && (message.index === room.highlighted || message.index === about);
     const style = isMarked ? ' highlighted' : message && isMention(message, viewer) ? ' mentioned' : '';
     const isNew = isFirstUnread(room, at, viewer);
     rows.push(
-      <div key={keyOf(line)} class={`row${style}`}>
+      <div key={keyOf(entry)} class={`row${style}`}>
         {isNew && <p class="new">New</p>}
-        <LineView
+        <EntryView
           chat={chat}
           ignored={viewer.ignored}
           ownNick={model.nick}
-          line={line}
-          isContinued={rows.length > 0 && !isNew && continues(before, line, line.time)}
+          entry={entry}
+          isContinued={rows.length > 0 && !isNew && continues(before, entry, entry.time)}
           answered={message ? answeredBy(room, message) : undefined}
           isUnfolded={message && room.unfolded.includes(message.index)}
         />
       </div>,
     );
-    before = line;
+    before = entry;
   }
   return Array.from(days, ([date, { time, rows }]) => (
     <div key={date} class="day">
@@ -281,20 +281,20 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
 }
 
 /** The indexes in the list of the lines around the visible ones. They end at a gap, so that nobody scrolls past it. */
-function linesToDraw({ current: room, preferences }: ChatModel, lastLines = SCREENS_AT_END * screenLines()) {
-  const { lines, scrolled } = room;
-  const isShown = (line: Line) => !isHidden(line, preferences);
-  const screen = screenLines();
+function entriesToDraw({ current: room, preferences }: ChatModel, lastEntries = SCREENS_AT_END * screenEntries()) {
+  const { entries, scrolled } = room;
+  const isShown = (entry: RoomEntry) => !isHidden(entry, preferences);
+  const screen = screenEntries();
   const drawn: number[] = [];
-  let end = lines.length - (scrolled?.below ?? 0);
+  let end = entries.length - (scrolled?.below ?? 0);
   // They change in steps of a screen.
-  for (let more = 2 * screen - (end % screen); more > 0 && end < lines.length && !isGapBefore(room, end); end += 1) {
-    if (isShown(lines.at(end) as Line)) more -= 1;
+  for (let more = 2 * screen - (end % screen); more > 0 && end < entries.length && !isGapBefore(room, end); end += 1) {
+    if (isShown(entries.at(end) as RoomEntry)) more -= 1;
   }
   let start = end;
-  while (start > 0 && drawn.length < (scrolled ? 5 * screen : lastLines)) {
+  while (start > 0 && drawn.length < (scrolled ? 5 * screen : lastEntries)) {
     start -= 1;
-    if (isShown(lines.at(start) as Line)) drawn.unshift(start);
+    if (isShown(entries.at(start) as RoomEntry)) drawn.unshift(start);
     if (isGapBefore(room, start)) break;
   }
   return { start, end, drawn };
@@ -302,18 +302,18 @@ function linesToDraw({ current: room, preferences }: ChatModel, lastLines = SCRE
 
 /** Whether lines that can be fetched are missing there. */
 function isGapBefore(room: RoomModel, at: number): boolean {
-  const line = room.lines.at(at);
-  return isLogLine(line) && gapBefore(room, at) > 0 && linesBefore(line) > room.deletedThrough;
+  const entry = room.entries.at(at);
+  return isLoggedEntry(entry) && gapBefore(room, at) > 0 && messagesBefore(entry) > room.deletedThrough;
 }
 
 function fetchNearGap(model: ChatModel): Updated {
   const room = model.current;
-  const { start, end } = linesToDraw(model);
+  const { start, end } = entriesToDraw(model);
   if (isGapBefore(room, end)) return fetchGap(model, room, end, 'first');
   return isGapBefore(room, start) ? fetchGap(model, room, start) : noEffects(model);
 }
 
 /** The most lines that fit on the screen. */
-function screenLines(): number {
-  return Math.ceil(innerHeight / LINE_PX) || 1;
+function screenEntries(): number {
+  return Math.ceil(innerHeight / ENTRY_PX) || 1;
 }

@@ -16,9 +16,9 @@ export function isPicture(file: Attachment | undefined): boolean {
 }
 
 /** Each kind has its size before it is loaded, so that no line jumps. */
-export function FileView({ chat, line, file }: { chat: Chat; line: MessageEvent; file: Attachment }) {
+export function FileView({ chat, message, file }: { chat: Chat; message: MessageEvent; file: Attachment }) {
   const { url = '', name, bytes, type, width, height, hasPreview } = file;
-  const view = () => chat.navigation.open({ type: 'picture', line });
+  const view = () => chat.navigation.open({ type: 'picture', message });
   if (isPicture(file) && (hasPreview || bytes <= MAX_SHOWN_BYTES)) {
     const scale = width && height && Math.min(1, MAX_WIDTH / width, MAX_HEIGHT / height);
     const size = scale

@@ -17,7 +17,7 @@ export function focusInput(place: Place): void {
 
 /** Into the input, unless that would bring up a keyboard. */
 export function focusRoom(): void {
-  focusSoon(isTouch() ? '.room .lines' : '.room textarea');
+  focusSoon(isTouch() ? '.room .messages' : '.room textarea');
 }
 
 export function afterDraw(): void {

@@ -9,7 +9,7 @@ import { openFound } from '../../client/model/search';
 import { counted } from '../../lib/format';
 import type { Chat } from '../chat';
 import { focusRoom, focusSoon } from './focus';
-import { Empty, LineCard, Panel } from './panel';
+import { Empty, MessageCard, Panel } from './panel';
 import { RoomName } from './room-name';
 
 /** It is asked for no more often than this. */
@@ -56,10 +56,10 @@ export class Inbox extends Component<{ chat: Chat }> {
           <ul>
             {items.map((item) =>
               'position' in item ? (
-                <LineCard
+                <MessageCard
                   key={item.position}
                   chat={chat}
-                  line={{ ...item, matches: [] }}
+                  message={{ ...item, matches: [] }}
                   onOpen={() => chat.act((now) => openFound(now, { ...item, matches: [] }))}
                 />
               ) : (

@@ -1,23 +1,23 @@
 /** The ways to the menu of a message without a mouse: the arrow keys and Enter, or a long press. */
 
 import type { Chat } from '../chat';
-import { lineAt } from './message-menu';
+import { messageAt } from './message-menu';
 
 const PRESS_MS = 450;
 /** A finger that moves further scrolls, in CSS pixels. */
 const STILL_PX = 10;
 
 /** @returns the listeners for an element that has lines */
-export function lineGestures(chat: Chat) {
+export function messageGestures(chat: Chat) {
   let press: { x: number; y: number; timer: ReturnType<typeof setTimeout>; isLong: boolean } | undefined;
 
   const openMenu = (target: EventTarget | null) => {
     const element = (target as Element).closest<HTMLElement>('.message');
-    const line = element && lineAt(chat, Number(element.dataset.index));
-    if (!line) return false;
+    const message = element && messageAt(chat, Number(element.dataset.index));
+    if (!message) return false;
     const { left, top } = element.getBoundingClientRect();
     const near = new DOMRect(left + element.clientWidth - 2 * STILL_PX, Math.max(0, top), 0, 3 * STILL_PX);
-    chat.navigation.open({ type: 'line-menu', line, near });
+    chat.navigation.open({ type: 'message-menu', message, near });
     return true;
   };
 

@@ -22,49 +22,49 @@ const IN_TOOLBAR = 3;
 
 interface Props {
   readonly chat: Chat;
-  readonly line: MessageEvent;
+  readonly message: MessageEvent;
 }
 
 /** A line of the room or of its thread, as it is now. */
-export function lineAt({ model, threads }: Chat, index: number): MessageEvent | undefined {
-  return answeredBy(model.current, { target: index }) ?? threads.shown?.lines.find((line) => line.index === index);
+export function messageAt({ model, threads }: Chat, index: number): MessageEvent | undefined {
+  return answeredBy(model.current, { target: index }) ?? threads.shown?.messages.find((message) => message.index === index);
 }
 
-export function showThread(chat: Chat, line: MessageEvent): void {
-  chat.threads.open(line);
-  focusSoon(isTouch() ? '.thread .lines' : '.thread textarea');
+export function showThread(chat: Chat, message: MessageEvent): void {
+  chat.threads.open(message);
+  focusSoon(isTouch() ? '.thread .messages' : '.thread textarea');
 }
 
-export function beginEdit({ writing }: Chat, line: MessageEvent): void {
-  writing.beginEdit(line);
-  focusInput(writing.placeOf(line.index));
+export function beginEdit({ writing }: Chat, message: MessageEvent): void {
+  writing.beginEdit(message);
+  focusInput(writing.placeOf(message.index));
 }
 
-function beginReply({ writing }: Chat, line: MessageEvent): void {
-  writing.beginReply(line);
-  focusInput(writing.placeOf(line.index));
+function beginReply({ writing }: Chat, message: MessageEvent): void {
+  writing.beginReply(message);
+  focusInput(writing.placeOf(message.index));
 }
 
 /** Adds the person's reaction, or takes it back. */
-function react(chat: Chat, line: MessageEvent, emoji: string): void {
-  const on = !badgesFor(line, [], chat.model.person).some(({ isOwn, command }) => isOwn && command?.emoji === emoji);
-  chat.act((model) => run(model, post({ type: 'react', room: model.current.name, index: line.index, emoji, on })));
+function react(chat: Chat, message: MessageEvent, emoji: string): void {
+  const on = !badgesFor(message, [], chat.model.person).some(({ isOwn, command }) => isOwn && command?.emoji === emoji);
+  chat.act((model) => run(model, post({ type: 'react', room: model.current.name, index: message.index, emoji, on })));
 }
 
-export function pickReaction(chat: Chat, line: MessageEvent, near: DOMRect): void {
-  chat.navigation.open({ type: 'emoji', near, choose: (emoji) => react(chat, line, emoji) });
+export function pickReaction(chat: Chat, message: MessageEvent, near: DOMRect): void {
+  chat.navigation.open({ type: 'emoji', near, choose: (emoji) => react(chat, message, emoji) });
 }
 
-function Reactions({ chat, line, count, near }: Props & { count: number; near?: DOMRect }) {
+function Reactions({ chat, message, count, near }: Props & { count: number; near?: DOMRect }) {
   const tabIndex = near ? 0 : -1;
   const closeMenu = () => near && chat.navigation.close();
   const choose = (emoji: string) => {
     closeMenu();
-    react(chat, line, emoji);
+    react(chat, message, emoji);
   };
   const pick = (event: Event) => {
     closeMenu();
-    pickReaction(chat, line, near ?? placeOf(event));
+    pickReaction(chat, message, near ?? placeOf(event));
   };
   return (
     <>
@@ -78,16 +78,16 @@ function Reactions({ chat, line, count, near }: Props & { count: number; near?: 
   );
 }
 
-export function Toolbar({ chat, line }: Props) {
-  const more = (event: Event) => chat.navigation.open({ type: 'line-menu', line, near: placeOf(event) });
-  if (line.deleted) return null;
+export function Toolbar({ chat, message }: Props) {
+  const more = (event: Event) => chat.navigation.open({ type: 'message-menu', message, near: placeOf(event) });
+  if (message.deleted) return null;
   return (
     <div class="toolbar-track">
       <div class="toolbar">
-        <Reactions chat={chat} line={line} count={IN_TOOLBAR} />
-        <IconButton icon="reply" label="Reply" tabIndex={-1} onClick={() => beginReply(chat, line)} />
-        {!chat.threads.has(line.index) && (
-          <IconButton icon="thread" label="Open the thread" tabIndex={-1} onClick={() => showThread(chat, line)} />
+        <Reactions chat={chat} message={message} count={IN_TOOLBAR} />
+        <IconButton icon="reply" label="Reply" tabIndex={-1} onClick={() => beginReply(chat, message)} />
+        {!chat.threads.has(message.index) && (
+          <IconButton icon="thread" label="Open the thread" tabIndex={-1} onClick={() => showThread(chat, message)} />
         )}
         <IconButton icon="more" label="More" tabIndex={-1} onClick={more} />
       </div>
@@ -95,17 +95,17 @@ export function Toolbar({ chat, line }: Props) {
   );
 }
 
-export function LineMenu({ chat, line: opened, near }: Props & { near: DOMRect }) {
-  const line = lineAt(chat, opened.index) ?? opened;
-  const reactions = badgesFor(line, chat.model.preferences.ignored).filter(({ command }) => command);
+export function MessageMenu({ chat, message: opened, near }: Props & { near: DOMRect }) {
+  const message = messageAt(chat, opened.index) ?? opened;
+  const reactions = badgesFor(message, chat.model.preferences.ignored).filter(({ command }) => command);
   return (
-    <Menu chat={chat} title="Message" near={near} choices={choicesFor(chat, line)}>
+    <Menu chat={chat} title="Message" near={near} choices={choicesFor(chat, message)}>
       <p class="about">
-        <bdi>{inertLine(quotation(line.index, line))}</bdi>
+        <bdi>{inertLine(quotation(message.index, message))}</bdi>
       </p>
-      {!line.deleted && (
+      {!message.deleted && (
         <div class="reactions">
-          <Reactions chat={chat} line={line} count={QUICK.length} near={near} />
+          <Reactions chat={chat} message={message} count={QUICK.length} near={near} />
         </div>
       )}
       {reactions.length > 0 && <p class="who">{inertLine(reactions.map(({ title }) => title).join(' · '))}</p>}
@@ -113,19 +113,19 @@ export function LineMenu({ chat, line: opened, near }: Props & { near: DOMRect }
   );
 }
 
-function choicesFor(chat: Chat, line: MessageEvent): readonly Choice[] {
+function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const { current, nick, person } = chat.model;
-  const [isThere, isOwn] = [!line.deleted, line.author === person];
+  const [isThere, isOwn] = [!message.deleted, message.author === person];
   // Operators of the room may delete the lines of others, too.
   const mayDelete = isOwn || current.people.some((one) => one.operator && one.nick === nick);
-  const link = `${location.origin}${location.pathname}#${linkTo(current.name, line.position, nick)}`;
-  const [copied, author] = [copiedOf(line.text), shownNick(line)];
+  const link = `${location.origin}${location.pathname}#${linkTo(current.name, message.position, nick)}`;
+  const [copied, author] = [copiedOf(message.text), shownNick(message)];
   const all: readonly (Choice | false)[] = [
-    isThere && { icon: 'reply', label: 'Reply', act: () => beginReply(chat, line) },
-    !chat.threads.has(line.index) && { icon: 'thread', label: 'Open the thread', act: () => showThread(chat, line) },
-    isThere && isOwn && { icon: 'edit', label: 'Edit', act: () => beginEdit(chat, line) },
-    isThere && { icon: 'copy', label: 'Copy text', act: () => chat.copy(line.text) },
-    copied !== line.text && { icon: 'code', label: 'Copy code', act: () => chat.copy(copied) },
+    isThere && { icon: 'reply', label: 'Reply', act: () => beginReply(chat, message) },
+    !chat.threads.has(message.index) && { icon: 'thread', label: 'Open the thread', act: () => showThread(chat, message) },
+    isThere && isOwn && { icon: 'edit', label: 'Edit', act: () => beginEdit(chat, message) },
+    isThere && { icon: 'copy', label: 'Copy text', act: () => chat.copy(message.text) },
+    copied !== message.text && { icon: 'code', label: 'Copy code', act: () => chat.copy(copied) },
     { icon: 'link', label: 'Copy link', act: () => chat.copy(link) },
     !isOwn && { icon: 'person', label: `About ${author}`, act: () => chat.show({ type: 'person', nick: author }) },
     isThere &&
@@ -133,21 +133,21 @@ function choicesFor(chat: Chat, line: MessageEvent): readonly Choice[] {
         icon: 'trash',
         label: 'Delete',
         isDangerous: true,
-        act: () => chat.navigation.open({ type: 'delete', line }),
+        act: () => chat.navigation.open({ type: 'delete', message }),
       },
   ];
   return all.filter((choice) => choice !== false);
 }
 
-export function DeleteLine({ chat, line }: Props) {
+export function DeleteMessage({ chat, message }: Props) {
   const confirm = () => {
     chat.navigation.close();
-    chat.act((model) => run(model, post({ type: 'delete', room: model.current.name, index: line.index })));
+    chat.act((model) => run(model, post({ type: 'delete', room: model.current.name, index: message.index })));
   };
   return (
     <Dialog chat={chat} class="question" title="Delete this message?">
       <blockquote>
-        <bdi>{inertLine(quotation(line.index, line))}</bdi>
+        <bdi>{inertLine(quotation(message.index, message))}</bdi>
       </blockquote>
       <p>It is erased from all servers, and nobody can bring it back.</p>
       <div class="choices">

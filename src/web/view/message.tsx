@@ -3,7 +3,7 @@
 import { linkTo } from '../../client/commands/place';
 import { answeredBy } from '../../client/model/changes';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
-import { type FailedLine, type Line, type PastLine, type Said, shownNick } from '../../client/model/messages';
+import { type FailedEntry, type RoomEntry, type PastEntry, type Said, shownNick } from '../../client/model/messages';
 import { changeCurrent } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
@@ -29,7 +29,7 @@ const ONLY_EMOJI = /^(?:\p{Extended_Pictographic}|\p{Emoji_Modifier}|\u200d|\ufe
 
 interface Props {
   readonly chat: Chat;
-  readonly line: Line;
+  readonly entry: RoomEntry;
   /** Whether it goes on from the line before, whose heading it shares. */
   readonly isContinued: boolean;
   readonly isUnfolded: boolean;
@@ -42,18 +42,18 @@ interface Props {
 }
 
 /** `isPointedAt`: only then it has a toolbar, as there are so many lines. */
-export class LineView extends Pure<Props, { isPointedAt: boolean }> {
+export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
   private readonly onPointer = ({ type, pointerType }: PointerEvent) =>
     this.setState({ isPointedAt: type === 'pointerenter' && pointerType !== 'touch' });
 
-  render({ chat, line, isContinued, ownNick, ignored, answered, isUnfolded, thread }: Props) {
-    if (line.type === 'failed') return <Failed chat={chat} line={line} />;
-    if (line.type !== 'message' && line.type !== 'past') return <Happening line={line} />;
-    const message = line.type === 'message' ? line : undefined;
-    const when = `${thread && !isContinued ? `${dayOf(line.time, chat.model.time, 'short')}, ` : ''}${clockOf(line.time)}`;
+  render({ chat, entry, isContinued, ownNick, ignored, answered, isUnfolded, thread }: Props) {
+    if (entry.type === 'failed') return <Failed chat={chat} entry={entry} />;
+    if (entry.type !== 'message' && entry.type !== 'past') return <Happening entry={entry} />;
+    const message = entry.type === 'message' ? entry : undefined;
+    const when = `${thread && !isContinued ? `${dayOf(entry.time, chat.model.time, 'short')}, ` : ''}${clockOf(entry.time)}`;
     const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
     const time = link ? (
-      <a class="time" tabIndex={-1} title={dayInWords(line.time)} href={link}>
+      <a class="time" tabIndex={-1} title={dayInWords(entry.time)} href={link}>
         {when}
       </a>
     ) : (
@@ -61,9 +61,9 @@ export class LineView extends Pure<Props, { isPointedAt: boolean }> {
     );
     return (
       <article
-        class={`line ${line.type}${isContinued ? '' : ' first'}`}
+        class={`room-entry ${entry.type}${isContinued ? '' : ' first'}`}
         tabIndex={-1}
-        aria-label={`${inert(shownNick(line))}, ${clockOf(line.time)}`}
+        aria-label={`${inert(shownNick(entry))}, ${clockOf(entry.time)}`}
         data-index={message?.index}
         onPointerEnter={this.onPointer}
         onPointerLeave={this.onPointer}
@@ -80,26 +80,26 @@ export class LineView extends Pure<Props, { isPointedAt: boolean }> {
           time
         ) : (
           <div class="head">
-            <Author chat={chat} said={line} /> {time}
+            <Author chat={chat} said={entry} /> {time}
           </div>
         )}
-        <Text said={line} isUnfolded={isUnfolded} />
-        {message?.file && <FileView chat={chat} line={message} file={message.file} />}
-        {message && <Below chat={chat} line={message} isUnfolded={isUnfolded} />}
-        {message && <Badges chat={chat} line={message} isInThread={thread !== undefined} />}
-        {message && this.state.isPointedAt && <Toolbar chat={chat} line={message} />}
+        <Text said={entry} isUnfolded={isUnfolded} />
+        {message?.file && <FileView chat={chat} message={message} file={message.file} />}
+        {message && <Below chat={chat} message={message} isUnfolded={isUnfolded} />}
+        {message && <Badges chat={chat} message={message} isInThread={thread !== undefined} />}
+        {message && this.state.isPointedAt && <Toolbar chat={chat} message={message} />}
       </article>
     );
   }
 }
 
 /** Whether a line shares the heading of the one before. @param time of the line */
-export function continues(before: Line | Echo | undefined, line: Line | Echo, time: number): boolean {
-  const isSaid = (one: Line | Echo): one is MessageEvent | PastLine | Echo =>
+export function continues(before: RoomEntry | Echo | undefined, entry: RoomEntry | Echo, time: number): boolean {
+  const isSaid = (one: RoomEntry | Echo): one is MessageEvent | PastEntry | Echo =>
     !('type' in one) || one.type === 'message' || one.type === 'past';
-  if (!before || !isSaid(before) || !isSaid(line)) return false;
+  if (!before || !isSaid(before) || !isSaid(entry)) return false;
   const isSoon = !('time' in before) || time - before.time < GROUP_MS;
-  return isSoon && shownNick(before) === shownNick(line) && before.bot === line.bot && before.target === line.target;
+  return isSoon && shownNick(before) === shownNick(entry) && before.bot === entry.bot && before.target === entry.target;
 }
 
 /** `Today`, `Yesterday` or the date. */
@@ -112,14 +112,14 @@ export function dayOf(time: number, now: number, length?: 'short'): string {
 }
 
 /** An own line that is not agreed on yet. Only such a line has a mark. */
-export function EchoView(props: { chat: Chat; echo: Echo; before: Line | Echo | undefined; thread?: number }) {
+export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Echo | undefined; thread?: number }) {
   const { chat, echo, before, thread } = props;
   const { id, state, target } = echo;
   const { current, preferences, time } = chat.model;
   const isContinued = continues(before, echo, time);
   const cancel = () => chat.act((model) => ({ model, effects: [{ type: 'cancel', id }] }));
   return (
-    <div class={`line echo${isContinued ? '' : ' first'}`}>
+    <div class={`room-entry echo${isContinued ? '' : ' first'}`}>
       {target && target !== thread && !isContinued && (
         <Quote target={target} answered={answeredBy(current, echo)} ignored={preferences.ignored} />
       )}
@@ -143,21 +143,21 @@ export function EchoView(props: { chat: Chat; echo: Echo; before: Line | Echo | 
   );
 }
 
-function Failed({ chat, line }: { chat: Chat; line: FailedLine }) {
+function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
   const retry = () =>
     chat.act((model) => {
       const { failed } = model.current;
-      return run(model, { type: 'retry', which: String(failed.length - failed.indexOf(line)) });
+      return run(model, { type: 'retry', which: String(failed.length - failed.indexOf(entry)) });
     });
-  const discard = () => chat.act((model) => changeCurrent(model, (room) => withoutFailed(room, [line])));
+  const discard = () => chat.act((model) => changeCurrent(model, (room) => withoutFailed(room, [entry])));
   return (
-    <div class="line failed first">
+    <div class="room-entry failed first">
       <div class="head">
-        <Author chat={chat} said={line} />
+        <Author chat={chat} said={entry} />
       </div>
-      <Text said={line} />
+      <Text said={entry} />
       <p class="reason">
-        <Icon name="alert" label="failed" /> {inert(chat.inWords(line.reason))}{' '}
+        <Icon name="alert" label="failed" /> {inert(chat.inWords(entry.reason))}{' '}
         <button type="button" class="link" onClick={retry}>
           Try again
         </button>{' '}
@@ -169,13 +169,13 @@ function Failed({ chat, line }: { chat: Chat; line: FailedLine }) {
   );
 }
 
-function Happening({ line }: { line: Exclude<Line, Said & { type: 'message' | 'past' | 'failed' }> }) {
+function Happening({ entry }: { entry: Exclude<RoomEntry, Said & { type: 'message' | 'past' | 'failed' }> }) {
   const text =
-    line.type === 'presence' ? eventText(line) : line.type === 'notice' ? line.text : outageText(line.outage);
-  const nick = line.type === 'presence' && text.startsWith(line.nick) ? line.nick : '';
+    entry.type === 'presence' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
+  const nick = entry.type === 'presence' && text.startsWith(entry.nick) ? entry.nick : '';
   return (
-    <p class={`line happening ${line.type}`}>
-      <span class="time">{clockOf(line.time)}</span>
+    <p class={`room-entry happening ${entry.type}`}>
+      <span class="time">{clockOf(entry.time)}</span>
       <bdi class="nick">{nick}</bdi>
       {withLinks(text.slice(nick.length))}
     </p>

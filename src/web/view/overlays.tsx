@@ -7,7 +7,7 @@ import { LevelMenu } from './header';
 import { Keys } from './keys';
 import { lazy } from './lazy';
 import { withLinks } from './markdown';
-import { DeleteLine, LineMenu } from './message-menu';
+import { DeleteMessage, MessageMenu } from './message-menu';
 import { Dialog } from './modal';
 import { NewConversation } from './new-conversation';
 import { SettingsMenu, Sidebar } from './sidebar';
@@ -40,11 +40,11 @@ export function Overlays({ chat }: { chat: Chat }) {
     case 'new-conversation':
       return <NewConversation chat={chat} />;
     case 'picture':
-      return <Viewer chat={chat} line={overlay.line} />;
-    case 'line-menu':
-      return <LineMenu chat={chat} line={overlay.line} near={overlay.near} />;
+      return <Viewer chat={chat} message={overlay.message} />;
+    case 'message-menu':
+      return <MessageMenu chat={chat} message={overlay.message} near={overlay.near} />;
     case 'delete':
-      return <DeleteLine chat={chat} line={overlay.line} />;
+      return <DeleteMessage chat={chat} message={overlay.message} />;
     case 'levels':
       return <LevelMenu chat={chat} near={overlay.near} />;
     case 'settings':

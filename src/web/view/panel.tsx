@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { shownNick } from '../../client/model/messages';
 import { findRoom } from '../../client/model/rooms';
-import type { FoundLine } from '../../client/session/events';
+import type { FoundMessage } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
 import { foundParts } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
@@ -62,15 +62,15 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
 
 interface CardProps {
   readonly chat: Chat;
-  readonly line: FoundLine & { readonly unread?: true };
+  readonly message: FoundMessage & { readonly unread?: true };
   readonly onOpen: () => void;
 }
 
 /** A line in a list. A click shows it among those around it. */
-export function LineCard({ chat, line, onOpen }: CardProps) {
+export function MessageCard({ chat, message, onOpen }: CardProps) {
   const { model, navigation } = chat;
-  const [nick, room] = [shownNick(line), findRoom(model, line.room)];
-  const parts = plainOf(foundParts(line).join(MATCH).replace(FENCE, '')).split(MATCH);
+  const [nick, room] = [shownNick(message), findRoom(model, message.room)];
+  const parts = plainOf(foundParts(message).join(MATCH).replace(FENCE, '')).split(MATCH);
   const open = () => {
     if (navigation.coversRoom) focusRoom();
     navigation.lookAway(model.current.name);
@@ -80,18 +80,18 @@ export function LineCard({ chat, line, onOpen }: CardProps) {
     <li>
       <button
         type="button"
-        class={line.unread ? 'card unread' : 'card'}
-        aria-current={room?.key === model.current.key && room.highlighted === line.index}
+        class={message.unread ? 'card unread' : 'card'}
+        aria-current={room?.key === model.current.key && room.highlighted === message.index}
         onClick={open}
       >
         <small class="where">
-          <RoomName name={line.room} isPrivate={room?.isPrivate} />
-          {line.unread && <b class="count calling">new</b>}
-          {dayOf(line.time, model.time, 'short')}, {clockOf(line.time)}
+          <RoomName name={message.room} isPrivate={room?.isPrivate} />
+          {message.unread && <b class="count calling">new</b>}
+          {dayOf(message.time, model.time, 'short')}, {clockOf(message.time)}
         </small>
-        <Avatar nick={nick} bot={line.bot} />
+        <Avatar nick={nick} bot={message.bot} />
         <span>
-          <Nick nick={nick} bot={line.bot} />
+          <Nick nick={nick} bot={message.bot} />
         </span>
         <bdi>{parts.map((part, at) => (at % 2 === 0 ? part : <mark key={at}>{part}</mark>))}</bdi>
       </button>

@@ -7,7 +7,7 @@ import { foundWords } from '../../client/text/events';
 import type { Chat } from '../chat';
 import { isTouch } from '../screen';
 import { focusSoon } from './focus';
-import { Empty, LineCard, Panel } from './panel';
+import { Empty, MessageCard, Panel } from './panel';
 
 export function showSearch(chat: Chat): void {
   chat.navigation.open({ type: 'search' });
@@ -59,7 +59,7 @@ export class Search extends Component<{ chat: Chat }> {
 
   render({ chat }: this['props']) {
     const { search, current, nick } = chat.model;
-    const lines = foundItems(chat.model);
+    const messages = foundItems(chat.model);
     const filters = [
       ...(current.name === NO_ROOM ? [] : [['Only here', `in:${current.name}`] as const]),
       ['From me', `from:${nick}`],
@@ -89,22 +89,22 @@ export class Search extends Component<{ chat: Chat }> {
               </button>
             ))}
           </div>
-          <small role="status">{search && (search.isAsked ? 'Searching…' : foundWords(search, lines.length))}</small>
+          <small role="status">{search && (search.isAsked ? 'Searching…' : foundWords(search, messages.length))}</small>
         </form>
         <div class="cards found">
-          {lines.length === 0 && !search?.isAsked && (
+          {messages.length === 0 && !search?.isAsked && (
             <Empty icon="search" title={search ? 'Nothing was found' : 'Find what was said'}>
               Try words, a "phrase", <code>from:nick</code>, <code>in:room</code>, <code>before:2026-11</code> or{' '}
               <code>after:2026-11-24</code>.
             </Empty>
           )}
           <ul>
-            {lines.map((line) => (
-              <LineCard
-                key={line.position}
+            {messages.map((message) => (
+              <MessageCard
+                key={message.position}
                 chat={chat}
-                line={line}
-                onOpen={() => chat.act((model) => openFound(model, line))}
+                message={message}
+                onOpen={() => chat.act((model) => openFound(model, message))}
               />
             ))}
           </ul>

@@ -8,8 +8,8 @@ import { withoutIgnored } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 import type { Thread } from '../threads';
 import { Composer } from './composer';
-import { continues, EchoView, LineView } from './message';
-import { lineGestures } from './message-gestures';
+import { continues, EchoView, EntryView } from './message';
+import { messageGestures } from './message-gestures';
 import { Panel } from './panel';
 
 /** This near to the end, in CSS pixels, new lines are followed. */
@@ -17,7 +17,7 @@ const END_PX = 40;
 
 export class ThreadView extends Component<{ chat: Chat; thread: Thread }> {
   private readonly pane = createRef<HTMLElement>();
-  private readonly gestures = lineGestures(this.props.chat);
+  private readonly gestures = messageGestures(this.props.chat);
   private readonly resizing = new ResizeObserver(() => this.follow());
   private isAtEnd = true;
 
@@ -41,17 +41,17 @@ export class ThreadView extends Component<{ chat: Chat; thread: Thread }> {
 
   render({ chat, thread }: this['props']) {
     const { current, preferences, nick } = chat.model;
-    const first = thread.lines[0] as MessageEvent;
-    const lines = withoutIgnored(preferences.ignored, thread.lines);
+    const first = thread.messages[0] as MessageEvent;
+    const messages = withoutIgnored(preferences.ignored, thread.messages);
     const isHere = ({ target }: { target?: number }) => chat.threads.has(target);
     const echoes = current.echoes.filter(isHere);
     const about = chat.writing.about('thread');
     const shared = { chat, ownNick: nick, ignored: preferences.ignored, thread: first.index };
-    const replies = thread.lines.length - 1;
+    const replies = thread.messages.length - 1;
     return (
       <Panel chat={chat} title="Thread" note={`in ${roomLabel(current.name)}`}>
         <section
-          class="lines"
+          class="messages"
           aria-label="Messages of the thread"
           // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus
           tabIndex={0}
@@ -60,18 +60,18 @@ export class ThreadView extends Component<{ chat: Chat; thread: Thread }> {
           {...this.gestures}
         >
           <div>
-            {lines.map((line, at) => (
-              <div key={line.index} class={line.index === about ? 'highlighted' : undefined}>
-                <LineView
+            {messages.map((message, at) => (
+              <div key={message.index} class={message.index === about ? 'highlighted' : undefined}>
+                <EntryView
                   {...shared}
-                  line={line}
+                  entry={message}
                   isContinued={
-                    continues(lines[at - 1], line, line.time) && isSameDay(lines[at - 1]?.time ?? 0, line.time)
+                    continues(messages[at - 1], message, message.time) && isSameDay(messages[at - 1]?.time ?? 0, message.time)
                   }
-                  answered={thread.lines.find(({ index }) => index === line.target)}
-                  isUnfolded={current.unfolded.includes(line.index)}
+                  answered={thread.messages.find(({ index }) => index === message.target)}
+                  isUnfolded={current.unfolded.includes(message.index)}
                 />
-                {line === first && (
+                {message === first && (
                   <p class="rule">
                     {replies === 0 ? 'No replies yet' : replies === 1 ? '1 reply' : `${replies} replies`}
                     {thread.more && ', and more in the room'}
@@ -79,15 +79,15 @@ export class ThreadView extends Component<{ chat: Chat; thread: Thread }> {
                 )}
               </div>
             ))}
-            {current.failed.filter(isHere).map((line, at) => (
-              <LineView key={at} {...shared} line={line} isContinued={false} answered={undefined} isUnfolded={false} />
+            {current.failed.filter(isHere).map((entry, at) => (
+              <EntryView key={at} {...shared} entry={entry} isContinued={false} answered={undefined} isUnfolded={false} />
             ))}
             {echoes.map((echo, at) => (
               <EchoView
                 key={`echo ${echo.id}`}
                 chat={chat}
                 echo={echo}
-                before={echoes[at - 1] ?? lines.at(-1)}
+                before={echoes[at - 1] ?? messages.at(-1)}
                 thread={first.index}
               />
             ))}

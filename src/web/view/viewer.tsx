@@ -15,47 +15,47 @@ import { Dialog } from './modal';
 
 const SWIPE_PX = 60;
 
-export class Viewer extends Component<{ chat: Chat; line: MessageEvent }, { zoomed: number }> {
+export class Viewer extends Component<{ chat: Chat; message: MessageEvent }, { zoomed: number }> {
   private touchedX: number | undefined;
 
   private neighbour(by: number): MessageEvent | undefined {
-    const { chat, line } = this.props;
-    const all = [...chat.model.current.lines].filter(
+    const { chat, message } = this.props;
+    const all = [...chat.model.current.entries].filter(
       (one): one is MessageEvent =>
         one.type === 'message' && isPicture(one.file) && !isHidden(one, chat.model.preferences),
     );
-    return by < 0 ? all.findLast(({ index }) => index < line.index) : all.find(({ index }) => index > line.index);
+    return by < 0 ? all.findLast(({ index }) => index < message.index) : all.find(({ index }) => index > message.index);
   }
 
   private go(by: number | undefined): void {
-    const line = by && this.neighbour(by);
-    if (!line) return;
+    const message = by && this.neighbour(by);
+    if (!message) return;
     this.props.chat.navigation.close();
-    this.props.chat.navigation.open({ type: 'picture', line });
+    this.props.chat.navigation.open({ type: 'picture', message });
   }
 
   private readonly onTouch = ({ type, touches, changedTouches }: TouchEvent) => {
     const { clientX } = changedTouches[0] as Touch;
     const moved = type === 'touchend' ? (this.touchedX ?? clientX) - clientX : 0;
-    const isZoomed = this.state.zoomed === this.props.line.index || (visualViewport?.scale ?? 1) > 1;
+    const isZoomed = this.state.zoomed === this.props.message.index || (visualViewport?.scale ?? 1) > 1;
     this.touchedX = type === 'touchstart' && touches.length === 1 && !isZoomed ? clientX : undefined;
     if (Math.abs(moved) > SWIPE_PX) this.go(Math.sign(moved));
   };
 
-  render({ chat, line }: this['props'], { zoomed }: this['state']) {
-    const { url = '', name, bytes } = line.file as Attachment;
-    const isZoomed = zoomed === line.index;
-    const nick = shownNick(line);
+  render({ chat, message }: this['props'], { zoomed }: this['state']) {
+    const { url = '', name, bytes } = message.file as Attachment;
+    const isZoomed = zoomed === message.index;
+    const nick = shownNick(message);
     return (
       <Dialog chat={chat} class="viewer" title={name} isBare>
         {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
         <div onKeyDown={({ key }) => isZoomed || this.go({ ArrowLeft: -1, ArrowRight: 1 }[key])}>
           <div class="bar">
-            <Avatar nick={nick} bot={line.bot} />
+            <Avatar nick={nick} bot={message.bot} />
             <p>
-              <Nick nick={nick} bot={line.bot} />
+              <Nick nick={nick} bot={message.bot} />
               <small>
-                {dayOf(line.time, chat.model.time, 'short')}, {clockOf(line.time)} · <bdi>{name}</bdi> ·{' '}
+                {dayOf(message.time, chat.model.time, 'short')}, {clockOf(message.time)} · <bdi>{name}</bdi> ·{' '}
                 {formatBytes(bytes)}
               </small>
             </p>
@@ -71,7 +71,7 @@ export class Viewer extends Component<{ chat: Chat; line: MessageEvent }, { zoom
               type="button"
               aria-label="Show it in its own size"
               aria-pressed={isZoomed}
-              onClick={() => this.setState({ zoomed: isZoomed ? 0 : line.index })}
+              onClick={() => this.setState({ zoomed: isZoomed ? 0 : message.index })}
             >
               <img key={url} src={url} alt={name} />
             </button>

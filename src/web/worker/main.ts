@@ -1,6 +1,6 @@
 /** The service worker. It opens the page without a network, and shows notifications. */
 import { answer, dropOldVersions, keepVersion } from './cache';
-import { onClick, onLineOfPage, onPush, onSubscriptionChange } from './push';
+import { onClick, onMessageOfPage, onPush, onSubscriptionChange } from './push';
 
 declare const self: ServiceWorkerGlobalScope;
 
@@ -11,6 +11,6 @@ self.addEventListener('fetch', (event) => {
   if (response) event.respondWith(response);
 });
 self.addEventListener('push', (event) => event.waitUntil(onPush(event.data?.json() ?? { close: [] })));
-self.addEventListener('message', (event) => event.waitUntil(onLineOfPage(event.data)));
+self.addEventListener('message', (event) => event.waitUntil(onMessageOfPage(event.data)));
 self.addEventListener('notificationclick', (event) => event.waitUntil(onClick(event.notification)));
 self.addEventListener('pushsubscriptionchange', (event) => event.waitUntil(onSubscriptionChange()));

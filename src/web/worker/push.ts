@@ -41,7 +41,7 @@ export function onPush(push: PagePush): Promise<void> {
   });
 }
 
-export function onLineOfPage(note: Note): Promise<void> {
+export function onMessageOfPage(note: Note): Promise<void> {
   return inTurn(async () => ((await remember([note.tag])) ? show(note) : undefined));
 }
 

@@ -8,7 +8,7 @@ import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { thisMachine } from '../../../src/lib/machine';
 import { ALICE } from '../../chat/world';
 import { keyFor } from '../../people';
-import { linesIn, newFolder } from '../folders';
+import { messagesIn, newFolder } from '../folders';
 
 export const me = { key: keyFor(ALICE), nick: undefined };
 export const OPTIONS = {
@@ -32,12 +32,12 @@ export async function imported(files: Record<string, string | Buffer | object[]>
   const { chat } = await withBackup(folder, 'write', (backup) =>
     importFiles('all' in files ? path.join(from, 'all') : from, backup, options),
   );
-  const lines = await linesIn(folder);
-  const said = lines.map((one) => `${one.room} ${one.kind} ${one.nick}: ${one.text}`);
+  const messages = await messagesIn(folder);
+  const said = messages.map((one) => `${one.room} ${one.kind} ${one.nick}: ${one.text}`);
   const privateRooms = [...chat.roomsByKey.values()].flatMap(({ key, rules }) =>
     rules.includes('invite-only') ? [key] : [],
   );
-  return { folder, chat, told, lines, said, privateRooms };
+  return { folder, chat, told, messages, said, privateRooms };
 }
 
 export const jsonl = (...records: readonly object[]) => records.map((record) => JSON.stringify(record)).join('\n');

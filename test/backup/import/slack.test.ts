@@ -4,7 +4,7 @@ import { imported } from './imported';
 test('a Slack export', async () => {
   const at = (second: number, more: object) => ({ ts: `${1715938200 + second}.001900`, user: 'U1', ...more });
   const files = [{ name: 'a.png', permalink: 'https://example.org/a', url_private: 'https://example.org/a?t=token' }];
-  const { said, lines, told, folder } = await imported({
+  const { said, messages, told, folder } = await imported({
     'users.json': [
       { id: 'U1', name: 'ann' },
       { id: 'U2', name: 'bob' },
@@ -31,8 +31,8 @@ test('a Slack export', async () => {
     'café message visitor: [file: a.png] https://example.org/a',
     'ann,bob action ann: nods',
   ]);
-  expect(lines[0]?.time).toBe('2024-05-17T09:30:00.001Z');
-  expect(lines.slice(0, 3).map(({ target }) => target)).toEqual([undefined, 1, undefined]);
+  expect(messages[0]?.time).toBe('2024-05-17T09:30:00.001Z');
+  expect(messages.slice(0, 3).map(({ target }) => target)).toEqual([undefined, 1, undefined]);
   expect(told).toEqual([
     'stray: left out a folder, as the export lists no such channel, 1 in all',
     'cafe\u0301/2024-05-17.json: left out a coming, a going or another event, 1 in all',
@@ -57,7 +57,7 @@ test('each integration is an author, and each name under which it writes', async
     user: 'U1',
     text: `added <https://x.example/services/${id}|git>`,
   });
-  const { lines, chat, folder } = await imported({
+  const { messages, chat, folder } = await imported({
     'users.json': [...users, { id: 'U2', name: 'app', is_bot: true, profile: { bot_id: 'B5' } }],
     'channels.json': [{ id: 'C1', name: 'a' }],
     'a/2024-05-17.json': day(
@@ -77,19 +77,19 @@ test('each integration is an author, and each name under which it writes', async
     ),
     'a/2024-05-18.json': day(added('B1'), added('B2')),
   });
-  expect(lines.map(({ nick }) => nick).join(' ')).toBe('git git git-2 ci cron ann-2 B4 poll lunch app ann ann-3 ann-3');
-  const unmarked = (await exported(folder)).flatMap((one) => (one.type === 'line' && !one.bot ? [one.nick] : []));
+  expect(messages.map(({ nick }) => nick).join(' ')).toBe('git git git-2 ci cron ann-2 B4 poll lunch app ann ann-3 ann-3');
+  const unmarked = (await exported(folder)).flatMap((one) => (one.type === 'message' && !one.bot ? [one.nick] : []));
   expect(unmarked).toEqual(['ann', 'ann-3', 'ann-3']);
   expect(chat.people.get(chat.nicks.holderOf('app') ?? '')?.role).toBe('bot');
 });
 
 test('people of one name stay apart', async () => {
-  const { lines, told } = await imported({
+  const { messages, told } = await imported({
     'users.json': [...users, { id: 'U2', name: 'Ann' }],
     'channels.json': [{ id: 'C1', name: 'a' }],
     'a/2024-05-17.json': day({ user: 'U1' }, { user: 'U2' }),
   });
-  expect(lines.map(({ nick }) => nick)).toEqual(['ann', 'Ann-2']);
+  expect(messages.map(({ nick }) => nick)).toEqual(['ann', 'Ann-2']);
   expect(told).toEqual(['the nick "Ann" with the id "U2" becomes Ann-2']);
 });
 

@@ -18,7 +18,7 @@ import { imported, jsonl, me, OPTIONS } from './imported';
 
 const DAY_MS = 86_400_000;
 const time = '2024-05-17T09:30:00.000Z';
-const line = (more: object) => ({ type: 'line', room: 'lobby', time, nick: 'bob', text: 'hi', ...more });
+const message = (more: object) => ({ type: 'message', room: 'lobby', time, nick: 'bob', text: 'hi', ...more });
 
 /** An import gives out numbers of its own, so only `fenceAbove` differs in its export. */
 const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
@@ -165,12 +165,12 @@ describe('JSON Lines', () => {
       target,
       details: { emoji: 'x' },
     });
-    const other = line({ room: 'dev', id: 7, time: '2001-01-01T00:00:00Z' });
+    const other = message({ room: 'dev', id: 7, time: '2001-01-01T00:00:00Z' });
     const { folder, told } = await imported({
-      all: jsonl(other, line({ text: 'x '.repeat(3000) }), line({ id: 7, text: 'this' }), event(7), event(8)),
+      all: jsonl(other, message({ text: 'x '.repeat(3000) }), message({ id: 7, text: 'this' }), event(7), event(8)),
     });
     expect((await exported(folder)).slice(-3, -1)).toMatchObject([{ id: 3, text: 'this' }, { target: 3 }]);
-    expect(told).toEqual(['left out 1 event, as the target is no earlier line of its room']);
+    expect(told).toEqual(['left out 1 event, as the target is no earlier message of its room']);
   });
 
   test('replies and edits keep their lines', async () => {
@@ -184,7 +184,7 @@ describe('JSON Lines', () => {
       text: 'better',
     };
     const { folder } = await imported({
-      all: jsonl(line({ id: 7 }), line({ text: 'answer', target: 7 }), line({ text: 'to nothing', target: 9 }), edit),
+      all: jsonl(message({ id: 7 }), message({ text: 'answer', target: 7 }), message({ text: 'to nothing', target: 9 }), edit),
     });
     const records = (await exported(folder)).slice(-5, -1);
     expect(records).toMatchObject([
@@ -198,7 +198,7 @@ describe('JSON Lines', () => {
 
   test('only whoever imported can hand over a person, with rooms and conversations, also months later', async () => {
     const room = { type: 'room', name: 'staff', rules: ['invite-only'], members: ['bob'] };
-    const { chat } = await imported({ all: jsonl(room, line({ room: ['ann', 'bob'] })) }, 'ann');
+    const { chat } = await imported({ all: jsonl(room, message({ room: ['ann', 'bob'] })) }, 'ann');
     const world = Object.assign(new World(), { state: chat, timeMs: chat.steady });
     const invite = { type: 'invite-person', nick: 'bob', code: code('x') } as const;
     world.sweep(300 * DAY_MS);
@@ -214,16 +214,16 @@ describe('JSON Lines', () => {
 
   test('rooms are merged by time, and each keeps the order of its lines', async () => {
     const at = (room: string, ...days: number[]) =>
-      days.map((day) => line({ room, time: new Date(day * DAY_MS), text: `${day}` }));
-    const { lines } = await imported({ all: jsonl(...at('a', 2, 5, 4), ...at('b', 1, 3, 6)) });
-    expect(lines.map(({ text }) => text).join('')).toBe('123546');
+      days.map((day) => message({ room, time: new Date(day * DAY_MS), text: `${day}` }));
+    const { messages } = await imported({ all: jsonl(...at('a', 2, 5, 4), ...at('b', 1, 3, 6)) });
+    expect(messages.map(({ text }) => text).join('')).toBe('123546');
   });
 
   test('names are made valid without merging people or rooms, and long texts are split', async () => {
     const people = ['_bob', 'bob', 'b0b', '[]'].map((nick) => ({ type: 'person', nick }));
     const text = 'ä'.repeat(3000);
-    const all = jsonl(...people, line({ room: 'c++', nick: '_bob' }), line({ room: 'c', text }), line({ text: ' ' }));
-    const { told, said, lines } = await imported({ all });
+    const all = jsonl(...people, message({ room: 'c++', nick: '_bob' }), message({ room: 'c', text }), message({ text: ' ' }));
+    const { told, said, messages } = await imported({ all });
     expect(told).toEqual([
       'the nick "b0b" becomes b0b-2',
       'the nick "_bob" becomes bob-3',
@@ -231,7 +231,7 @@ describe('JSON Lines', () => {
       'the room "c++" becomes c-2',
     ]);
     expect(said[0]).toBe('c-2 message bob-3: hi');
-    expect(lines.map((one) => one.text.length)).toEqual([2, 2048, 952]);
+    expect(messages.map((one) => one.text.length)).toEqual([2, 2048, 952]);
   });
 
   test('authors who are no people stay apart, from each other and from people', async () => {
@@ -250,16 +250,16 @@ describe('JSON Lines', () => {
       'علي٣!',
       'NickServ',
     ];
-    const { lines } = await imported({
-      all: jsonl({ type: 'person', nick: 'bob' }, ...nicks.map((nick) => line({ nick }))),
+    const { messages } = await imported({
+      all: jsonl({ type: 'person', nick: 'bob' }, ...nicks.map((nick) => message({ nick }))),
     });
-    expect(lines[0]?.nick).toBe('Bob');
-    expect(new Set(lines.map(({ nick }) => skeletonOf(nick))).size).toBe(nicks.length);
-    expect(lines.at(-1)?.nick).toMatch(/^NickServ/);
+    expect(messages[0]?.nick).toBe('Bob');
+    expect(new Set(messages.map(({ nick }) => skeletonOf(nick))).size).toBe(nicks.length);
+    expect(messages.at(-1)?.nick).toMatch(/^NickServ/);
   });
 
   test('nicks that look alike stay as they are in an export, where they already stood side by side', async () => {
-    const all = jsonl({ type: 'synod', version: 1 }, { type: 'person', nick: 'bob' }, line({}), line({ nick: 'b0b' }), {
+    const all = jsonl({ type: 'synod', version: 1 }, { type: 'person', nick: 'bob' }, message({}), message({ nick: 'b0b' }), {
       type: 'end',
     });
     expect((await imported({ all })).said).toEqual(['lobby message bob: hi', 'lobby message b0b: hi']);
@@ -268,26 +268,26 @@ describe('JSON Lines', () => {
 
   test('a line for a private room never makes an open one', async () => {
     const room = { type: 'room', name: 'straße', rules: ['invite-only'] };
-    const files = { all: jsonl(room, line({ room: '#Straße' }), line({ room: 'STRASSE' })) };
-    const { lines, privateRooms } = await imported(files);
-    expect(lines.map((one) => one.room)).toEqual(['straße', 'STRASSE-2']);
+    const files = { all: jsonl(room, message({ room: '#Straße' }), message({ room: 'STRASSE' })) };
+    const { messages, privateRooms } = await imported(files);
+    expect(messages.map((one) => one.room)).toEqual(['straße', 'STRASSE-2']);
     expect(privateRooms).toEqual(['strasse', 'strasse-2']);
   });
 
   test('a topic that is cut is named, and a lone carriage return stays a line break', async () => {
-    const all = jsonl({ type: 'room', name: 'lobby', topic: 'a'.repeat(600) }, line({ text: 'a\rb\r\nc' }));
-    const { told, lines } = await imported({ all });
+    const all = jsonl({ type: 'room', name: 'lobby', topic: 'a'.repeat(600) }, message({ text: 'a\rb\r\nc' }));
+    const { told, messages } = await imported({ all });
     expect(told).toEqual(['left out the end of the topic of #lobby, as it is too long']);
-    expect(lines[0]?.text).toBe('a\nb\nc');
+    expect(messages[0]?.text).toBe('a\nb\nc');
   });
 
   test('whatever names and texts come in, the chat gets only valid ones', () => {
     const any = fc.oneof(fc.string({ unit: 'binary', minLength: 1 }), fc.string({ minLength: 1, size: 'medium' }));
     const property = fc.property(any, any, any, (room, nick, text) => {
-      const record = { type: 'line', room, nick, text, time: 0, kind: 'message' } as const;
+      const record = { type: 'message', room, nick, text, time: 0, kind: 'message' } as const;
       const catalogue = new Catalogue(FIRST_LIMITS, JSON_LINES);
       catalogue.add(record, '');
-      for (const run of new NewChat(catalogue, OPTIONS).addLine(record, 0)) {
+      for (const run of new NewChat(catalogue, OPTIONS).addMessage(record, 0)) {
         expect(nickName(run.nick, FIRST_LIMITS)).toBe(run.nick);
         expect(roomName(run.room, FIRST_LIMITS)).toBeDefined();
         expect(refuseText(run.texts.at(0), FIRST_LIMITS)).toBeUndefined();
@@ -299,23 +299,23 @@ describe('JSON Lines', () => {
   const room = { type: 'room', name: 'a', members: [] };
   test.each([
     ['all:2: not valid JSON', `${jsonl(room)}\n{"type`],
-    ['all:1: time: expected a time like', jsonl(line({ time: '2024-05-17T09:30:00' }))],
+    ['all:1: time: expected a time like', jsonl(message({ time: '2024-05-17T09:30:00' }))],
     ['all:1: Unrecognized key: "private"', jsonl({ ...room, private: true })],
     ['all:1: version', jsonl({ type: 'synod', version: 2 })],
     ['the export is cut off', jsonl({ type: 'synod', version: 1 }, room)],
     ['is cut off', jsonl({ type: 'synod', version: 1 }, room, { type: 'synod', version: 1 }, { type: 'end' })],
     ['the room "a" is there twice', jsonl(room, room)],
     ['a key that is there twice', jsonl(...['a', 'b'].map((nick) => ({ type: 'person', nick, key: me.key })))],
-    ['all:1: room: expected a list of people', jsonl(line({ room: '@bob' }))],
+    ['all:1: room: expected a list of people', jsonl(message({ room: '@bob' }))],
     ['all:1: not valid JSON', '09:30 <dora> hello'],
-    ['is not UTF-8', Buffer.from(jsonl(line({ text: 'ä' })), 'latin1')],
+    ['is not UTF-8', Buffer.from(jsonl(message({ text: 'ä' })), 'latin1')],
     ['found nothing to import', ''],
   ])('refused: %s', async (what, all) => {
     await expect(imported({ all })).rejects.toMatchObject({ status: 65, message: expect.stringContaining(what) });
   });
 
   test('a folder must be a Slack export', async () => {
-    await expect(imported({ 'a.jsonl': jsonl(line({})) })).rejects.toThrow('is not a Slack export');
+    await expect(imported({ 'a.jsonl': jsonl(message({})) })).rejects.toThrow('is not a Slack export');
   });
 
   test('an import does not replace a backup', async () => {

@@ -27,9 +27,9 @@ import { StorageError } from '../../../src/store/journal/storage';
 import { finish } from '../../../src/store/journal/work';
 import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 
-const LINES = 600;
+const MESSAGES = 600;
 const IDENTITY = { cluster: 'test', server: 1, members: [1] };
-const rounds = roundsOf(LINES, (seq) => `line ${seq - 1} ${'x'.repeat(150)}`);
+const rounds = roundsOf(MESSAGES, (seq) => `line ${seq - 1} ${'x'.repeat(150)}`);
 /** The rounds at which there is a volume, and a snapshot at the last two of them. */
 const BOUNDARIES = [200, 400, 500];
 
@@ -78,7 +78,7 @@ async function run(repair: boolean): Promise<{ readonly status: number; readonly
 }
 
 /** All lines that a server has that starts on the folder. */
-async function linesOf(): Promise<readonly ChatEvent[]> {
+async function messagesOf(): Promise<readonly ChatEvent[]> {
   const storage = await openStorage(folder, IDENTITY);
   try {
     const { log, snapshot, missing } = await loadStored(storage);
@@ -89,7 +89,7 @@ async function linesOf(): Promise<readonly ChatEvent[]> {
       const batch = decodeBatch(value);
       if (round >= (snapshot?.round ?? 0) && !('bad' in batch)) history.append(chat.apply(round, batch).runs);
     }
-    const query = { room: 'lobby', before: Number.POSITIVE_INFINITY, limit: 10 * LINES, floor: 0 };
+    const query = { room: 'lobby', before: Number.POSITIVE_INFINITY, limit: 10 * MESSAGES, floor: 0 };
     const { runs } = await finish(readPage(history, query), storage);
     return eventsOf(runs).filter(({ kind }) => kind !== 'join');
   } finally {
@@ -97,16 +97,16 @@ async function linesOf(): Promise<readonly ChatEvent[]> {
   }
 }
 
-const texts = (lines: readonly ChatEvent[]) =>
-  lines.map(({ kind, index, text }) => [index, kind === 'lost' ? '' : text]);
-const ALL = Array.from({ length: LINES }, (_, at) => [at + 1, `line ${at + 1} ${'x'.repeat(150)}`]);
+const texts = (messages: readonly ChatEvent[]) =>
+  messages.map(({ kind, index, text }) => [index, kind === 'lost' ? '' : text]);
+const ALL = Array.from({ length: MESSAGES }, (_, at) => [at + 1, `line ${at + 1} ${'x'.repeat(150)}`]);
 
 /** The lines that a report calls lost. */
 function lostIn(lines: readonly string[]): ReadonlySet<number> {
   const lost = new Set<number>();
   for (const line of lines) {
     const [, from, to] =
-      line.match(/#lobby: lines? (\d+)(?: to (\d+))? (?:is|are) lost, posted (?:between|before) 20/) ?? [];
+      line.match(/#lobby: messages? (\d+)(?: to (\d+))? (?:is|are) lost, posted (?:between|before) 20/) ?? [];
     for (let index = Number(from); index <= Number(to ?? from); index += 1) lost.add(index);
   }
   return lost;
@@ -143,7 +143,7 @@ test('a folder that is whole stays as it is', async () => {
   const before = readdirSync(folder, { recursive: true }).sort();
   expect((await run(true)).status).toBe(EXIT.ok);
   expect(readdirSync(folder, { recursive: true }).sort()).toEqual(before);
-  expect(texts(await linesOf())).toEqual(ALL);
+  expect(texts(await messagesOf())).toEqual(ALL);
 });
 
 describe.each([0, 1, 2])('volume %d', (at) => {
@@ -158,7 +158,7 @@ describe.each([0, 1, 2])('volume %d', (at) => {
     // The log still has what is in the last one.
     if (at === 2) expect([...lost]).toEqual([]);
     expect([...lostIn(lines)]).toEqual(expect.arrayContaining([...lost]));
-    expect(texts(await linesOf())).toEqual(ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]));
+    expect(texts(await messagesOf())).toEqual(ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]));
     expect(await run(true)).toMatchObject({ status: EXIT.ok });
   });
 });
@@ -170,14 +170,14 @@ test('two volumes at once', async () => {
   });
   const lost = lostIn((await run(true)).lines);
   expect(lost.size).toBeGreaterThan(200);
-  expect(texts(await linesOf())).toEqual(ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]));
+  expect(texts(await messagesOf())).toEqual(ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]));
 });
 
 test.each(DAMAGE)('a snapshot that is %s costs nothing, as there is another one', async (_, damage) => {
   for (const at of [0, 1]) {
     damaged(fileIn('snapshots', at), damage);
     expect((await run(true)).status).toBe(EXIT.ok);
-    expect(texts(await linesOf())).toEqual(ALL);
+    expect(texts(await messagesOf())).toEqual(ALL);
   }
 });
 
@@ -194,7 +194,7 @@ test('owner.json that is damaged or missing is written again, but not in the fol
     damaged('owner.json', damage);
     expect((await run(false)).status).toBe(EXIT.data);
     expect((await run(true)).status).toBe(EXIT.ok);
-    expect(texts(await linesOf())).toEqual(ALL);
+    expect(texts(await messagesOf())).toEqual(ALL);
   }
   const server = { id: 2, pub: 'tcp://127.0.0.1:7001', rep: 'tcp://127.0.0.1:7002', dataDir: folder };
   const other = { ...JSON.parse(readFileSync(config, 'utf8')), servers: [server] };
@@ -218,7 +218,7 @@ test('of a damaged journal everything up to the damage is left, or from the last
     refused += 1;
     const { status, lines } = await run(true);
     expect([status, lines.join()]).toEqual([EXIT.ok, expect.stringContaining('may be lost')]);
-    const left = texts(await linesOf());
+    const left = texts(await messagesOf());
     expect(left).toEqual(ALL.slice(0, left.length));
     // The last snapshot has the first 498 lines.
     expect(left.length).toBeGreaterThanOrEqual(497);

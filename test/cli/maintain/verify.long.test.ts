@@ -19,7 +19,7 @@ import { personKey, sessionId } from '../../people';
 import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 
 const SERVERS = [1, 2, 3];
-const LINES = 400;
+const MESSAGES = 400;
 const SESSION = sessionId(1);
 /** After all that is said. */
 const TIME = 1_800_000_000_000;
@@ -27,7 +27,7 @@ const FIRST = [
   encodeEntry({ type: 'birth', id: '0123456789abcdef' }),
   encodeEntry({ type: 'version', version: PROTOCOL_VERSION }),
 ];
-const rounds = roundsOf(LINES).with(0, encodeBatch({ time: 0, steady: 0 }, FIRST));
+const rounds = roundsOf(MESSAGES).with(0, encodeBatch({ time: 0, steady: 0 }, FIRST));
 const [OLDER, LATEST] = [200, 300];
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-verify-'));
@@ -258,14 +258,14 @@ test('finds a missing volume', async () => {
   const [problem, lost, ...others] = (await verified()).problems;
   expect(problem).toMatch(`server 2: `);
   expect(problem).toContain(path.basename(file));
-  expect(lost).toMatch(/^server 2: #lobby: lines 1 to 197 are lost, posted before 2023-/);
+  expect(lost).toMatch(/^server 2: #lobby: messages 1 to 197 are lost, posted before 2023-/);
   expect(others).toEqual([]);
 });
 
 test('accepts a history from which a room has deleted more than the snapshot says', async () => {
   const folder = configure();
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 10, bytes: 0, confirmed: true } as const;
-  const group = { type: 'group', session: SESSION, firstSeq: LINES + 2, settled: 0, commands: [retain] } as const;
+  const group = { type: 'group', session: SESSION, firstSeq: MESSAGES + 2, settled: 0, commands: [retain] } as const;
   const rules = { ...OPEN_TO_ALL, firstOperator: personKey(1) };
   // There is a Nop from an election in between.
   const log = [

@@ -2,7 +2,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import fc from 'fast-check';
 import { PUBLIC_COMMANDS } from '../../../src/chat/commands';
-import type { LineKind } from '../../../src/chat/features/messages';
+import type { MessageKind } from '../../../src/chat/features/messages';
 import type { Mode } from '../../../src/client/commands/entry';
 import { helpLines, MAX_ID_UNITS, parseInput, parseJsonInput } from '../../../src/client/commands/input';
 import { COMMANDS } from '../../../src/client/commands/table';
@@ -12,7 +12,7 @@ function command(fields: object) {
   return { type: 'command', command: fields };
 }
 
-function say(room: string, text: string, kind: LineKind = 'message') {
+function say(room: string, text: string, kind: MessageKind = 'message') {
   return command({ type: 'say', room, text, kind });
 }
 
@@ -22,7 +22,7 @@ function retain(limits: object) {
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
 const TYPES = `post, command, ${OF_FEATURES}, thread, retain, inbox, names, rooms, whois, search, why, cluster, invite, locks, quit, history, people, accounts, account, invite-person, recover, add-bot, add-hook, place`;
-const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 lines, 10MB (or kB, GB), each at most once, or forever';
+const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever';
 
 function problem(message: string) {
   return { type: 'problem', message };
@@ -60,8 +60,8 @@ describe('a line typed in #lobby', () => {
       { type: 'ask', question: { type: 'search', room: '', text: 'two words', before: 0, limit: 20 } },
     ],
     ['/search', { type: 'window', command: { type: 'found' } }],
-    ['/why twelve', problem('/why takes a position, as 1042, or the index of a line, as #12')],
-    ['/why 0', problem('/why takes a position, as 1042, or the index of a line, as #12')],
+    ['/why twelve', problem('/why takes a position, as 1042, or the index of a message, as #12')],
+    ['/why 0', problem('/why takes a position, as 1042, or the index of a message, as #12')],
     ['/help', { type: 'help', about: '' }],
     ['/help operators', { type: 'help', about: 'operators' }],
     ['/help Join', { type: 'help', about: 'join' }],
@@ -122,10 +122,10 @@ describe('a line typed in #lobby', () => {
     ['/retain 30d', retain({ ageMs: 30 * 86_400_000 })],
     ['/retain 12 h', retain({ ageMs: 12 * 3_600_000 })],
     ['/retain 90m', retain({ ageMs: 90 * 60_000 })],
-    ['/retain 1000 lines', retain({ count: 1000 })],
-    ['/retain 1 line', retain({ count: 1 })],
+    ['/retain 1000 messages', retain({ count: 1000 })],
+    ['/retain 1 message', retain({ count: 1 })],
     ['/retain 10MB', retain({ bytes: 10_000_000 })],
-    ['/retain 7d, 500 lines, 2 GB', retain({ ageMs: 7 * 86_400_000, count: 500, bytes: 2_000_000_000 })],
+    ['/retain 7d, 500 messages, 2 GB', retain({ ageMs: 7 * 86_400_000, count: 500, bytes: 2_000_000_000 })],
     ['/retain forever', retain({})],
     ['/topic -', command({ type: 'topic', room: 'lobby', text: '' })],
   ])('%s', (line, expected) => {
@@ -133,7 +133,7 @@ describe('a line typed in #lobby', () => {
   });
 });
 
-test.each(['', '30', '30x', 'd', '0d', '-1d', '1.5d', '30d 7d', '30d forever', 'lines', '9999999999999999 lines'])(
+test.each(['', '30', '30x', 'd', '0d', '-1d', '1.5d', '30d 7d', '30d forever', 'messages', '9999999999999999 messages'])(
   '/retain %s is not taken, in one line',
   (limits) => {
     expect(parseInput(`/retain ${limits}`, 'lobby', 'window')).toEqual(problem(NEEDS_LIMITS));

@@ -96,7 +96,7 @@ describe('a refused line', () => {
     ['/parley', 'line 2: there is no command /parley; /help lists all, and a second / in front posts it'],
     [
       '/theme dark',
-      'line 2: there is no /set here: lines have no colours; config.json has nick, room, history, ignored and notify',
+      'line 2: there is no /set here: messages have no colours; config.json has nick, room, history, ignored and notify',
     ],
     ['/RETRY all', 'line 2: there is no /retry here: post again what an error names'],
     ['/leave attic', 'line 2: you are not in attic; /join it first'],
@@ -115,8 +115,8 @@ describe('a refused line', () => {
   });
 
   test('is an event with its number and id, and an error at the end', async () => {
-    const lines = [{ type: 'post', room: 'attic', text: 'x', id: 'a' }, { type: 'post' }];
-    const input = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
+    const messages = [{ type: 'post', room: 'attic', text: 'x', id: 'a' }, { type: 'post' }];
+    const input = messages.map((message) => `${JSON.stringify(message)}\n`).join('');
     const { status, out, complaints } = await run(input, { format: jsonFormat });
     expect(status).toBe(1);
     expect(errorsIn(out)).toMatchObject([
@@ -132,7 +132,7 @@ describe('a refused line', () => {
 });
 
 describe('lines from a pipe', () => {
-  const lines = ['/retain 1 lines', '/usr/bin/env', '// a comment', '/quit', '/me waves', '', '  /join dev', '/'];
+  const lines = ['/retain 1 messages', '/usr/bin/env', '// a comment', '/quit', '/me waves', '', '  /join dev', '/'];
   const text = lines.filter((line) => line !== '').map((line) => `lobby: ${line}`);
 
   test('are text even if they look like commands, with one hint about that', async () => {
@@ -140,7 +140,7 @@ describe('lines from a pipe', () => {
       const model = new ModelTransport();
       const { status, complaints } = await run(`/etc\n${lines.join('\n')}\n`, { commands: false, format }, model);
       expect([status, said(model)]).toEqual([0, ['lobby: /etc', ...text]]);
-      const note = 'line 2 was posted as text; to run such lines as commands, use --commands';
+      const note = 'line 2 was posted as text; to run such messages as commands, use --commands';
       expect(complaints).toEqual([note]);
     }
   });
@@ -172,10 +172,10 @@ test('a typed /retain deletes lines only when it is entered again', async () => 
   const kept = () => cluster.chat.roomsByKey.get('lobby')?.retention.count;
   const steps: readonly (readonly [string, () => boolean])[] = [
     ['line\n'.repeat(300), () => said(model).length === 300],
-    ['/retain 1 line', () => told.length === 1],
+    ['/retain 1 message', () => told.length === 1],
     ['one more', () => said(model).length === 301],
-    ['/retain 1 line', () => told.length === 2],
-    ['/retain 1 line', () => kept() === 1],
+    ['/retain 1 message', () => told.length === 2],
+    ['/retain 1 message', () => kept() === 1],
   ];
   for (const [line, isDone] of steps) {
     expect(kept() ?? 0).toBe(0);
@@ -184,7 +184,7 @@ test('a typed /retain deletes lines only when it is entered again', async () => 
   }
   input.end();
   expect((await ended).status).toBe(0);
-  const asked = /^this would delete \d+ of the 30\d lines .*Nothing was changed: enter it again to confirm$/;
+  const asked = /^this would delete \d+ of the 30\d messages .*Nothing was changed: enter it again to confirm$/;
   expect(told).toEqual([expect.stringMatching(asked), expect.stringMatching(asked)]);
 });
 

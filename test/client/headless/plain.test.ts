@@ -13,7 +13,7 @@ function shown(event: ClientEvent): string {
 test.each<[string, ClientEvent, string]>([
   ['a line', message({ text: 'hi' }), '09:10 #lobby <bob> hi\n'],
   ['an action', message({ text: 'waves', action: true }), '09:10 #lobby * bob waves\n'],
-  ['a line of a bot', message({ text: 'hi', bot: true }), '09:10 #lobby <bob (bot)> hi\n'],
+  ['a message of a bot', message({ text: 'hi', bot: true }), '09:10 #lobby <bob (bot)> hi\n'],
   [
     'a lock, with the time of day',
     {
@@ -45,8 +45,8 @@ test.each<[string, ClientEvent, string]>([
   ['an error, which goes elsewhere', { type: 'error', code: 'x', message: 'no' }, ''],
   ['the end', { type: 'ended', status: 0 }, ''],
   [
-    'earlier lines, without comings and goings',
-    { type: 'history', room: 'lobby', lines: [message({ text: 'old' }), presence({})], more: false },
+    'earlier messages, without comings and goings',
+    { type: 'history', room: 'lobby', messages: [message({ text: 'old' }), presence({})], more: false },
     '09:10 #lobby <bob> old\n',
   ],
 ])('%s', (_, event, expected) => {
@@ -145,9 +145,9 @@ test('text of others cannot control a terminal or break a line', () => {
 test('the date is printed before the first line of a day, except today', () => {
   const { show } = plainFormat(TIME, NOBODY);
   const dayMs = 86_400_000;
-  const line = (text: string, days: number) => message({ text, time: TIME + days * dayMs });
-  const history = [line('old', -3), line('older', -3), line('newer', -1)];
-  expect(show({ type: 'history', room: 'lobby', lines: history, more: false }, 'alice').split('\n')).toEqual([
+  const chatMessage = (text: string, days: number) => message({ text, time: TIME + days * dayMs });
+  const history = [chatMessage('old', -3), chatMessage('older', -3), chatMessage('newer', -1)];
+  expect(show({ type: 'history', room: 'lobby', messages: history, more: false }, 'alice').split('\n')).toEqual([
     '-- Friday, 20 November 2026 --',
     '09:10 #lobby <bob> old',
     '09:10 #lobby <bob> older',
@@ -155,8 +155,8 @@ test('the date is printed before the first line of a day, except today', () => {
     '09:10 #lobby <bob> newer',
     '',
   ]);
-  expect(show(line('now', 0), 'alice')).toBe('-- Monday, 23 November 2026 --\n09:10 #lobby <bob> now\n');
-  expect(show(line('and now', 0), 'alice')).toBe('09:10 #lobby <bob> and now\n');
+  expect(show(chatMessage('now', 0), 'alice')).toBe('-- Monday, 23 November 2026 --\n09:10 #lobby <bob> now\n');
+  expect(show(chatMessage('and now', 0), 'alice')).toBe('09:10 #lobby <bob> and now\n');
   expect(show(presence({ time: TIME + dayMs }), 'alice')).toMatch(/^-- Tuesday, 24 November 2026 --\n/);
 });
 
@@ -165,12 +165,12 @@ test('/help lists the commands', () => {
 });
 
 describe('an ignored person', () => {
-  const lines = [message({ nick: 'Bob', text: 'hi' }), message({ nick: 'zoe', text: 'ho' }), presence({ nick: 'bob' })];
-  const history = { type: 'history', room: 'lobby', lines, more: false } as const;
+  const messages = [message({ nick: 'Bob', text: 'hi' }), message({ nick: 'zoe', text: 'ho' }), presence({ nick: 'bob' })];
+  const history = { type: 'history', room: 'lobby', messages, more: false } as const;
 
   test('is not printed, whatever the case of the nick', () => {
     const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
-    expect(lines.map((event) => show(event, 'alice'))).toEqual(['', '09:10 #lobby <zoe> ho\n', '']);
+    expect(messages.map((event) => show(event, 'alice'))).toEqual(['', '09:10 #lobby <zoe> ho\n', '']);
     expect(show(history, 'alice')).toBe('09:10 #lobby <zoe> ho\n');
   });
 
@@ -184,26 +184,26 @@ describe('an ignored person', () => {
           room: 'lobby',
           text: 'x',
           before,
-          lines: found.map((line) => ({ ...line, matches: [[0, 1]] })),
+          messages: found.map((message) => ({ ...message, matches: [[0, 1]] })),
         },
         'alice',
       ).split('\n');
     expect(found([rubbish, sense, rubbish])).toEqual([
-      '-- 1 line in #lobby for x; 2 lines of ignored nicks',
+      '-- 1 message in #lobby for x; 2 messages of ignored nicks',
       '--   1: 2026-11-23 09:10 #lobby <zoe> «x»',
       '',
     ]);
     expect(found([rubbish], 7)).toEqual([
-      '-- no line in #lobby for x, and maybe earlier ones; 1 line of ignored nicks',
+      '-- no message in #lobby for x, and maybe earlier ones; 1 message of ignored nicks',
       '',
     ]);
-    expect(found([sense])[0]).toBe('-- 1 line in #lobby for x');
+    expect(found([sense])[0]).toBe('-- 1 message in #lobby for x');
   });
 
   test('is still listed in /audit', () => {
     const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
-    const lines = [message({ room: AUDIT_ROOM, text: 'ban eve' })];
-    expect(show({ type: 'history', room: AUDIT_ROOM, lines, more: false }, 'alice')).toContain('bob ban eve');
+    const messages = [message({ room: AUDIT_ROOM, text: 'ban eve' })];
+    expect(show({ type: 'history', room: AUDIT_ROOM, messages, more: false }, 'alice')).toContain('bob ban eve');
   });
 
   test('is added by /ignore and removed by /unignore', () => {

@@ -43,33 +43,33 @@ describe('an arriving line finds its room once, and puts it back once', () => {
     ['after a gap', message({ room: 'Dev', index: 9 }), ['ask']],
     ['in a conversation', message({ room: '@Bob', index: 2 }), []],
     ['that says who joined', presence({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
-  ])('%s', (_, line, wanted) => {
+  ])('%s', (_, message, wanted) => {
     const before = online();
-    const key = line.room.toLowerCase();
+    const key = message.room.toLowerCase();
     jest.mocked(fold).mockClear();
     const [get, set, values] = (['get', 'set', 'values'] as const).map((name) => jest.spyOn(Map.prototype, name));
-    const { model, effects } = hear(before, line);
+    const { model, effects } = hear(before, message);
     const counts = {
       folded: jest.mocked(fold).mock.calls.length,
       found: get?.mock.results.filter(({ value }) => value?.key === key).length,
       // Copying the map sets the old room as well.
-      putBack: set?.mock.calls.filter(([, room]) => room?.key === key && room.lines.length === 2).length,
+      putBack: set?.mock.calls.filter(([, room]) => room?.key === key && room.messages.length === 2).length,
       listed: values?.mock.calls.length,
     };
     jest.restoreAllMocks();
     expect(counts).toEqual({ folded: 1, found: 1, putBack: 1, listed: 0 });
-    expect(model.rooms.get(key)?.lines.at(-1)).toBe(line);
+    expect(model.rooms.get(key)?.entries.at(-1)).toBe(message);
     expect(effects.map(({ type }) => type)).toEqual(wanted);
   });
 });
 
 describe('a message', () => {
-  const edit = (line: MessageEvent) => ({ ...line, text: 'edited' });
+  const edit = (message: MessageEvent) => ({ ...message, text: 'edited' });
 
   test('is found by its index, among notices, joins and gaps', () => {
     const joined = hear(notice(online(), 'a notice'), presence({ room: 'Lobby', index: 1, position: 2 })).model;
-    const { lines } = hear(joined, message({ room: 'Lobby', index: 5 })).model.current;
-    expect([0, 1, 2, 4, 5, 6].map((index) => findMessage(lines, index))).toEqual([
+    const { entries } = hear(joined, message({ room: 'Lobby', index: 5 })).model.current;
+    expect([0, 1, 2, 4, 5, 6].map((index) => findMessage(entries, index))).toEqual([
       undefined,
       0,
       undefined,
@@ -81,9 +81,9 @@ describe('a message', () => {
 
   test('is replaced alone, so that a view can tell what to draw again', () => {
     const room = hear(online(), message({ room: 'Lobby', index: 2 })).model.current;
-    const { lines } = replaceMessage(room, 1, edit);
-    expect([lines.at(0), room.lines.at(0)]).toMatchObject([{ text: 'edited' }, { text: 'hello' }]);
-    expect(lines.at(1)).toBe(room.lines.at(1));
+    const { entries } = replaceMessage(room, 1, edit);
+    expect([entries.at(0), room.entries.at(0)]).toMatchObject([{ text: 'edited' }, { text: 'hello' }]);
+    expect(entries.at(1)).toBe(room.entries.at(1));
     expect(replaceMessage(room, 3, edit)).toBe(room);
   });
 

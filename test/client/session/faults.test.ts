@@ -191,7 +191,7 @@ function checkTranscript(client: TestClient, { events, chat }: ModelCluster): vo
     }
     expect(said.get(position)).toMatchObject({ text, room, index });
   }
-  expect([...indexes]).toEqual(Array.from(indexes.keys(), (room) => [room, chat.roomsByKey.get(room)?.lines]));
+  expect([...indexes]).toEqual(Array.from(indexes.keys(), (room) => [room, chat.roomsByKey.get(room)?.messages]));
   // Windows also show rooms that other clients of the person have joined.
   const rooms = [...indexes.keys()].filter((room) => client.onlyJoined || client.rooms.includes(room));
   expect(rooms.sort()).toEqual(client.rooms.toSorted());
@@ -237,7 +237,7 @@ test('if all servers are restored from an older copy, everybody sees the lines a
         const own = client.eventsOf<RoomEvent>('presence').filter(({ nick }) => nick === client.nick);
         const isForIt = ({ room, position }: (typeof since)[number]) =>
           client.enteredBefore.has(room) || own.some((join) => join.room === room && join.position < position);
-        expect(since.filter((line) => isForIt(line) && !seen.has(placeOf(line)))).toEqual([]);
+        expect(since.filter((message) => isForIt(message) && !seen.has(placeOf(message)))).toEqual([]);
         const settled = [...client.eventsOf<AckEvent>('ack'), ...client.eventsOf<ErrorEvent>('error')];
         expect(new Set(settled.flatMap(({ id = '' }) => id || []))).toEqual(new Set(client.posted));
       }

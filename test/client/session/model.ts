@@ -7,7 +7,7 @@ import type { Entry } from '../../../src/chat/commands';
 import { type ChatEvent, type EventRun, eventsOf, type Opened, type Outcome, runOf } from '../../../src/chat/events';
 import { listOwnRooms } from '../../../src/chat/features/read-markers';
 import type { PersonKey } from '../../../src/chat/ids';
-import { isPostedLine } from '../../../src/chat/kinds';
+import { isPostedMessage } from '../../../src/chat/kinds';
 import { ChatMachine } from '../../../src/chat/machine';
 import type { Refusal } from '../../../src/chat/refusals';
 import type { Session } from '../../../src/chat/sessions';
@@ -19,7 +19,7 @@ import type { ClientRequest, ServerMessage } from '../../../src/protocol/wire/cl
 import type { ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
 import { hashOfCode, NONCE_BYTES, sessionOf } from '../../../src/protocol/wire/proof';
 import { viewOf } from '../../../src/server/clients/delivery';
-import { lastLines } from '../../../src/store/history/reading';
+import { lastMessages } from '../../../src/store/history/reading';
 import { wasIn } from '../../chat/queries';
 
 export interface Upward {
@@ -33,7 +33,7 @@ export interface Downward {
 }
 
 /** A client as the balancer and the servers see it. Frames do not overtake each other. */
-interface Line {
+interface RoomEntry {
   readonly up: Upward[];
   readonly down: Downward[];
   attachment: number;
@@ -65,7 +65,7 @@ export class ModelCluster {
   /** All that ever happened. */
   events: ChatEvent[] = [];
   chat = new ChatMachine();
-  private readonly lines: Line[];
+  private readonly entries: RoomEntry[];
   private log: Entry[] = [];
   private round = 0;
   /** It goes on whatever becomes of the log. */
@@ -80,7 +80,7 @@ export class ModelCluster {
     clients: number,
     private readonly random: Random,
   ) {
-    this.lines = Array.from({ length: clients }, () => {
+    this.entries = Array.from({ length: clients }, () => {
       return {
         up: [],
         down: [],
@@ -98,47 +98,47 @@ export class ModelCluster {
 
   /** A client sends a frame. */
   send(client: number, upward: Upward): void {
-    this.lineOf(client).up.push(upward);
+    this.entryOf(client).up.push(upward);
   }
 
   /** The next frame of a client arrives, unless it is lost. */
   arrive(client: number): void {
-    const line = this.lineOf(client);
-    const upward = line.up.shift();
+    const entry = this.entryOf(client);
+    const upward = entry.up.shift();
     if (!upward || this.loses()) return;
     const { frame, request } = upward;
     if (frame.type === 'hello') this.attach(client);
     else if (frame.type === 'ping') {
-      this.emit(line, { frame: line.known && line.attachment === frame.attachment ? PONG : UNKNOWN });
+      this.emit(entry, { frame: entry.known && entry.attachment === frame.attachment ? PONG : UNKNOWN });
     }
-    if (frame.type === 'data' && frame.attachment === line.attachment && request) this.onRequest(line, request);
+    if (frame.type === 'data' && frame.attachment === entry.attachment && request) this.onRequest(entry, request);
   }
 
   /** The next frame for a client, unless there is none or it is lost. */
   next(client: number): Downward | undefined {
-    const downward = this.lineOf(client).down.shift();
+    const downward = this.entryOf(client).down.shift();
     return downward && !this.loses() ? downward : undefined;
   }
 
   /** Whether nothing is on its way to or from anybody. */
   get quiet(): boolean {
-    return this.log.length === 0 && this.lines.every(({ up, down }) => up.length === 0 && down.length === 0);
+    return this.log.length === 0 && this.entries.every(({ up, down }) => up.length === 0 && down.length === 0);
   }
 
   /** The client goes to some server. */
   attach(client: number): void {
-    const line = this.lineOf(client);
+    const entry = this.entryOf(client);
     this.attachments += 1;
-    Object.assign(line, { attachment: this.attachments, known: true, ...CLOSED, openId: '', number: 0 });
+    Object.assign(entry, { attachment: this.attachments, known: true, ...CLOSED, openId: '', number: 0 });
     const server = 1 + randomInt(this.random, 0, SERVERS);
     const why = { reason: 'moved', unservedMs: 0, cluster: 'm' } as const;
     const attached = { type: 'attached', attachment: this.attachments, server, ...why } as const;
-    this.emit(line, { frame: attached });
+    this.emit(entry, { frame: attached });
   }
 
   /** The balancer is gone, and knows nobody when it is back. */
   restartBalancer(): void {
-    for (const line of this.lines) Object.assign(line, { attachment: 0, known: false, ...CLOSED });
+    for (const entry of this.entries) Object.assign(entry, { attachment: 0, known: false, ...CLOSED });
   }
 
   /** What a copy of all servers' folders would hold. */
@@ -161,21 +161,21 @@ export class ModelCluster {
 
   /** The balancer takes the client's server away, and has no other. */
   wait(client: number): void {
-    const line = this.lineOf(client);
-    Object.assign(line, { attachment: 0, ...CLOSED });
-    this.emit(line, { frame: { type: 'wait', reason: 'no-server', connected: 1, needed: 2 } });
+    const entry = this.entryOf(client);
+    Object.assign(entry, { attachment: 0, ...CLOSED });
+    this.emit(entry, { frame: { type: 'wait', reason: 'no-server', connected: 1, needed: 2 } });
   }
 
   /** Whoever waits is given a server. */
   serveAll(): void {
-    this.lines.forEach((line, client) => {
-      if (line.known && line.attachment === 0) this.attach(client);
+    this.entries.forEach((entry, client) => {
+      if (entry.known && entry.attachment === 0) this.attach(client);
     });
   }
 
   /** Servers send this regularly. Its number shows the clients what they have lost. */
   beat(): void {
-    for (const line of this.lines) if (line.live) this.answer(line, { type: 'alive' });
+    for (const entry of this.entries) if (entry.live) this.answer(entry, { type: 'alive' });
   }
 
   /** The next command is committed, unless the leader dies with it. */
@@ -184,7 +184,7 @@ export class ModelCluster {
     if (!entry) return;
     if (!this.loses()) this.apply(entry);
     // A server proposes this again until it is committed, as long as the client is there.
-    else if (entry.type === 'open' && this.lines.some(({ openId }) => openId === entry.attachment))
+    else if (entry.type === 'open' && this.entries.some(({ openId }) => openId === entry.attachment))
       this.log.push(entry);
   }
 
@@ -200,52 +200,52 @@ export class ModelCluster {
 
   /** A client's session ends by itself. */
   expire(client: number): void {
-    const session = this.chat.sessions.get(this.lineOf(client).session);
+    const session = this.chat.sessions.get(this.entryOf(client).session);
     if (!session) return;
     Object.assign(session, { online: false, lastActive: Number.NEGATIVE_INFINITY });
     this.apply({ type: 'sweep' });
   }
 
-  private onRequest(line: Line, request: ClientRequest): void {
-    if (request.type === 'greet') this.answer(line, { type: 'challenge', nonce: new Uint8Array(NONCE_BYTES) });
+  private onRequest(entry: RoomEntry, request: ClientRequest): void {
+    if (request.type === 'greet') this.answer(entry, { type: 'challenge', nonce: new Uint8Array(NONCE_BYTES) });
     else if (request.type === 'open') {
       const { key, salt, device, code, nick, named, guest, resume, position, epoch, settled } = request;
       const session = sessionOf(key, salt);
       // Whoever was attached to the session before is not any more.
-      for (const other of this.lines) if (other !== line && other.session === session) Object.assign(other, CLOSED);
-      Object.assign(line, { ...CLOSED, session });
-      line.openId = `start ${this.starts}.`.padEnd(8, '.') + line.attachment;
+      for (const other of this.entries) if (other !== entry && other.session === session) Object.assign(other, CLOSED);
+      Object.assign(entry, { ...CLOSED, session });
+      entry.openId = `start ${this.starts}.`.padEnd(8, '.') + entry.attachment;
       const seen = { position, epoch, settled };
       const who = { session, key: keyText(key), device, code: hashOfCode(code), nick, named, guest };
-      this.log.push({ type: 'open', ...who, server: 1, attachment: line.openId, resume, ...seen });
-    } else if (line.session === '') {
+      this.log.push({ type: 'open', ...who, server: 1, attachment: entry.openId, resume, ...seen });
+    } else if (entry.session === '') {
       // Somebody else opened the session after it: as servers have it, that is for the client to know.
-      this.answer(line, { type: 'error', id: 0, seq: 0, code: 'not-open', message: 'no session is open here' });
+      this.answer(entry, { type: 'error', id: 0, seq: 0, code: 'not-open', message: 'no session is open here' });
     } else if (request.type === 'submit') {
       const group = decodeGroup(request.group);
       if ('bad' in group) throw new Error(group.bad);
       this.log.push(group);
-    } else if (line.person === '') {
+    } else if (entry.person === '') {
       return; // The client will ask again.
     } else if (request.type === 'read') {
       const missed = this.events.filter(({ room, position }) => {
-        return position > request.after && wasIn(this.chat, line.person, room, position);
+        return position > request.after && wasIn(this.chat, entry.person, room, position);
       });
       const events = missed.slice(0, PAGE_EVENTS);
       const through = missed.length > events.length ? (events.at(-1) as ChatEvent).position : this.chat.position;
-      line.live = through >= this.chat.position;
-      const runs = events.map((event) => viewOf(runOf(event), line.person, this.chat));
+      entry.live = through >= this.chat.position;
+      const runs = events.map((event) => viewOf(runOf(event), entry.person, this.chat));
       const epoch = this.chat.epochs.at(through);
-      this.answer(line, { type: 'page', after: request.after, through, live: line.live, epoch, runs });
+      this.answer(entry, { type: 'page', after: request.after, through, live: entry.live, epoch, runs });
     } else if (request.type === 'history') {
       const { id, room, before, limit } = request;
       const query = { room, before: before === 0 ? Number.POSITIVE_INFINITY : before, limit, floor: 0 };
       const ofRoom = this.events.filter((event) => event.room === room);
-      const { runs, more } = lastLines(ofRoom.map(runOf), query);
-      const seen = runs.map((run) => viewOf(run, line.person, this.chat));
-      this.answer(line, { type: 'history', id, room, runs: seen, more, later: [] });
+      const { runs, more } = lastMessages(ofRoom.map(runOf), query);
+      const seen = runs.map((run) => viewOf(run, entry.person, this.chat));
+      this.answer(entry, { type: 'history', id, room, runs: seen, more, later: [] });
     } else if (request.type === 'query' && request.what === 'levels') {
-      this.answer(line, { type: 'answer', id: request.id, what: 'levels', rows: [] });
+      this.answer(entry, { type: 'answer', id: request.id, what: 'levels', rows: [] });
     }
   }
 
@@ -257,45 +257,45 @@ export class ModelCluster {
     const applied = chat.apply(round, { time: this.time, steady: this.time, entries: [entry] });
     this.events.push(...eventsOf(applied.runs));
     for (const { session: id, attachment, position, nick, refusal } of applied.opened) {
-      const line = this.lines.find(({ openId, session }) => session === id && openId === attachment);
-      if (line && refusal) this.refuse(line, { ...refusal, nick });
-      else if (line) this.welcome(line, id, position);
+      const entry = this.entries.find(({ openId, session }) => session === id && openId === attachment);
+      if (entry && refusal) this.refuse(entry, { ...refusal, nick });
+      else if (entry) this.welcome(entry, id, position);
     }
     for (const { session, firstSeq, count, firstPosition, refusal } of applied.outcomes) {
-      const line = this.lines.find((each) => each.session === session);
-      if (!line) continue;
-      if (refusal) this.answer(line, { type: 'failed', seq: firstSeq, ...refusal, round });
-      else if (!line.live || !areSaid({ session, firstSeq, count }, applied.runs)) {
-        this.answer(line, { type: 'acks', runs: [{ firstSeq, count, firstPosition, round }] });
+      const entry = this.entries.find((each) => each.session === session);
+      if (!entry) continue;
+      if (refusal) this.answer(entry, { type: 'failed', seq: firstSeq, ...refusal, round });
+      else if (!entry.live || !areSaid({ session, firstSeq, count }, applied.runs)) {
+        this.answer(entry, { type: 'acks', runs: [{ firstSeq, count, firstPosition, round }] });
       }
     }
-    for (const line of this.lines) {
-      const mine = applied.runs.filter((_, index) => applied.audiences[index]?.includes(line.person));
-      if (line.live && mine.length > 0) {
+    for (const entry of this.entries) {
+      const mine = applied.runs.filter((_, index) => applied.audiences[index]?.includes(entry.person));
+      if (entry.live && mine.length > 0) {
         const epoch = chat.epochs.at(eventsOf(mine).at(-1)?.position ?? 0);
-        this.answer(line, { type: 'deliver', epoch, runs: mine.map((run) => viewOf(run, line.person, chat)) });
+        this.answer(entry, { type: 'deliver', epoch, runs: mine.map((run) => viewOf(run, entry.person, chat)) });
       }
     }
     for (const { session: id, refusal } of applied.closed) {
       // One that is being opened again is refused then.
-      const line = this.lines.find(({ session, person }) => session === id && person !== '');
-      if (line) this.refuse(line, { ...refusal, nick: '' });
+      const entry = this.entries.find(({ session, person }) => session === id && person !== '');
+      if (entry) this.refuse(entry, { ...refusal, nick: '' });
     }
   }
 
-  private refuse(line: Line, refusal: Refusal & Pick<Opened, 'nick'>): void {
-    this.answer(line, { type: 'refused', session: line.session, ...refusal });
-    Object.assign(line, CLOSED);
+  private refuse(entry: RoomEntry, refusal: Refusal & Pick<Opened, 'nick'>): void {
+    this.answer(entry, { type: 'refused', session: entry.session, ...refusal });
+    Object.assign(entry, CLOSED);
   }
 
-  private welcome(line: Line, id: string, position: number): void {
+  private welcome(entry: RoomEntry, id: string, position: number): void {
     const { chat } = this;
     const { person, lastSeq } = chat.sessions.get(id) as Session;
     const { birth, time } = chat;
-    line.person = person;
+    entry.person = person;
     const nick = chat.nickOf(person);
     const rooms = listOwnRooms(chat, person);
-    this.answer(line, {
+    this.answer(entry, {
       type: 'welcome',
       session: id,
       server: 1,
@@ -309,25 +309,25 @@ export class ModelCluster {
     });
   }
 
-  private answer(line: Line, message: ServerMessage): void {
-    const { attachment } = line;
+  private answer(entry: RoomEntry, message: ServerMessage): void {
+    const { attachment } = entry;
     if (attachment === 0) return;
-    line.number += 1;
-    this.emit(line, { frame: { type: 'data', attachment, number: line.number }, message });
+    entry.number += 1;
+    this.emit(entry, { frame: { type: 'data', attachment, number: entry.number }, message });
   }
 
-  private emit(line: Line, downward: Downward): void {
-    line.down.push(downward);
+  private emit(entry: RoomEntry, downward: Downward): void {
+    entry.down.push(downward);
   }
 
   private loses(): boolean {
     return randomInt(this.random, 0, 100) < this.losses;
   }
 
-  private lineOf(client: number): Line {
-    const line = this.lines[client];
-    if (!line) throw new Error(`no client ${client}`);
-    return line;
+  private entryOf(client: number): RoomEntry {
+    const entry = this.entries[client];
+    if (!entry) throw new Error(`no client ${client}`);
+    return entry;
   }
 }
 
@@ -339,6 +339,6 @@ function areSaid(
   { session, firstSeq, count }: Pick<Outcome, 'session' | 'firstSeq' | 'count'>,
   runs: readonly EventRun[],
 ) {
-  const said = eventsOf(runs.filter((run) => run.session === session && isPostedLine(run)));
+  const said = eventsOf(runs.filter((run) => run.session === session && isPostedMessage(run)));
   return said.filter(({ seq }) => seq >= firstSeq && seq < firstSeq + count).length === count;
 }

@@ -1,5 +1,5 @@
 /** The person took another nick on another device while this client was away. */
-import { eventsIn, line, ownJoin, Script, SESSION } from './script';
+import { eventsIn, message, ownJoin, Script, SESSION } from './script';
 
 const OTHER = 'dddddddddddddddd';
 const FOO = { nick: 'foo', position: 5 };
@@ -7,12 +7,12 @@ const FOO = { nick: 'foo', position: 5 };
 test('events from before the change are still the own ones', () => {
   const script = new Script().online().deliver(ownJoin(1, 0));
   script.attached(2, 'moved').look();
-  const welcomed = script.welcome({ ...FOO, rooms: [{ name: 'lobby', lines: 1, read: 0 }] }).look();
+  const welcomed = script.welcome({ ...FOO, rooms: [{ name: 'lobby', messages: 1, read: 0 }] }).look();
   expect(eventsIn(welcomed, 'welcome')).toMatchObject([{ nick: 'alice' }]);
   const events = [
-    line(2, 0, { kind: 'leave', nick: 'alice', session: OTHER, text: '' }),
+    message(2, 0, { kind: 'leave', nick: 'alice', session: OTHER, text: '' }),
     ownJoin(4, 1, 'lobby', OTHER),
-    line(5, 1, { kind: 'nick', nick: 'alice', session: OTHER, text: 'foo' }),
+    message(5, 1, { kind: 'nick', nick: 'alice', session: OTHER, text: 'foo' }),
   ];
   const read = script.page({ after: 1, through: 5, live: true, events }).look();
   expect(eventsIn(read, 'presence').map(({ event, nick, text }) => [event, nick, text])).toEqual([
@@ -36,8 +36,8 @@ test('a later change counts', () => {
   const script = new Script().online().deliver(ownJoin(1, 0));
   script.attached(2, 'moved').welcome(FOO);
   const events = [
-    line(5, 1, { kind: 'nick', nick: 'alice', session: OTHER, text: 'foo' }),
-    line(6, 1, { kind: 'nick', nick: 'foo', session: OTHER, text: 'bar' }),
+    message(5, 1, { kind: 'nick', nick: 'alice', session: OTHER, text: 'foo' }),
+    message(6, 1, { kind: 'nick', nick: 'foo', session: OTHER, text: 'bar' }),
   ];
   script.page({ after: 1, through: 6, live: true, events });
   expect(script.session.nick).toBe('bar');
@@ -46,7 +46,7 @@ test('a later change counts', () => {
 test('whoever was in no room when their nick changed learns it from what they do next', () => {
   const script = new Script().online();
   script.look();
-  const joined = line(12, 0, { kind: 'join', session: SESSION, nick: 'ally', text: '' });
+  const joined = message(12, 0, { kind: 'join', session: SESSION, nick: 'ally', text: '' });
   const events = script
     .deliver(joined)
     .look()

@@ -1,15 +1,15 @@
 /** What a session says of itself when it goes on after a loss: computed from what really came and was sent. */
 import { runOf } from '../../../src/chat/events';
-import { MAX_PAGE_LINES, MAX_QUESTIONS } from '../../../src/client/session/limits';
+import { MAX_PAGE_MESSAGES, MAX_QUESTIONS } from '../../../src/client/session/limits';
 import { missingText, outageText } from '../../../src/client/text/events';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import type { AttachReason } from '../../../src/protocol/wire/frames';
-import { eventsIn, LIMITS, line, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
+import { eventsIn, LIMITS, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
 /** In the lobby, up to line 3. */
 function chatting(): Script {
   const script = new Script().online();
-  script.deliver(ownJoin(1, 0), line(2, 1), line(3, 2), line(4, 3));
+  script.deliver(ownJoin(1, 0), message(2, 1), message(3, 2), message(4, 3));
   script.look();
   return script;
 }
@@ -18,7 +18,7 @@ function seams(script: Script): readonly object[] {
   return eventsIn(script.look(), 'seam').map(({ type, ...rest }) => rest);
 }
 
-const own = (position: number, index: number, seq: number) => line(position, index, { session: SESSION, seq });
+const own = (position: number, index: number, seq: number) => message(position, index, { session: SESSION, seq });
 
 test('an outage lasts from the last sign of the failed server until all is read from the next', () => {
   const script = chatting().post('a', 'b');
@@ -36,7 +36,7 @@ test('an outage lasts from the last sign of the failed server until all is read 
 test('a payload to this client after the last beat to the balancer is a sign, too', () => {
   const script = chatting();
   script.nowMs += 900;
-  script.deliver(line(5, 4));
+  script.deliver(message(5, 4));
   script.nowMs += 100;
   script.attached(2, 'lost', 250);
   script.nowMs += 30;
@@ -193,7 +193,7 @@ describe('lines are missing in a page', () => {
   /** Line 4 and lines 6 and 7 did not come; the history was asked for them. */
   function gaps(): { readonly script: Script; readonly answer: (at: number, events: readonly WireEvent[]) => void } {
     const script = chatting().attached(2, 'moved').welcome({ server: 2 });
-    script.page({ after: 4, through: 9, live: true, events: [line(8, 5), line(9, 8)] });
+    script.page({ after: 4, through: 9, live: true, events: [message(8, 5), message(9, 8)] });
     const asked = requestsIn(script.look(), 'history');
     expect(asked).toMatchObject([
       { room: 'lobby', before: 5, limit: 1 },
@@ -214,13 +214,13 @@ describe('lines are missing in a page', () => {
 
   test('if the log has them, they are reported and count as lost', () => {
     const { script, answer } = gaps();
-    answer(0, [line(5, 4)]);
+    answer(0, [message(5, 4)]);
     const [alarm] = eventsIn(script.look(), 'discontinuity');
     expect(alarm).toEqual({ type: 'discontinuity', room: 'lobby', after: 3, before: 5, missing: 1 });
     expect(alarm && missingText(alarm)).toBe(
-      '1 line of #lobby is missing between lines 3 and 5, though the log has it',
+      '1 message of #lobby is missing between messages 3 and 5, though the log has it',
     );
-    answer(1, [line(6, 6), line(7, 7)]);
+    answer(1, [message(6, 6), message(7, 7)]);
     const effects = script.look();
     expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 5, before: 8, missing: 2 }]);
     expect(eventsIn(effects, 'seam')).toMatchObject([{ lost: 3 }]);
@@ -228,8 +228,8 @@ describe('lines are missing in a page', () => {
 
   test('if the room has deleted them, none is lost', () => {
     const { script, answer } = gaps();
-    answer(0, [line(4, 3)]);
-    answer(1, [line(7, 7)]);
+    answer(0, [message(4, 3)]);
+    answer(1, [message(7, 7)]);
     const effects = script.look();
     // One of the two is still there, and should have come.
     expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 5, before: 8, missing: 1 }]);
@@ -247,7 +247,7 @@ describe('lines are missing in a page', () => {
   test('if the session is gone, the history is not asked', () => {
     const { script, answer } = gaps();
     script.refused('session-gone').look();
-    answer(0, [line(5, 4)]);
+    answer(0, [message(5, 4)]);
     const effects = script.welcome({ session: NEXT_SESSION, position: 9 }).acks(1, 1, 10).look();
     expect(eventsIn(effects, 'history')).toEqual([]);
     expect(requestsIn(effects, 'history')).toEqual([]);
@@ -255,13 +255,13 @@ describe('lines are missing in a page', () => {
 });
 
 test('if more lines are missing than fit a page, those before it count as well', () => {
-  const lines = MAX_PAGE_LINES + 50;
-  const script = chatting().deliver(line(2000, 4 + lines));
+  const messages = MAX_PAGE_MESSAGES + 50;
+  const script = chatting().deliver(message(2000, 4 + messages));
   const [asked] = requestsIn(script.look(), 'history');
-  expect(asked).toMatchObject({ before: 4 + lines, limit: MAX_PAGE_LINES });
-  const page = Array.from({ length: MAX_PAGE_LINES }, (_, at) => runOf(line(54 + at, 54 + at)));
+  expect(asked).toMatchObject({ before: 4 + messages, limit: MAX_PAGE_MESSAGES });
+  const page = Array.from({ length: MAX_PAGE_MESSAGES }, (_, at) => runOf(message(54 + at, 54 + at)));
   script.says({ type: 'history', id: asked?.id ?? 0, room: 'lobby', runs: page, more: true, later: [] });
-  expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ after: 3, missing: lines }]);
+  expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ after: 3, missing: messages }]);
 });
 
 test('if the history cannot be asked, missing lines count as lost', () => {
@@ -269,19 +269,19 @@ test('if the history cannot be asked, missing lines count as lost', () => {
   for (let asked = 0; asked < MAX_QUESTIONS; asked += 1) {
     script.session.ask({ type: 'query', what: 'rooms', name: '' }, 0);
   }
-  const effects = script.deliver(line(9, 6)).look();
+  const effects = script.deliver(message(9, 6)).look();
   expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 3, before: 6, missing: 2 }]);
 });
 
 test('a line that is missing while online is reported at once', () => {
-  const script = chatting().deliver(line(9, 5));
+  const script = chatting().deliver(message(9, 5));
   const [asked] = requestsIn(script.look(), 'history');
   script.says({
     type: 'history',
     later: [],
     id: asked?.id ?? 0,
     room: 'lobby',
-    runs: [runOf(line(8, 4))],
+    runs: [runOf(message(8, 4))],
     more: false,
   });
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ room: 'lobby', after: 3, before: 5, missing: 1 }]);
@@ -315,7 +315,7 @@ test('if the session has ended, the summary waits for the posts that are sent ag
 
 test('lines from before a join, or after leaving, are not missing', () => {
   const script = chatting();
-  script.deliver(line(5, 4, { kind: 'leave', session: SESSION, text: '' }), ownJoin(9, 20), line(10, 21));
+  script.deliver(message(5, 4, { kind: 'leave', session: SESSION, text: '' }), ownJoin(9, 20), message(10, 21));
   script.attached(2, 'moved').welcome({ server: 2 }).page({ after: 10, through: 10, live: true });
   expect(seams(script)).toMatchObject([{ lost: 0 }]);
 });
@@ -326,9 +326,9 @@ test('the first server ends no outage', () => {
 
 test('a conversation has no gap when its nick passes to somebody else', () => {
   const script = chatting()
-    .deliver(line(5, 1, { room: '@bob' }))
+    .deliver(message(5, 1, { room: '@bob' }))
     .attached(2, 'moved')
     .welcome({ server: 2 });
-  script.page({ after: 5, through: 9, live: true, events: [line(9, 7, { room: '@bob' })] });
+  script.page({ after: 5, through: 9, live: true, events: [message(9, 7, { room: '@bob' })] });
   expect(seams(script)).toMatchObject([{ lost: 0 }]);
 });

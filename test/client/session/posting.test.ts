@@ -7,7 +7,7 @@ import { Posts } from '../../../src/client/session/posts';
 import { defaultLimits } from '../../../src/config/limits';
 import { seededRandom } from '../../../src/lib/prng';
 import { createClientCodec } from '../../../src/protocol/wire/client';
-import { eventsIn, groupsIn, LIMITS, line, requestsIn, Script, SESSION, settledIn } from './script';
+import { eventsIn, groupsIn, LIMITS, message, requestsIn, Script, SESSION, settledIn } from './script';
 
 describe('posting', () => {
   test('posts of one turn are sent in one group and acknowledged one by one', () => {
@@ -65,8 +65,8 @@ describe('posting', () => {
     script.look();
     script.post('a', 'b', 'c').look();
     const own = (position: number, seq: number) =>
-      line(position, seq, { session: SESSION, nick: 'alice', seq, round: 5 });
-    const another = line(10, 9, { seq: 3 });
+      message(position, seq, { session: SESSION, nick: 'alice', seq, round: 5 });
+    const another = message(10, 9, { seq: 3 });
     const told = script.deliver(another, own(11, 1), own(12, 2)).look();
     const events = told.flatMap((effect) => (effect.type === 'event' ? [effect.event] : []));
     expect(events.map((event) => [event.type, 'position' in event && event.position])).toEqual([
@@ -187,12 +187,12 @@ describe('posting', () => {
 
   test('only lines count as posts, also after giving up', () => {
     const script = new Script().online().command({ type: 'join', room: 'one' }).post('a', 'b', 'c');
-    expect(script.session.unconfirmedLines).toBe(3);
+    expect(script.session.unconfirmedMessages).toBe(3);
     script.acks(1, 2, 5).says({ type: 'failed', seq: 3, code: 'not-in-room', message: 'no', round: 3 });
     script.did(script.session.close(script.nowMs));
-    expect(script.session.unconfirmedLines).toBe(1);
+    expect(script.session.unconfirmedMessages).toBe(1);
     script.did(script.session.giveUp(script.nowMs));
-    expect(script.session.unconfirmedLines).toBe(1);
+    expect(script.session.unconfirmedMessages).toBe(1);
   });
 
   test('each sending of a post gives an event, and its acknowledgement has their number', () => {
@@ -228,7 +228,7 @@ describe('posting', () => {
     script.ask({ type: 'query', what: 'names', name: 'attic' });
     script.look();
     expect(eventsIn(script.cancel('c').look(), 'cancelled')).toEqual([{ type: 'cancelled', id: 'c' }]);
-    expect(script.session.unconfirmedLines).toBe(3);
+    expect(script.session.unconfirmedMessages).toBe(3);
     expect(groupsIn(script.acks(1, 2, 1).look())).toEqual([{ session: SESSION, firstSeq: 3, texts: ['d', 'join'] }]);
     // The question waits for the last change of who is where, which has one less now.
     expect(requestsIn(script.acks(3, 1, 3).look(), 'query')).toEqual([]);

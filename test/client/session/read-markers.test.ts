@@ -3,7 +3,7 @@
 import type { SessionEffect } from '../../../src/client/session/effects';
 import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../../src/client/session/limits';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
-import { eventsIn, line, requestsIn, Script } from './script';
+import { eventsIn, message, requestsIn, Script } from './script';
 
 /** What was said of it, in order. */
 function readIn(effects: readonly SessionEffect[]): readonly string[] {
@@ -64,7 +64,7 @@ test('a marker emits nothing, is no post, and no question waits for it', () => {
   script.session.markRead('lobby', 1);
   script.pass(100);
   script.look();
-  expect([script.session.unconfirmedLines, script.session.unconfirmed]).toEqual([0, 1]);
+  expect([script.session.unconfirmedMessages, script.session.unconfirmed]).toEqual([0, 1]);
   expect(requestsIn(script.ask({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
   script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no', round: 1 });
   expect(script.look().filter(({ type }) => type === 'event')).toEqual([]);
@@ -150,7 +150,7 @@ test('the number of markers is limited, and so are those sent at one time', () =
 test('the markers that the servers know come as an event', () => {
   const script = online();
   const [asked] = requestsIn(script.ask({ type: 'query', what: 'markers', name: '' }).look(), 'query');
-  script.deliver(line(1, 1)).look();
+  script.deliver(message(1, 1)).look();
   const rows = [
     { room: 'lobby', index: 4 },
     { room: '@bob', index: 1 },
@@ -173,7 +173,7 @@ test('the markers that the servers know come as an event', () => {
 test('whoever posts a marker with an id gets its outcome', () => {
   const script = online();
   for (const id of ['first', '', 'third']) script.command({ type: 'read', room: 'lobby', index: 1 }, id);
-  script.flush().acks(1, 2, 0).says({ type: 'failed', seq: 3, code: 'no-such-line', message: 'no', round: 1 });
+  script.flush().acks(1, 2, 0).says({ type: 'failed', seq: 3, code: 'no-such-message', message: 'no', round: 1 });
   const effects = script.look();
   const outcomes = [...eventsIn(effects, 'ack'), ...eventsIn(effects, 'error')];
   expect(outcomes.map(({ id }) => id)).toEqual(['first', 'third']);

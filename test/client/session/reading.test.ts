@@ -1,25 +1,25 @@
 import { runOf } from '../../../src/chat/events';
-import { eventsIn, line, ownJoin, requestsIn, Script, SESSION } from './script';
+import { eventsIn, message, ownJoin, requestsIn, Script, SESSION } from './script';
 
 describe('reading', () => {
   test('an event is shown once', () => {
     const script = new Script().online();
-    script.deliver(ownJoin(1, 0), line(2, 1));
+    script.deliver(ownJoin(1, 0), message(2, 1));
     script.look();
-    const shown = script.deliver(line(2, 1), line(3, 2)).look();
+    const shown = script.deliver(message(2, 1), message(3, 2)).look();
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([2]);
   });
 
   test('after a loss, the client reads from its last position, and shows nothing until that has come', () => {
     const script = new Script().online();
-    script.deliver(ownJoin(1, 0), line(2, 1));
+    script.deliver(ownJoin(1, 0), message(2, 1));
     script.look();
-    const gap = script.loses().deliver(line(4, 3)).look();
+    const gap = script.loses().deliver(message(4, 3)).look();
     expect(requestsIn(gap, 'read')).toEqual([{ type: 'read', after: 2 }]);
     expect(eventsIn(gap, 'message')).toEqual([]);
-    expect(eventsIn(script.deliver(line(5, 4)).look(), 'message')).toEqual([]);
-    const events = [line(3, 2), line(4, 3), line(5, 4)];
-    const filled = script.page({ after: 2, through: 5, live: true, events }).deliver(line(6, 5)).look();
+    expect(eventsIn(script.deliver(message(5, 4)).look(), 'message')).toEqual([]);
+    const events = [message(3, 2), message(4, 3), message(5, 4)];
+    const filled = script.page({ after: 2, through: 5, live: true, events }).deliver(message(6, 5)).look();
     expect(eventsIn(filled, 'message').map(({ index }) => index)).toEqual([2, 3, 4, 5]);
   });
 
@@ -29,7 +29,7 @@ describe('reading', () => {
     script.look();
     const gap = script
       .loses()
-      .deliver(line(4, 1, { room: 'attic' }))
+      .deliver(message(4, 1, { room: 'attic' }))
       .look();
     expect(eventsIn(gap, 'message')).toEqual([]);
     expect(requestsIn(gap, 'read')).toEqual([{ type: 'read', after: 2 }]);
@@ -47,7 +47,7 @@ describe('reading', () => {
     script.look();
     script.loses().page({ after: 0, through: 1, live: true, events: [ownJoin(1, 0)] });
     script.look();
-    expect(eventsIn(script.deliver(line(2, 1)).look(), 'message')).toMatchObject([{ index: 1 }]);
+    expect(eventsIn(script.deliver(message(2, 1)).look(), 'message')).toMatchObject([{ index: 1 }]);
   });
 
   test('a read without an answer is repeated', () => {
@@ -72,20 +72,20 @@ describe('reading', () => {
     expect(requestsIn(script.page({ after: 0, through: 500, live: false }).look(), 'read')).toEqual([]);
     script.page({ after: 500, through: 501, live: true, events: [ownJoin(501, 0)] });
     script.look();
-    const again = script.again().deliver(line(502, 1)).look();
+    const again = script.again().deliver(message(502, 1)).look();
     expect(requestsIn(again, 'read')).toEqual([]);
     expect(eventsIn(again, 'message').map(({ index }) => index)).toEqual([1]);
-    expect(requestsIn(script.deliver(line(503, 2)).look(), 'read')).toEqual([]);
+    expect(requestsIn(script.deliver(message(503, 2)).look(), 'read')).toEqual([]);
   });
 
   test('a page that a delivery has overtaken does not make the client live', () => {
     const script = new Script().attached(1).welcome();
     script.look();
-    script.loses().deliver(line(3, 2));
-    const late = script.late({ after: 0, through: 2, live: true, events: [ownJoin(1, 0), line(2, 1)] }, 1).look();
+    script.loses().deliver(message(3, 2));
+    const late = script.late({ after: 0, through: 2, live: true, events: [ownJoin(1, 0), message(2, 1)] }, 1).look();
     expect(requestsIn(late, 'read')).toEqual([{ type: 'read', after: 2 }]);
-    expect(eventsIn(script.deliver(line(4, 3)).look(), 'message')).toEqual([]);
-    const events = [line(3, 2), line(4, 3)];
+    expect(eventsIn(script.deliver(message(4, 3)).look(), 'message')).toEqual([]);
+    const events = [message(3, 2), message(4, 3)];
     const rest = script.page({ after: 2, through: 4, live: true, events }).look();
     expect(eventsIn(rest, 'message').map(({ index }) => index)).toEqual([2, 3]);
   });
@@ -93,7 +93,7 @@ describe('reading', () => {
   test('a page that begins after the last position is ignored', () => {
     const script = new Script().online();
     script.look();
-    expect(script.page({ after: 5, through: 9, live: true, events: [line(6, 1)] }).look()).toEqual([]);
+    expect(script.page({ after: 5, through: 9, live: true, events: [message(6, 1)] }).look()).toEqual([]);
   });
 
   test('an own line that was acknowledged and not delivered is read', () => {
@@ -101,7 +101,7 @@ describe('reading', () => {
     script.deliver(ownJoin(1, 0)).post('a').acks(1, 1, 2);
     script.look();
     expect(requestsIn(script.pass(4000).look(), 'read')).toEqual([{ type: 'read', after: 1 }]);
-    script.page({ after: 1, through: 2, live: true, events: [line(2, 1, { session: SESSION })] });
+    script.page({ after: 1, through: 2, live: true, events: [message(2, 1, { session: SESSION })] });
     script.look();
     expect(requestsIn(script.pass(60_000).look(), 'read')).toEqual([]);
   });
@@ -112,12 +112,12 @@ describe('the past', () => {
     const script = new Script({ history: 2 }).online();
     script.deliver(ownJoin(1, 0, 'quiet'));
     script.look();
-    const joined = script.deliver(ownJoin(20, 7), line(21, 1, { room: 'quiet' })).look();
+    const joined = script.deliver(ownJoin(20, 7), message(21, 1, { room: 'quiet' })).look();
     const [history] = requestsIn(joined, 'history');
     expect(history).toMatchObject({ room: 'lobby', before: 8, limit: 2 });
     expect(eventsIn(joined, 'message')).toEqual([]);
     const answer = { type: 'history', id: history?.id ?? 0, room: 'lobby', more: true, later: [] } as const;
-    const events = [line(9, 6), line(10, 6, { kind: 'join' }), line(12, 7), line(20, 7, { kind: 'join' })];
+    const events = [message(9, 6), message(10, 6, { kind: 'join' }), message(12, 7), message(20, 7, { kind: 'join' })];
     const shown = script.says({ ...answer, runs: events.map(runOf) }).look();
     expect(
       shown.map((effect) => effect.type === 'event' && 'position' in effect.event && effect.event.position),
@@ -137,12 +137,12 @@ describe('the past', () => {
       type: 'history',
       id: 1,
       room: 'lobby',
-      runs: [runOf(line(3, 4))],
+      runs: [runOf(message(3, 4))],
       more: false,
       later: [],
     } as const;
     expect(eventsIn(script.says(answer).look(), 'history')).toMatchObject([
-      { room: 'lobby', more: false, lines: [{ index: 4 }] },
+      { room: 'lobby', more: false, messages: [{ index: 4 }] },
     ]);
     expect(script.says(answer).look()).toEqual([]);
   });
@@ -182,7 +182,7 @@ describe('a session with the option `after`', () => {
   test('gets what came after that position, and goes on from where it is at the next server', () => {
     const script = new Script({ after: 3 }).attached(1).welcome({ position: 5 });
     expect(firstRead(script)).toEqual([3]);
-    const shown = script.page({ after: 3, through: 5, live: true, events: [line(4, 7), line(5, 8)] }).look();
+    const shown = script.page({ after: 3, through: 5, live: true, events: [message(4, 7), message(5, 8)] }).look();
     expect(eventsIn(shown, 'message').map(({ position }) => position)).toEqual([4, 5]);
     expect(firstRead(script.attached(2).welcome({ position: 9 }))).toEqual([5]);
   });

@@ -111,5 +111,5 @@ describe.each([
 
 /** The messages of the last room. */
 function textsIn({ rooms }: Story): readonly string[] {
-  return [...(rooms.at(-1)?.lines ?? [])].flatMap((line) => (line.type === 'message' ? [line.text] : []));
+  return [...(rooms.at(-1)?.entries ?? [])].flatMap((entry) => (entry.type === 'message' ? [entry.text] : []));
 }

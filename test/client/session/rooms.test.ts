@@ -3,11 +3,11 @@ import { runOf } from '../../../src/chat/events';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import { sessionId } from '../../people';
-import { line, ownJoin, requestsIn, Script } from './script';
+import { message, ownJoin, requestsIn, Script } from './script';
 
 const ROOMS = [
-  { name: 'lobby', lines: 5, read: 0 },
-  { name: 'attic', lines: 3, read: 0 },
+  { name: 'lobby', messages: 5, read: 0 },
+  { name: 'attic', messages: 3, read: 0 },
 ];
 
 /** The lines and joins that were shown, in order. */
@@ -24,7 +24,7 @@ function shownIn(effects: readonly SessionEffect[]): readonly string[] {
 function joining(options: ConstructorParameters<typeof Script>[0]): Script {
   const script = new Script(options).command({ type: 'join', room: '#Lobby' }).attached(1);
   script.welcome({ position: 10, rooms: ROOMS }).page({ after: 10, through: 10, live: true });
-  return script.deliver(line(11, 6), line(12, 4, { room: 'attic' }), line(13, 1, { room: '@bob' }));
+  return script.deliver(message(11, 6), message(12, 4, { room: 'attic' }), message(13, 1, { room: '@bob' }));
 }
 
 function answer(script: Script, ...events: readonly WireEvent[]): readonly string[] {
@@ -37,20 +37,20 @@ function answer(script: Script, ...events: readonly WireEvent[]): readonly strin
 test('a client for joined rooms shows the last lines, the join and all lines after it, each once', () => {
   const script = joining({ history: 2, onlyJoined: true });
   expect(shownIn(script.look())).toEqual(['@bob 1']);
-  script.acks(1, 1, 13).deliver(line(14, 7), line(15, 5, { room: 'attic' }));
-  expect(answer(script, line(9, 5), line(11, 6))).toEqual([
+  script.acks(1, 1, 13).deliver(message(14, 7), message(15, 5, { room: 'attic' }));
+  expect(answer(script, message(9, 5), message(11, 6))).toEqual([
     'earlier lobby 5',
     'earlier lobby 6',
     'join lobby 6 again',
     'lobby 7',
   ]);
-  expect(shownIn(script.deliver(line(16, 8)).look())).toEqual(['lobby 8']);
+  expect(shownIn(script.deliver(message(16, 8)).look())).toEqual(['lobby 8']);
 });
 
 test('a client for all rooms shows their lines at once, and no line again after the join', () => {
   const script = joining({ history: 2 });
   expect(shownIn(script.look())).toEqual(['lobby 6', 'attic 4', '@bob 1']);
-  expect(shownIn(script.acks(1, 1, 13).deliver(line(14, 7)).look())).toEqual(['join lobby 6 again', 'lobby 7']);
+  expect(shownIn(script.acks(1, 1, 13).deliver(message(14, 7)).look())).toEqual(['join lobby 6 again', 'lobby 7']);
 });
 
 test('the join waits until all that was missed is read, so that the last lines are known', () => {
@@ -59,8 +59,8 @@ test('the join waits until all that was missed is read, so that the last lines a
     .attached(2, 'moved')
     .command({ type: 'join', room: 'lobby' });
   script.welcome({ position: 10, rooms: ROOMS }).acks(1, 1, 10).look();
-  expect(shownIn(script.page({ after: 0, through: 8, live: false, events: [line(8, 4)] }).look())).toEqual([]);
-  const last = script.page({ after: 8, through: 12, live: true, events: [line(9, 5), line(12, 6)] });
+  expect(shownIn(script.page({ after: 0, through: 8, live: false, events: [message(8, 4)] }).look())).toEqual([]);
+  const last = script.page({ after: 8, through: 12, live: true, events: [message(9, 5), message(12, 6)] });
   expect(shownIn(last.look())).toEqual(['join lobby 6 again']);
 });
 
@@ -69,20 +69,20 @@ test('what another client of the person joins is shown only if this one was told
   const other = sessionId(1, 9);
   script.deliver(
     ownJoin(1, 0, 'attic', other),
-    line(2, 1, { room: 'attic' }),
+    message(2, 1, { room: 'attic' }),
     ownJoin(3, 0, 'lobby', other),
-    line(4, 1),
+    message(4, 1),
   );
   expect(shownIn(script.look())).toEqual(['join lobby 0', 'lobby 1']);
   script.deliver(
-    line(5, 1, { kind: 'leave', nick: 'alice', session: other }),
+    message(5, 1, { kind: 'leave', nick: 'alice', session: other }),
     ownJoin(6, 1, 'lobby', other),
-    line(7, 2),
+    message(7, 2),
   );
   expect(shownIn(script.look())).toEqual(['leave lobby 1', 'join lobby 1', 'lobby 2']);
   script
     .command({ type: 'leave', room: 'lobby', text: '' })
-    .deliver(line(8, 2, { kind: 'leave', nick: 'alice' }))
+    .deliver(message(8, 2, { kind: 'leave', nick: 'alice' }))
     .look();
-  expect(shownIn(script.deliver(ownJoin(9, 2, 'lobby', other), line(10, 3)).look())).toEqual([]);
+  expect(shownIn(script.deliver(ownJoin(9, 2, 'lobby', other), message(10, 3)).look())).toEqual([]);
 });

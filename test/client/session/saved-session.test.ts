@@ -4,10 +4,10 @@ import type { SessionEffect } from '../../../src/client/session/effects';
 import { MAX_SAVED_COMMANDS } from '../../../src/client/session/limits';
 import type { SavedSession } from '../../../src/client/session/saved-session';
 import { decodeFile, encodeFile, OUTBOX_FILE } from '../../../src/client/terminal/window-files';
-import { eventsIn, groupsIn, line, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
+import { eventsIn, groupsIn, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
 const NOTHING = { saved: undefined };
-const LOBBY = { name: 'lobby', lines: 0, read: 0 };
+const LOBBY = { name: 'lobby', messages: 0, read: 0 };
 
 /** What was saved, in order; undefined: that nothing is left. */
 function savedIn(effects: readonly SessionEffect[]): readonly (SavedSession | undefined)[] {
@@ -103,7 +103,7 @@ describe('closing', () => {
   test('posts what is not in the log in a new session first, if the old one has ended', () => {
     const script = new Script({ outbox: NOTHING, limits: { window: 1 } }).online().post('a', 'b');
     script.did(script.session.close(0)).attached(2, 'moved').refused('session-gone').welcome().look();
-    const events = [line(1, 1, { session: SESSION, seq: 1 })];
+    const events = [message(1, 1, { session: SESSION, seq: 1 })];
     const read = script.page({ after: 0, through: 1, live: true, events }).look();
     expect(groupsIn(read)).toMatchObject([{ session: NEXT_SESSION, firstSeq: 1, texts: ['b'] }]);
     expect(script.session.ended).toBe(false);
@@ -169,7 +169,7 @@ describe('the next process', () => {
     expect(eventsIn(script.attached(1).refused('session-gone').look(), 'error')).toEqual([]);
     script.salts = 2;
     script.welcome({ position: 9 });
-    const own = (position: number, seq: number) => line(position, seq, { session: SESSION, seq });
+    const own = (position: number, seq: number) => message(position, seq, { session: SESSION, seq });
     const first = script.page({ after: 3, through: 4, live: false, events: [own(4, 1)] }).pass(6000);
     const saved = lastSaved(first);
     expect(saved).toMatchObject({ position: 4, settled: 0, sent: 0, earlier: [{ at: 1, session: SESSION, seq: 3 }] });

@@ -256,7 +256,7 @@ export function groupsIn(effects: readonly SessionEffect[]): readonly Submitted[
     const group = decodeGroup(bytes);
     if ('bad' in group) throw new Error(group.bad);
     const texts = group.commands.flatMap((command) => {
-      if (command.type === 'lines') return command.texts.toStrings();
+      if (command.type === 'messages') return command.texts.toStrings();
       return 'text' in command ? command.text : command.type;
     });
     return { session: group.session, firstSeq: group.firstSeq, texts };
@@ -277,7 +277,7 @@ export function statesIn(effects: readonly SessionEffect[]): readonly string[] {
 }
 
 /** A line in the lobby. */
-export function line(position: number, index: number, fields: Partial<WireEvent> = {}): WireEvent {
+export function message(position: number, index: number, fields: Partial<WireEvent> = {}): WireEvent {
   return {
     kind: 'message',
     position,
@@ -296,7 +296,7 @@ export function line(position: number, index: number, fields: Partial<WireEvent>
 
 /** This session joins a room. */
 export function ownJoin(position: number, index: number, room = 'lobby', session = SESSION): WireEvent {
-  return line(position, index, { kind: 'join', session, nick: 'alice', room, text: '' });
+  return message(position, index, { kind: 'join', session, nick: 'alice', room, text: '' });
 }
 
 /** For line modes: nobody is ignored, and whoever is from then on is for the length of the test. */

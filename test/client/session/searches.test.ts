@@ -1,6 +1,6 @@
 import { runOf } from '../../../src/chat/events';
 import { ANYTHING } from '../../../src/chat/search-query';
-import { eventsIn, line, requestsIn, Script } from './script';
+import { eventsIn, message, requestsIn, Script } from './script';
 
 const ASKED = { type: 'search', ...ANYTHING, room: 'lobby', text: 'tea', limit: 3 } as const;
 
@@ -15,17 +15,17 @@ function searching(): Script {
 test('a search continues until it has enough lines, or the whole room is searched', () => {
   const script = searching();
   expect(requestsIn(script.look(), 'search')).toEqual([{ ...ASKED, id: 1, before: 0 }]);
-  const second = script.says({ type: 'found', id: 1, runs: [runOf(line(90, 80))], before: 70, indexed: 100 }).look();
+  const second = script.says({ type: 'found', id: 1, runs: [runOf(message(90, 80))], before: 70, indexed: 100 }).look();
   expect(eventsIn(second, 'found')).toEqual([]);
   expect(requestsIn(second, 'search')).toEqual([{ ...ASKED, id: 2, before: 70, limit: 2 }]);
   const third = script.says({ type: 'found', id: 2, runs: [], before: 20, indexed: 100 }).look();
   expect(requestsIn(third, 'search')).toEqual([{ ...ASKED, id: 3, before: 20, limit: 2 }]);
   const ended = script
-    .says({ type: 'found', id: 3, runs: [runOf(line(19, 8)), runOf(line(8, 7))], before: 7, indexed: 100 })
+    .says({ type: 'found', id: 3, runs: [runOf(message(19, 8)), runOf(message(8, 7))], before: 7, indexed: 100 })
     .look();
   expect(requestsIn(ended, 'search')).toEqual([]);
   expect(eventsIn(ended, 'found')).toMatchObject([
-    { room: 'lobby', text: 'tea', lines: [{ index: 80 }, { index: 8 }, { index: 7 }], before: 7 },
+    { room: 'lobby', text: 'tea', messages: [{ index: 80 }, { index: 8 }, { index: 7 }], before: 7 },
   ]);
   expect(script.session.unanswered).toBe(0);
 });
@@ -39,13 +39,13 @@ test('filters are taken out of the text, matches are marked, and an index that i
   expect(requestsIn(script.look(), 'search')).toMatchObject([
     { text: '     "in:x" TEA', from: 'Bob', room: 'dev', hasLink: true, hasFile: false, since, until },
   ]);
-  const runs = [runOf({ ...line(9, 8), text: 'Téas in x' })];
+  const runs = [runOf({ ...message(9, 8), text: 'Téas in x' })];
   expect(eventsIn(script.says({ type: 'found', id: 1, runs, before: 0, indexed: 40 }).look(), 'found')).toMatchObject([
     {
       text,
       room: 'dev',
       indexed: 40,
-      lines: [
+      messages: [
         {
           matches: [
             [0, 4],
@@ -60,7 +60,7 @@ test('filters are taken out of the text, matches are marked, and an index that i
 test('another server is asked after a move, and an answer that comes twice counts once', () => {
   const script = searching().attached(2, 'moved').welcome();
   expect(requestsIn(script.look(), 'search')).toHaveLength(2);
-  const answer = { type: 'found', id: 1, runs: [runOf(line(9, 8))], before: 0, indexed: 100 } as const;
+  const answer = { type: 'found', id: 1, runs: [runOf(message(9, 8))], before: 0, indexed: 100 } as const;
   expect(eventsIn(script.says(answer).says(answer).look(), 'found')).toHaveLength(1);
 });
 

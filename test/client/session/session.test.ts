@@ -6,7 +6,7 @@ import {
   eventsIn,
   framesIn,
   groupsIn,
-  line,
+  message,
   NEXT_SESSION,
   ownJoin,
   requestsIn,
@@ -156,7 +156,7 @@ describe('finding a server', () => {
     const script = new Script().online();
     script.attached(2, 'moved');
     script.look();
-    const stale = { type: 'deliver', epoch: '', runs: [runOf(line(1, 1))] } as const;
+    const stale = { type: 'deliver', epoch: '', runs: [runOf(message(1, 1))] } as const;
     expect(script.did(script.session.onFrame({ type: 'data', attachment: 1, number: 2 }, stale, 0)).look()).toEqual([]);
   });
 
@@ -249,7 +249,7 @@ test('the time of the next attempt is known for the balancer, the session and po
 describe('resuming', () => {
   test('after a move, unacknowledged posts are sent again in order, and reading continues', () => {
     const script = new Script().online();
-    script.deliver(ownJoin(1, 0), line(2, 1)).post('a', 'b').post('c');
+    script.deliver(ownJoin(1, 0), message(2, 1)).post('a', 'b').post('c');
     script.acks(1, 1, 3);
     script.look();
     const moved = script.attached(3, 'moved').look();
@@ -271,13 +271,13 @@ describe('resuming', () => {
 
   test('a client that read too slowly says so, and reads what it missed', () => {
     const script = new Script().online();
-    script.deliver(ownJoin(1, 0), line(2, 1));
+    script.deliver(ownJoin(1, 0), message(2, 1));
     script.look();
     expect(eventsIn(script.attached(1, 'lagged').look(), 'status')).toMatchObject([
       { state: 'rerouted', reason: expect.stringContaining('fast enough') },
     ]);
     script.welcome();
-    const page = script.page({ after: 2, through: 9, live: true, events: [line(3, 2), line(9, 3)] }).look();
+    const page = script.page({ after: 2, through: 9, live: true, events: [message(3, 2), message(9, 3)] }).look();
     expect(eventsIn(page, 'message').map(({ index }) => index)).toEqual([2, 3]);
   });
 
@@ -290,7 +290,7 @@ describe('resuming', () => {
     expect(requestsIn(gone, 'open')).toMatchObject([{ resume: false, salt: salt(2), position: 1, birth: BIRTH }]);
     const welcomed = script.welcome({ position: 30 }).post('new').look();
     expect(requestsIn(welcomed, 'read')).toEqual([{ type: 'read', after: 1 }]);
-    const own = (position: number, seq: number, room = 'lobby') => line(position, seq, { session: SESSION, seq, room });
+    const own = (position: number, seq: number, room = 'lobby') => message(position, seq, { session: SESSION, seq, room });
     const first = script.page({ after: 1, through: 7, live: false, events: [own(6, 1, '@bob'), own(7, 2)] }).look();
     expect(eventsIn(first, 'ack').map(({ id, seq, position }) => [id, seq, position])).toEqual([
       ['direct', 1, 6],
@@ -298,7 +298,7 @@ describe('resuming', () => {
     ]);
     // The next page may have the others.
     expect([...groupsIn(welcomed), ...groupsIn(first)]).toEqual([]);
-    const another = line(8, 8, { session: sessionId(1, 3), seq: 3 });
+    const another = message(8, 8, { session: sessionId(1, 3), seq: 3 });
     expect(groupsIn(script.page({ after: 7, through: 30, live: true, events: [another] }).look())).toEqual([
       { session: NEXT_SESSION, firstSeq: 1, texts: ['b', 'c', 'waiting', 'new'] },
     ]);
@@ -308,7 +308,7 @@ describe('resuming', () => {
     const script = new Script().online().post('a').command({ type: 'join', room: 'attic' }).flush();
     script.ask({ type: 'query', what: 'names', name: 'attic' });
     script.refused('session-gone').welcome().look();
-    const found = line(5, 1, { session: SESSION, seq: 1 });
+    const found = message(5, 1, { session: SESSION, seq: 1 });
     const read = script.page({ after: 0, through: 5, live: true, events: [found] }).look();
     expect([groupsIn(read), requestsIn(read, 'query')]).toMatchObject([[{ firstSeq: 1, texts: ['join'] }], []]);
     expect(requestsIn(script.acks(1, 1, 6).look(), 'query')).toHaveLength(1);
@@ -353,7 +353,7 @@ describe('resuming', () => {
     ['room-deleted', 'bob', ['attic']],
   ] as const)('in an older copy of the log, the rooms are joined again: %s of %s', (kind, nick, rooms) => {
     const script = new Script().online();
-    script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'), line(3, 0, { kind, nick }));
+    script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'), message(3, 0, { kind, nick }));
     script.refused('log-put-back');
     script.look();
     const [{ group } = { group: new Uint8Array() }] = requestsIn(script.welcome().look(), 'submit');
@@ -389,7 +389,7 @@ describe('resuming', () => {
       through: 50,
       live: true,
       epoch: 'one',
-      events: [ownJoin(1, 0), line(40, 9), line(50, 10)],
+      events: [ownJoin(1, 0), message(40, 9), message(50, 10)],
     });
     script.look();
     const [opened] = requestsIn(script.attached(2, 'lost').look(), 'open');
@@ -398,7 +398,7 @@ describe('resuming', () => {
     script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
     const [history] = requestsIn(script.deliver(ownJoin(61, 12, 'lobby', NEXT_SESSION)).look(), 'history');
     // Of the copy, said since, and said since at positions that the other log had, too.
-    const runs = [line(30, 8), { ...line(45, 9), time: 51_000 }, { ...line(50, 10), time: 52_000 }, line(60, 12)].map(
+    const runs = [message(30, 8), { ...message(45, 9), time: 51_000 }, { ...message(50, 10), time: 52_000 }, message(60, 12)].map(
       runOf,
     );
     const shown = script
@@ -415,12 +415,12 @@ describe('resuming', () => {
 
   test('if the next session is gone as well, no line is shown again', () => {
     const script = new Script().online();
-    const events = [ownJoin(1, 0), line(40, 9), line(50, 10)];
+    const events = [ownJoin(1, 0), message(40, 9), message(50, 10)];
     script.page({ after: 0, through: 50, live: true, epoch: 'one', events }).attached(2, 'lost').look();
     script.refused('log-put-back').welcome({ position: 60 }).attached(3, 'lost').refused('session-gone', NEXT_SESSION);
     script.welcome({ position: 61 }).page({ after: 60, through: 61, live: true }).look();
     const [history] = requestsIn(script.deliver(ownJoin(62, 12, 'lobby', sessionId(1, 3))).look(), 'history');
-    const runs = [line(30, 8), { ...line(45, 9), time: 51_000 }].map(runOf);
+    const runs = [message(30, 8), { ...message(45, 9), time: 51_000 }].map(runOf);
     const shown = script
       .says({ type: 'history', id: history?.id ?? 0, room: 'lobby', runs, more: true, later: [] })
       .look();
@@ -438,7 +438,7 @@ describe('resuming', () => {
     expect(requestsIn(fresh, 'read')).toEqual([{ type: 'read', after: 4 }]);
     const delivered = script
       .page({ after: 4, through: 4, live: true })
-      .deliver(ownJoin(5, 0, 'lobby', NEXT_SESSION), line(6, 1))
+      .deliver(ownJoin(5, 0, 'lobby', NEXT_SESSION), message(6, 1))
       .look();
     expect(eventsIn(delivered, 'message')).toMatchObject([{ position: 6, index: 1 }]);
   });
@@ -493,8 +493,8 @@ describe('ending', () => {
 });
 
 test('direct messages of strangers take no memory', () => {
-  const script = new Script().online().deliver(ownJoin(1, 0), line(2, 1));
-  for (let from = 0; from < 50; from += 1) script.deliver(line(3 + from, 1, { room: `@stranger ${from}` }));
+  const script = new Script().online().deliver(ownJoin(1, 0), message(2, 1));
+  for (let from = 0; from < 50; from += 1) script.deliver(message(3 + from, 1, { room: `@stranger ${from}` }));
   script.pass(200).look();
   expect(textsIn(script.session).filter((text) => text.startsWith('@stranger'))).toEqual([]);
 });

@@ -43,7 +43,7 @@ describe('a message', () => {
 
   test('that is long is folded until Alt-M', () => {
     const story = Story.online().hear(said(Array.from({ length: 50 }, (_, at) => `frame ${at}`).join('\n')));
-    expect(rows(story).slice(-2)).toEqual(['        ┊ frame 9', '        ┊ 40 more lines: Alt-M shows all']);
+    expect(rows(story).slice(-2)).toEqual(['        ┊ frame 9', '        ┊ 40 more messages: Alt-M shows all']);
     expect(rows(story.press('M-m')).at(-1)).toBe('        ┊ frame 49');
     expect(rows(story.press('M-m')).at(-1)).toContain('40 more lines');
   });
@@ -51,7 +51,7 @@ describe('a message', () => {
   test('of 64 KB takes the place of many short ones', () => {
     const [story, text] = [Story.online(), 'x'.repeat(65_536)];
     for (let index = 2; index < 300; index += 1) story.hear(said(text, index));
-    expect(story.chat.current.lines.length).toBe(125);
+    expect(story.chat.current.entries.length).toBe(125);
   });
 });
 
@@ -112,9 +112,9 @@ describe('attention', () => {
 
   test('the inbox lists what waits, forgets what is deleted, and leads there', () => {
     const story = away().hear(said('@here lunch'), said('alice: a secret', 3)).press('f4');
-    story.hear({ type: 'inbox', conversations: [{ room: '@carol', unread: 2 }], lines: [said('alice: a secret', 3)] });
+    story.hear({ type: 'inbox', conversations: [{ room: '@carol', unread: 2 }], messages: [said('alice: a secret', 3)] });
     expect(rows(story).slice(1)).toEqual([
-      '> new @carol           2 unread lines',
+      '> new @carol           2 unread messages',
       '  new #lobby           2026-11-23 09:10  bob: alice: a secret',
       '  new #lobby           2026-11-23 09:10  bob: @here lunch',
     ]);

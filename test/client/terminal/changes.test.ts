@@ -12,7 +12,7 @@ const change = (event: 'edit' | 'delete', target: number, text = '') =>
   presence({ event, position: 100, index: 4, target, text } as RoomEvent);
 const own = (index: number, text: string) => message({ index, text, nick: 'alice', author: 1 });
 
-function withLines(): Story {
+function withMessages(): Story {
   return Story.online().hear(
     message({ index: 2, text: 'a question' }),
     own(3, 'teh secret'),
@@ -21,7 +21,7 @@ function withLines(): Story {
 }
 
 test('a reply shows what it answers, and the answered line says so', () => {
-  const story = withLines().press('C-up', 'C-up', 'C-up', 'M-q').enter('an answer');
+  const story = withMessages().press('C-up', 'C-up', 'C-up', 'M-q').enter('an answer');
   expect(sent(story)).toMatchObject([{ type: 'say', text: 'an answer', target: 2 }]);
   story.hear(message({ index: 5, text: 'another answer', target: 2 }));
   expect(rows(story)).toEqual(expect.arrayContaining(['        ┊ 1 reply', '        ┌ bob: a question']));
@@ -36,7 +36,7 @@ test('a line that is answered and not loaded is fetched once, and follows later 
     room: 'lobby',
     id: asked[0]?.id ?? '',
     more: true,
-    lines: [message({ index: 7, text: 'long ago' })],
+    messages: [message({ index: 7, text: 'long ago' })],
   });
   expect(rows(story)).toContain('        ┌ bob: long ago');
   expect(rows(story.hear(change('delete', 7)))).toContain('        ┌ bob: (deleted)');
@@ -47,7 +47,7 @@ test.each([
   ['s/old/new/', (story: Story) => story.enter('s/teh/the $&/'), 'the $& secret'],
   ['/edit', (story: Story) => story.enter('/edit new :tada:'), 'new 🎉'],
 ])('%s corrects the last line of the person, which is marked then', (_, act, text) => {
-  const story = act(withLines());
+  const story = act(withMessages());
   expect(sent(story)).toEqual([{ type: 'edit', room: 'lobby', index: 3, text }]);
   expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10 ✓ alice: better (edited)');
 });
@@ -60,7 +60,7 @@ test('s/old/new/ that corrects nothing stays in the input', () => {
 test.each(['/delete', '/edit better', 's/teh/the/'])(
   '%s does not take an older line for one that is not confirmed yet',
   (typed) => {
-    const story = withLines().enter('teh next').enter(typed);
+    const story = withMessages().enter('teh next').enter(typed);
     expect(sent(story).map(({ type }) => type)).toEqual(['say']);
     expect(rows(story).join(' ')).toContain('not confirmed yet');
   },
@@ -68,12 +68,12 @@ test.each(['/delete', '/edit better', 's/teh/the/'])(
 
 test('no copy of a deleted line stays: not in a quotation, a search, a thread, or the history of the input', () => {
   const story = Story.online().enter('teh secret');
-  const line: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
+  const chatMessage: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
   const reply = message({ index: 3, text: 'oh', target: 2 });
-  story.hear(line, reply, { type: 'thread', room: 'lobby', lines: [line, reply], more: false });
+  story.hear(chatMessage, reply, { type: 'thread', room: 'lobby', messages: [chatMessage, reply], more: false });
   story
     .enter('/search teh')
-    .hear({ type: 'found', id: 'search 0 teh', room: '', text: 'teh', lines: [{ ...line, matches: [] }], before: 0 });
+    .hear({ type: 'found', id: 'search 0 teh', room: '', text: 'teh', messages: [{ ...chatMessage, matches: [] }], before: 0 });
   story.press('escape');
   expect(sent(story.press('M-x', 'return')).at(-1)).toEqual({ type: 'delete', room: 'lobby', index: 2 });
   story.press('f3').hear(change('delete', 2));
@@ -85,6 +85,6 @@ test('no copy of a deleted line stays: not in a quotation, a search, a thread, o
 });
 
 test('all lines of somebody who is erased go', () => {
-  const story = withLines().hear(presence({ event: 'erased', person: 1, position: 100, index: 4 } as RoomEvent));
+  const story = withMessages().hear(presence({ event: 'erased', person: 1, position: 100, index: 4 } as RoomEvent));
   expect(rows(story).slice(-3)).toEqual(['09:10 ✓ bob: a question', '09:10 ✓ alice: (deleted)', '09:10 ✓ bob: other']);
 });

@@ -12,7 +12,7 @@ const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
 const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
 const names = (story: Story) => story.rooms.map(({ name }) => name);
 const roomOf = (story: Story, name: string) => story.rooms.find((room) => room.name === name) as RoomModel;
-const lines = (room: string, from: number, to: number, fields: Partial<MessageEvent> = {}) =>
+const messages = (room: string, from: number, to: number, fields: Partial<MessageEvent> = {}) =>
   Array.from({ length: to - from + 1 }, (_, at) =>
     message({ room, index: from + at, text: `${from + at}`, ...fields }),
   );
@@ -28,7 +28,7 @@ describe('a new window', () => {
     ],
   };
   const pages = ['lobby', 'dev', '@bob'].map(
-    (room): ClientEvent => ({ type: 'history', room, lines: lines(room, 1, 5), more: false, id: `earlier ${room}` }),
+    (room): ClientEvent => ({ type: 'history', room, messages: messages(room, 1, 5), more: false, id: `earlier ${room}` }),
   );
 
   test.each([
@@ -40,7 +40,7 @@ describe('a new window', () => {
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 20, rooms });
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' }, ...events);
     const again = presence({ nick: 'alice', session: OWN, index: 5, position: 20, again: true });
-    story.hear(...lines('lobby', 4, 5, { earlier: true }), again);
+    story.hear(...messages('lobby', 4, 5, { earlier: true }), again);
     expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 3, 5]);
     expect(rows(story).slice(-4)).toEqual(['09:10 ✓ bob: 3', ' -- new --', '09:10 ✓ bob: 4', '09:10 ✓ bob: 5']);
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 5 });
@@ -136,7 +136,7 @@ describe('a conversation', () => {
   const renamed = presence({ room: '@rob', nick: 'bob', event: 'nick', text: 'rob', index: 2, position: 3 });
 
   test('keeps its place and its lines when the other one has another nick', () => {
-    const story = Story.online().hear(...lines('@bob', 1, 2), message({ room: '@carol' }));
+    const story = Story.online().hear(...messages('@bob', 1, 2), message({ room: '@carol' }));
     story
       .press('M-2')
       .type('a draft')
@@ -163,7 +163,7 @@ describe('a conversation', () => {
   });
 
   test('that was opened by the new nick before the change came keeps both drafts', () => {
-    const story = Story.online().hear(...lines('@bob', 1, 2));
+    const story = Story.online().hear(...messages('@bob', 1, 2));
     story.press('M-2').type('one').press('M-1').enter('/query rob').type('two').hear(renamed);
     expect([story.current, names(story)]).toEqual(['@rob', ['lobby', '@rob']]);
     expect(roomOf(story, '@rob').draft).toBe('one\ntwo');
@@ -172,7 +172,7 @@ describe('a conversation', () => {
   test.each(['/join lobby', '/close'])('begins anew when the next guest has the same nick, after %s', (typed) => {
     const story = Story.online().hear(
       { type: 'markers', markers: [{ room: '@gus', index: 2 }] },
-      ...lines('@gus', 1, 2),
+      ...messages('@gus', 1, 2),
     );
     story
       .press('M-2')
@@ -184,13 +184,13 @@ describe('a conversation', () => {
 
   test('is one again if lines with the new nick came before the change', () => {
     const story = Story.online().hear(
-      ...lines('@bob', 1, 1),
+      ...messages('@bob', 1, 1),
       message({ room: '@rob', index: 2, position: 2 }),
       renamed,
     );
     expect(names(story)).toEqual(['lobby', '@rob']);
     expect(roomOf(story, '@rob').unread).toBe(2);
-    expect([...roomOf(story, '@rob').lines].map(({ type }) => type)).toEqual(['message', 'message', 'presence']);
+    expect([...roomOf(story, '@rob').entries].map(({ type }) => type)).toEqual(['message', 'message', 'presence']);
   });
 });
 

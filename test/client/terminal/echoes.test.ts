@@ -1,16 +1,16 @@
 /** Own posts before the log has them: restored, failed and posted again, cancelled. */
 
-import { MAX_LINES } from '../../../src/client/model/messages';
+import { MAX_ENTRIES } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
 import { message, OWN, Story, TIME } from './window-model';
 
 const lobby = (story: Story) => story.rooms[0] as RoomModel;
 const echoes = (story: Story) => lobby(story).echoes.map(({ text, state }) => `${text} ${state}`);
-const lines = (story: Story) => [...lobby(story).lines];
-const failed = (story: Story) => lines(story).flatMap((line) => (line.type === 'failed' ? [line.text] : []));
+const entries = (story: Story) => [...lobby(story).entries];
+const failed = (story: Story) => entries(story).flatMap((entry) => (entry.type === 'failed' ? [entry.text] : []));
 const lastNotice = (story: Story) =>
-  lines(story)
-    .flatMap((line) => (line.type === 'notice' ? [line.text] : []))
+  entries(story)
+    .flatMap((entry) => (entry.type === 'notice' ? [entry.text] : []))
     .at(-1);
 
 function failing(...texts: readonly string[]): Story {
@@ -29,7 +29,7 @@ const posted = (story: Story) =>
 
 test('a failed post is kept even after its line was dropped', () => {
   const story = failing('precious');
-  for (let index = 2; index < MAX_LINES + 100; index += 1) story.hear(message({ index }));
+  for (let index = 2; index < MAX_ENTRIES + 100; index += 1) story.hear(message({ index }));
   story.effects();
   expect(story.enter('/retry').effects()).toMatchObject([{ type: 'post', command: { text: 'precious' } }]);
   expect(lastNotice(story.enter('/retry'))).toBe('/retry: nothing has failed here');

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { linkTo } from '../../../src/client/commands/place';
-import { appendLine, insertLines } from '../../../src/client/model/messages';
+import { appendEntry, insertEntries } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
 import type { MessageEvent } from '../../../src/client/session/events';
 import { openWindow } from '../../../src/client/terminal/update';
@@ -17,19 +17,19 @@ function rows(story: Story): readonly string[] {
   return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
 }
 
-function lines(from: number, to: number, fields: Partial<MessageEvent> = {}): readonly MessageEvent[] {
+function messages(from: number, to: number, fields: Partial<MessageEvent> = {}): readonly MessageEvent[] {
   return Array.from({ length: to - from + 1 }, (_, at) => {
     return message({ index: from + at, text: `line ${from + at}`, ...fields });
   });
 }
 
-function indexes(story: Story, { lines: all }: RoomModel = story.chat.current): readonly number[] {
-  return [...all].flatMap((line) => (line.type === 'message' ? [line.index] : []));
+function indexes(story: Story, { entries: all }: RoomModel = story.chat.current): readonly number[] {
+  return [...all].flatMap((entry) => (entry.type === 'message' ? [entry.index] : []));
 }
 
 /** In the lobby and in #dev, of which the lobby is shown. */
 function two(): Story {
-  const story = Story.online().hear(...lines(2, 4));
+  const story = Story.online().hear(...messages(2, 4));
   story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 0 })).press('M-1');
   story.effects();
   return story;
@@ -39,7 +39,7 @@ describe('the divider before new lines', () => {
   test('is before the first unread line, and stays while the room is shown', () => {
     const story = two()
       .press('M-2')
-      .hear(...lines(5, 6))
+      .hear(...messages(5, 6))
       .press('M-1');
     expect(rows(story).slice(-4)).toEqual(
       ['09:10 ✓ bob: line 4', ' -- new --', '09:10 ✓ bob: line 5', '09:10 ✓ bob: line 6'].slice(-4),
@@ -61,7 +61,7 @@ describe('the divider before new lines', () => {
   test('appears when lines came while the terminal had no focus', () => {
     const story = two()
       .happen({ type: 'focus', focused: false })
-      .hear(...lines(5, 5));
+      .hear(...messages(5, 5));
     story.happen({ type: 'focus', focused: true });
     expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10 ✓ bob: line 5']);
   });
@@ -76,7 +76,7 @@ describe('the divider before new lines', () => {
   test('Alt-N goes to it, and to the end when nothing is unread', () => {
     const story = two()
       .press('M-2')
-      .hear(...lines(5, 90))
+      .hear(...messages(5, 90))
       .press('M-1', 'M-n');
     expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10 ▸ bob: line 5']);
     story.press('M-2', 'M-1', 'M-n');
@@ -94,74 +94,74 @@ describe('Alt-A', () => {
 });
 
 test('many notices hide neither a gap nor the lines of a room', () => {
-  const story = Story.online().hear(...lines(2, 5));
+  const story = Story.online().hear(...messages(2, 5));
   for (let at = 0; at < 300; at += 1) story.happen({ type: 'notice', text: `word ${at}`, time: TIME });
-  story.hear(...lines(9, 9));
-  expect(rows(story)).toContain(' -- loading 3 lines');
-  const words = Story.online().hear(...lines(2, 5));
+  story.hear(...messages(9, 9));
+  expect(rows(story)).toContain(' -- loading 3 messages');
+  const words = Story.online().hear(...messages(2, 5));
   for (let at = 0; at < 300; at += 1) words.happen({ type: 'notice', text: `word ${at}`, time: TIME });
   words.enter('/goto 1').hear({ type: 'place', room: 'lobby', time: 0, index: 0, position: 0, id: 'goto 1 lobby' });
-  expect(rows(words).join('\n')).not.toContain('#lobby has no lines yet');
+  expect(rows(words).join('\n')).not.toContain('#lobby has no messages yet');
 });
 
 describe('a gap', () => {
   test('is fetched as soon as it appears, and filled in place', () => {
-    const story = Story.online().hear(...lines(2, 4), message({ index: 10, text: 'line 10' }));
+    const story = Story.online().hear(...messages(2, 4), message({ index: 10, text: 'line 10' }));
     expect(story.effects()).toEqual([
       { type: 'ask', question: { type: 'history', room: 'lobby', before: 10, limit: 5 }, id: 'gap lobby' },
     ]);
-    expect(rows(story).slice(-2)).toEqual([' -- loading 5 lines', '09:10 ✓ bob: line 10']);
-    story.hear({ type: 'history', room: 'lobby', lines: lines(5, 9), more: true, id: 'gap lobby' });
+    expect(rows(story).slice(-2)).toEqual([' -- loading 5 messages', '09:10 ✓ bob: line 10']);
+    story.hear({ type: 'history', room: 'lobby', messages: messages(5, 9), more: true, id: 'gap lobby' });
     expect(indexes(story)).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10]);
     expect(story.effects()).toEqual([]);
   });
 
   test('that could not be loaded shows its size, and Enter loads it', () => {
-    const story = Story.online().hear(...lines(2, 4), message({ index: 10, text: 'line 10' }));
+    const story = Story.online().hear(...messages(2, 4), message({ index: 10, text: 'line 10' }));
     story.hear({ type: 'error', code: 'x', message: 'not now', id: 'gap lobby' });
     story.effects();
-    expect(rows(story)).toContain(' -- 5 lines not loaded: Enter loads them');
+    expect(rows(story)).toContain(' -- 5 messages not loaded: Enter loads them');
     expect(story.press('return').effects()).toMatchObject([{ question: { before: 10, limit: 5 } }]);
-    story.hear({ type: 'history', room: 'lobby', lines: lines(8, 9), more: true, id: 'gap lobby' });
+    story.hear({ type: 'history', room: 'lobby', messages: messages(8, 9), more: true, id: 'gap lobby' });
     expect(story.effects()).toMatchObject([{ question: { before: 8, limit: 3 } }]);
   });
 
   test('of one line is described in the singular', () => {
-    const story = Story.online().hear(...lines(2, 4), message({ index: 6 }));
-    expect(rows(story)).toContain(' -- loading 1 line');
+    const story = Story.online().hear(...messages(2, 4), message({ index: 6 }));
+    expect(rows(story)).toContain(' -- loading 1 message');
     story.hear({ type: 'error', code: 'x', message: 'not now', id: 'gap lobby' });
-    expect(rows(story)).toContain(' -- 1 line not loaded: Enter loads it');
+    expect(rows(story)).toContain(' -- 1 message not loaded: Enter loads it');
   });
 
   test('of very many lines is not fetched until the person asks', () => {
-    const story = Story.online().hear(...lines(2, 4), message({ index: 5000 }));
+    const story = Story.online().hear(...messages(2, 4), message({ index: 5000 }));
     expect(story.effects()).toEqual([]);
-    expect(rows(story)).toContain(' -- 4995 lines not loaded: Enter loads them');
+    expect(rows(story)).toContain(' -- 4995 messages not loaded: Enter loads them');
     expect(story.press('return').effects()).toMatchObject([{ question: { before: 5000, limit: 500 } }]);
   });
 
   test('whose lines were deleted says so, and is not fetched again', () => {
-    const story = Story.online().hear(...lines(2, 4), message({ index: 10 }));
-    story.hear({ type: 'history', room: 'lobby', lines: lines(9, 9), more: false, id: 'gap lobby' });
+    const story = Story.online().hear(...messages(2, 4), message({ index: 10 }));
+    story.hear({ type: 'history', room: 'lobby', messages: messages(9, 9), more: false, id: 'gap lobby' });
     story.effects();
-    expect(rows(story)).toContain(' -- 4 lines were deleted');
+    expect(rows(story)).toContain(' -- 4 messages were deleted');
     expect(story.press('return').effects()).toEqual([]);
   });
 
   test('that is filled above the visible lines does not move them', () => {
-    const story = Story.online().hear(...lines(2, 60), ...lines(70, 90));
+    const story = Story.online().hear(...messages(2, 60), ...messages(70, 90));
     story.press('pageup');
     const before = rows(story).slice(0, -1);
-    story.hear({ type: 'history', room: 'lobby', lines: lines(61, 69), more: true, id: 'gap lobby' });
+    story.hear({ type: 'history', room: 'lobby', messages: messages(61, 69), more: true, id: 'gap lobby' });
     expect(rows(story).slice(-3, -1)).toEqual(before.slice(-2));
-    expect(indexes(story)).toEqual(lines(2, 90).map(({ index }) => index));
+    expect(indexes(story)).toEqual(messages(2, 90).map(({ index }) => index));
   });
 
   test('that is filled below the visible lines does not move them', () => {
-    const story = Story.online().hear(...lines(2, 60), ...lines(70, 90));
+    const story = Story.online().hear(...messages(2, 60), ...messages(70, 90));
     story.press('pageup', 'pageup', 'pageup');
     const before = rows(story).slice(0, -1);
-    story.hear({ type: 'history', room: 'lobby', lines: lines(61, 69), more: true, id: 'gap lobby' });
+    story.hear({ type: 'history', room: 'lobby', messages: messages(61, 69), more: true, id: 'gap lobby' });
     expect(rows(story).slice(0, -1)).toEqual(before);
   });
 });
@@ -171,25 +171,25 @@ describe('the row above the first line', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 41 }))
       .press('M-2');
-    expect(rows(story)[0]).toBe(' -- 40 earlier lines: PgUp loads them');
+    expect(rows(story)[0]).toBe(' -- 40 earlier messages: PgUp loads them');
     story.press('pageup');
-    expect(rows(story)[0]).toBe(' -- loading earlier lines');
-    story.hear({ type: 'history', room: 'dev', lines: lines(39, 40, { room: 'dev' }), more: false, id: 'earlier dev' });
-    expect(rows(story)[0]).toBe(' -- 38 earlier lines were deleted');
+    expect(rows(story)[0]).toBe(' -- loading earlier messages');
+    story.hear({ type: 'history', room: 'dev', messages: messages(39, 40, { room: 'dev' }), more: false, id: 'earlier dev' });
+    expect(rows(story)[0]).toBe(' -- 38 earlier messages were deleted');
   });
 
   test('describes one earlier line in the singular', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 2 }))
       .press('M-2');
-    expect(rows(story)[0]).toBe(' -- 1 earlier line: PgUp loads it');
+    expect(rows(story)[0]).toBe(' -- 1 earlier message: PgUp loads it');
   });
 
   test('says when there are no earlier lines', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 1 }))
       .press('M-2');
-    expect(rows(story)[0]).toBe(' -- no earlier lines');
+    expect(rows(story)[0]).toBe(' -- no earlier messages');
   });
 });
 
@@ -211,13 +211,13 @@ test('fetched lines are inserted in order, whatever is loaded already', () => {
       for (const [indexes, noticed] of pages) {
         const page = [...indexes].sort((a, b) => a - b).map((index) => message({ index, position: index }));
         for (const index of indexes) all.add(index);
-        const scrolled = { below: Math.min(below, Math.max(0, room.lines.length - 1)), hidden: 0, notices: [] };
-        const lastInSight = room.lines.at(room.lines.length - 1 - scrolled.below);
-        room = insertLines({ ...room, scrolled }, page);
-        expect(room.lines.at(room.lines.length - 1 - (room.scrolled?.below ?? 0))).toBe(lastInSight);
-        if (noticed) room = appendLine(room, { type: 'notice', text: 'a word', time: TIME });
+        const scrolled = { below: Math.min(below, Math.max(0, room.entries.length - 1)), hidden: 0, notices: [] };
+        const lastInSight = room.entries.at(room.entries.length - 1 - scrolled.below);
+        room = insertEntries({ ...room, scrolled }, page);
+        expect(room.entries.at(room.entries.length - 1 - (room.scrolled?.below ?? 0))).toBe(lastInSight);
+        if (noticed) room = appendEntry(room, { type: 'notice', text: 'a word', time: TIME });
       }
-      const positions = [...room.lines].flatMap((line) => (line.type === 'message' ? [line.position] : []));
+      const positions = [...room.entries].flatMap((entry) => (entry.type === 'message' ? [entry.position] : []));
       expect(positions).toEqual([...all].sort((a, b) => a - b));
     }),
   );
@@ -229,7 +229,7 @@ describe('/goto', () => {
 
   test('shows a line that is loaded', () => {
     const story = Story.online()
-      .hear(...lines(2, 90))
+      .hear(...messages(2, 90))
       .enter('/goto #30');
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 30');
     expect(story.effects()).toEqual([]);
@@ -237,7 +237,7 @@ describe('/goto', () => {
 
   test('highlights a line that is visible already, until the next post', () => {
     const story = Story.online()
-      .hear(...lines(2, 9))
+      .hear(...messages(2, 9))
       .enter('/goto #7');
     expect(rows(story)).toContain('09:10 ▸ bob: line 7');
     story.enter('hello');
@@ -246,15 +246,15 @@ describe('/goto', () => {
 
   test('fetches a line that is not loaded with those around it, and shows it between gaps', () => {
     const story = Story.online()
-      .hear(...lines(9000, 9060))
+      .hear(...messages(9000, 9060))
       .enter('/goto #300');
     expect(story.effects()).toEqual([
       { type: 'ask', question: { type: 'history', room: 'lobby', before: 360, limit: 100 }, id: 'goto #300 lobby' },
     ]);
-    story.hear({ type: 'history', room: 'lobby', lines: lines(260, 359), more: true, id: 'goto #300 lobby' });
+    story.hear({ type: 'history', room: 'lobby', messages: messages(260, 359), more: true, id: 'goto #300 lobby' });
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 300');
     for (let page = 0; page < 3; page += 1) story.press('pagedown');
-    expect(rows(story)).toContain(' -- 8640 lines not loaded: Enter loads them');
+    expect(rows(story)).toContain(' -- 8640 messages not loaded: Enter loads them');
     story.effects();
     expect(story.press('return').effects()).toMatchObject([
       { question: { before: 9000, limit: 500 }, id: 'gap lobby' },
@@ -263,7 +263,7 @@ describe('/goto', () => {
 
   test('asks the server which line is at a position or a time', () => {
     const story = Story.online()
-      .hear(...lines(2, 90))
+      .hear(...messages(2, 90))
       .enter('/goto 1042');
     expect(story.effects()).toEqual([
       { type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
@@ -279,10 +279,10 @@ describe('/goto', () => {
 
   test('says when a place does not exist or cannot be read', () => {
     const story = Story.online().enter('/goto 09:00');
-    expect(rows(place(story, 0)).at(-1)).toBe('09:10 -- #lobby has no lines since then');
+    expect(rows(place(story, 0)).at(-1)).toBe('09:10 -- #lobby has no messages since then');
     expect(rows(story.enter('/goto nowhere')).join(' ')).toMatch(/nowhere is not a valid place: use a[ ┊]+position/);
-    story.enter('/goto #7').hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'goto #7 lobby' });
-    expect(rows(story).slice(-2).join(' ')).toMatch(/-- #lobby has no line #7 yet: the last[ ┊]+one is #1$/);
+    story.enter('/goto #7').hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'goto #7 lobby' });
+    expect(rows(story).slice(-2).join(' ')).toMatch(/-- #lobby has no message #7 yet: the last[ ┊]+one is #1$/);
     story.enter('/goto 5').hear({ type: 'error', code: 'x', message: 'not now', id: 'goto 5 lobby' });
     expect(rows(story).at(-1)).toBe('09:10 !! error: not now');
   });
@@ -300,7 +300,7 @@ describe('/goto', () => {
     const story = Story.online();
     story.effects();
     story.enter(`/goto ${typed}`);
-    const last = story.chat.current.lines.at(-1);
+    const last = story.chat.current.entries.at(-1);
     expect(last?.type === 'notice' && last.text).toMatch(expected);
     expect(story.effects()).toEqual([]);
   });
@@ -308,16 +308,16 @@ describe('/goto', () => {
   const found = (asked: number, index: number, position = index) =>
     ({ type: 'place', room: 'lobby', time: 0, index, position, id: `goto ${asked} lobby` }) as const;
   const told = (story: Story) => {
-    const last = story.chat.current.lines.at(-1);
+    const last = story.chat.current.entries.at(-1);
     return last?.type === 'notice' ? last.text : '';
   };
 
   test('shows the line before a position that is not in the room, and says so', () => {
-    const story = Story.online().hear(...lines(2, 90));
+    const story = Story.online().hear(...messages(2, 90));
     story.enter('/goto 99999').hear(found(99_999, 90));
-    expect(told(story)).toBe('position 99999 is not in #lobby: this is the line before it, at 90');
+    expect(told(story)).toBe('position 99999 is not in #lobby: this is the message before it, at 90');
     story.enter('/goto 30').hear(found(30, 30));
-    expect(told(story)).toBe('position 99999 is not in #lobby: this is the line before it, at 90');
+    expect(told(story)).toBe('position 99999 is not in #lobby: this is the message before it, at 90');
     story.enter('/goto 31').hear(found(31, 30));
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 30');
     expect(rows(story).join('\n')).toMatch(/-- position 31 is not in #lobby/);
@@ -325,32 +325,32 @@ describe('/goto', () => {
 
   test('says when a room has no line at or before a position', () => {
     const story = Story.online().enter('/goto 1').hear(found(1, 0));
-    expect(told(story)).toBe('#lobby has no lines up to there: /goto #1 shows its first line');
+    expect(told(story)).toBe('#lobby has no messages up to there: /goto #1 shows its first message');
     const none = new Story().enter('/goto 5').hear(found(5, 0));
-    expect(told(none)).toBe('#lobby has no lines yet');
+    expect(told(none)).toBe('#lobby has no messages yet');
     const empty = new Story().enter('/goto #1');
-    empty.hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'goto #1 lobby' });
-    expect(told(empty)).toBe('#lobby has no lines yet');
+    empty.hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'goto #1 lobby' });
+    expect(told(empty)).toBe('#lobby has no messages yet');
   });
 
   test('goes to the last of two places that were asked for at once', () => {
     const story = Story.online()
-      .hear(...lines(9900, 9950))
+      .hear(...messages(9900, 9950))
       .enter('/goto 5')
       .enter('/goto 1042')
       .hear(found(5, 5));
     expect(told(story)).toBe('');
     story.enter('/goto #70').enter('/goto #5000').hear(found(1042, 1040));
-    story.hear({ type: 'history', room: 'lobby', more: true, lines: lines(30, 129), id: 'goto #70 lobby' });
+    story.hear({ type: 'history', room: 'lobby', more: true, messages: messages(30, 129), id: 'goto #70 lobby' });
     expect(told(story)).toBe('');
-    story.hear({ type: 'history', room: 'lobby', more: true, lines: lines(4960, 5059), id: 'goto #5000 lobby' });
+    story.hear({ type: 'history', room: 'lobby', more: true, messages: messages(4960, 5059), id: 'goto #5000 lobby' });
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 5000');
   });
 
   test('does not move again when the same answer comes twice', () => {
-    const answer = { type: 'history', room: 'lobby', more: true, lines: lines(30, 129), id: 'goto #70 lobby' } as const;
+    const answer = { type: 'history', room: 'lobby', more: true, messages: messages(30, 129), id: 'goto #70 lobby' } as const;
     const story = Story.online()
-      .hear(...lines(9900, 9950))
+      .hear(...messages(9900, 9950))
       .enter('/goto #70')
       .enter('/goto #70')
       .hear(answer)
@@ -368,35 +368,35 @@ describe('/goto', () => {
 
   test('shows the oldest line that is left when the wanted one was deleted', () => {
     const story = Story.online()
-      .hear(...lines(9000, 9060))
+      .hear(...messages(9000, 9060))
       .enter('/goto #5');
-    story.hear({ type: 'history', room: 'lobby', lines: lines(40, 64), more: false, id: 'goto #5 lobby' });
-    expect(rows(story).slice(0, 2)).toEqual([' -- 38 lines were deleted', '09:10 ▸ bob: line 40']);
-    expect(rows(story).join('\n')).toMatch(/-- line #5 of #lobby was deleted: the oldest/);
+    story.hear({ type: 'history', room: 'lobby', messages: messages(40, 64), more: false, id: 'goto #5 lobby' });
+    expect(rows(story).slice(0, 2)).toEqual([' -- 38 messages were deleted', '09:10 ▸ bob: line 40']);
+    expect(rows(story).join('\n')).toMatch(/-- message #5 of #lobby was deleted: the oldest/);
   });
 
   test('asks again if the page was cut short before the wanted line', () => {
     const story = Story.online()
-      .hear(...lines(9000, 9060))
+      .hear(...messages(9000, 9060))
       .enter('/goto #5');
     story.effects();
-    story.hear({ type: 'history', room: 'lobby', lines: lines(40, 64), more: true, id: 'goto #5 lobby' });
+    story.hear({ type: 'history', room: 'lobby', messages: messages(40, 64), more: true, id: 'goto #5 lobby' });
     expect(story.effects()).toMatchObject([{ question: { type: 'history', before: 6 }, id: 'goto #5 lobby' }]);
   });
 
   test('asks the server for the oldest line that is left', () => {
     const story = Story.online()
-      .hear(...lines(9000, 9060))
+      .hear(...messages(9000, 9060))
       .enter('/goto #5');
     story.effects();
-    story.hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'goto #5 lobby' });
+    story.hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'goto #5 lobby' });
     expect(story.effects()).toEqual([
       { type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 0 }, id: 'goto first lobby' },
     ]);
     story.hear({ type: 'place', room: 'lobby', time: 0, index: 1793, id: 'goto first lobby' });
-    story.hear({ type: 'history', room: 'lobby', lines: lines(1793, 1850), more: false, id: 'goto #1793 lobby' });
+    story.hear({ type: 'history', room: 'lobby', messages: messages(1793, 1850), more: false, id: 'goto #1793 lobby' });
     expect(rows(story)[1]).toBe('09:10 ▸ bob: line 1793');
-    expect(rows(story).join(' ')).toMatch(/line #5 of #lobby was deleted: the oldest[ ┊]+one left is #1793/);
+    expect(rows(story).join(' ')).toMatch(/message #5 of #lobby was deleted: the oldest[ ┊]+one left is #1793/);
   });
 
   test('joins the room of a link first', () => {
@@ -406,7 +406,7 @@ describe('/goto', () => {
       { type: 'post', command: { type: 'join', room: 'dev' } },
       { type: 'ask', question: { type: 'place', room: 'dev', time: 0, position: 7 }, id: 'goto 7 dev' },
     ]);
-    story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...lines(4, 60, { room: 'dev' }));
+    story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...messages(4, 60, { room: 'dev' }));
     story.press('M-1').hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
     expect(story.current).toBe('dev');
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 5');
@@ -415,7 +415,7 @@ describe('/goto', () => {
   test('waits for the join if the place is known first', () => {
     const story = Story.online().enter('/goto synod://dev/7');
     story.hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
-    story.hear(...lines(4, 60, { room: 'dev', earlier: true }));
+    story.hear(...messages(4, 60, { room: 'dev', earlier: true }));
     story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));
     expect(story.chat.current).toMatchObject({ name: 'dev', highlighted: 5 });
   });
@@ -440,7 +440,7 @@ describe('/goto', () => {
   test('/since does the same as Alt-N', () => {
     const story = two()
       .press('M-2')
-      .hear(...lines(5, 90))
+      .hear(...messages(5, 90))
       .press('M-1')
       .enter('/since');
     expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10 ▸ bob: line 5']);
@@ -449,11 +449,11 @@ describe('/goto', () => {
 
 test('somebody who switched to another room meanwhile stays there', () => {
   const story = two()
-    .hear(...lines(9000, 9060))
+    .hear(...messages(9000, 9060))
     .enter('/goto #300')
     .press('M-2')
     .type('secr');
-  story.hear({ type: 'history', room: 'lobby', lines: lines(260, 359), more: true, id: 'goto #300 lobby' });
+  story.hear({ type: 'history', room: 'lobby', messages: messages(260, 359), more: true, id: 'goto #300 lobby' });
   expect(story.current).toBe('dev');
   expect(rows(story).slice(-2).join('')).toMatch(/#lobby now shows the place that you[ ┊]+asked for$/);
   expect(rows(story.press('M-1'))[0]).toBe('09:10 ▸ bob: line 300');
@@ -461,16 +461,16 @@ test('somebody who switched to another room meanwhile stays there', () => {
 
 test('lines that were fetched last are not dropped when there are too many', () => {
   const story = Story.online()
-    .hear(...lines(90_000, 90_060))
+    .hear(...messages(90_000, 90_060))
     .press('pageup', 'pageup');
-  story.hear(...lines(90_061, 110_000));
-  story.hear({ type: 'history', room: 'lobby', lines: lines(89_900, 89_999), more: true, id: 'earlier lobby' });
+  story.hear(...messages(90_061, 110_000));
+  story.hear({ type: 'history', room: 'lobby', messages: messages(89_900, 89_999), more: true, id: 'earlier lobby' });
   expect(indexes(story)).toContain(89_900);
   expect(indexes(story)).not.toContain(109_999);
   expect(indexes(story).at(-1)).toBe(110_000);
-  expect(rows(story).at(-1)).toBe(' 19978 lines below, 19940 new: PgDn, Alt-End');
+  expect(rows(story).at(-1)).toBe(' 19978 messages below, 19940 new: PgDn, Alt-End');
   story.enter('hi');
-  expect(rows(story).join('\n')).toMatch(/-- \d+ lines not loaded: Enter loads them/);
+  expect(rows(story).join('\n')).toMatch(/-- \d+ messages not loaded: Enter loads them/);
 });
 
 describe('conversations', () => {
@@ -507,7 +507,7 @@ describe('conversations', () => {
     story.hear({
       type: 'history',
       room: '@bob',
-      lines: lines(1, 3, { room: '@bob' }),
+      messages: messages(1, 3, { room: '@bob' }),
       more: false,
       id: 'earlier @bob',
     });
@@ -526,7 +526,7 @@ describe('conversations', () => {
 });
 
 test('/why without a place is about the line that somebody went to, as long as it is marked', () => {
-  const story = Story.online({ columns: 60, rows: 24 }).hear(...lines(1, 100));
+  const story = Story.online({ columns: 60, rows: 24 }).hear(...messages(1, 100));
   const why = () =>
     story
       .enter('/why')

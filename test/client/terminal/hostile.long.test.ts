@@ -77,7 +77,7 @@ const PLACES: Readonly<Record<string, Place>> = {
         id: 'search 0 x',
         room: '',
         text: 'x',
-        lines: [{ ...message({ text, index: 3 }), matches: [[0, 1]] }],
+        messages: [{ ...message({ text, index: 3 }), matches: [[0, 1]] }],
         before: 0,
       }),
   },

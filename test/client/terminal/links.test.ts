@@ -47,7 +47,7 @@ describe('/open', () => {
   test('says how many links there are', () => {
     const done = story().enter('/open 4');
     expect(done.effects().some(({ type }) => type === 'open-link')).toBe(false);
-    expect(done.rooms[0]?.lines.at(-1)).toMatchObject({ text: 'links here: 3' });
+    expect(done.rooms[0]?.entries.at(-1)).toMatchObject({ text: 'links here: 3' });
   });
 
   test('a link to a line goes there', () => {

@@ -46,7 +46,7 @@ test('the wheel scrolls what is on the screen', () => {
 });
 
 test('who drags hears how to select text', () => {
-  expect(point(linked(), 'drag').rooms[0]?.lines.at(-1)).toMatchObject({
+  expect(point(linked(), 'drag').rooms[0]?.entries.at(-1)).toMatchObject({
     text: expect.stringContaining('Shift'),
   });
 });

@@ -10,14 +10,14 @@ const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type 
 const reaction = (target: number, emoji: string, more = {}) =>
   presence({ event: 'reaction', position: 100, index: 4, target, emoji, on: true, author: 2, ...more } as RoomEvent);
 
-function withLines(last = 4): Story {
+function withMessages(last = 4): Story {
   const story = Story.online();
   for (let index = 2; index <= last; index += 1) story.hear(message({ index, text: `line ${index}` }));
   return story;
 }
 
 test('reactions stand below their line, and a picked line says who they are from', () => {
-  const story = withLines().hear(
+  const story = withMessages().hear(
     reaction(3, '👍'),
     reaction(3, '🎉'),
     reaction(3, '👍', { nick: 'alice', author: 1 }),
@@ -33,7 +33,7 @@ test('reactions stand below their line, and a picked line says who they are from
 });
 
 test('the key begins a reaction to the picked line, and then the last line is meant again', () => {
-  const story = withLines()
+  const story = withMessages()
     .press('C-up', 'C-up', 'C-up', 'C-down', 'M-r')
     .enter('tada')
     .enter('/unreact +1')
@@ -46,13 +46,13 @@ test('the key begins a reaction to the picked line, and then the last line is me
 });
 
 test('a wrong name and a draft are kept from harm', () => {
-  const story = withLines().enter('/react tadda');
+  const story = withMessages().enter('/react tadda');
   expect([sent(story), rows(story).at(-1)]).toEqual([[], expect.stringContaining('there is no emoji :tadda:')]);
   expect(story.press('M-r').chat.current.draft).toBe('/react tadda');
 });
 
 test('the picked line stays in view, up and down', () => {
-  const story = withLines(60);
+  const story = withMessages(60);
   const picked = () => rows(story).find((row) => row.includes('▸'));
   for (let index = 60; index > 5; index -= 1)
     expect([story.press('C-up') && picked()]).toEqual([`09:10 ▸ bob: line ${index}`]);
@@ -62,7 +62,7 @@ test('the picked line stays in view, up and down', () => {
 });
 
 test('the key keeps to its line, though another one comes meanwhile', () => {
-  const story = withLines()
+  const story = withMessages()
     .press('M-r')
     .hear(message({ index: 5 }))
     .enter('tada');
@@ -70,13 +70,13 @@ test('the key keeps to its line, though another one comes meanwhile', () => {
 });
 
 test('a reaction finds a conversation under its earlier name, and a page brings those that were missed', () => {
-  const line = message({ room: '@bob', index: 1, position: 9, conversation: 7 });
+  const chatMessage = message({ room: '@bob', index: 1, position: 9, conversation: 7 });
   const story = Story.online()
-    .hear(line, reaction(1, '👍', { room: '@rob', conversation: 7 }))
+    .hear(chatMessage, reaction(1, '👍', { room: '@rob', conversation: 7 }))
     .enter('/query bob');
   expect(rows(story).at(-1)).toContain('👍 1');
   const reactions = [{ emoji: '🎉', by: [{ nick: 'bob' }] }];
   expect(
-    rows(story.hear({ type: 'history', room: '@bob', lines: [{ ...line, reactions }], more: false })).at(-1),
+    rows(story.hear({ type: 'history', room: '@bob', messages: [{ ...chatMessage, reactions }], more: false })).at(-1),
   ).toContain('🎉 1');
 });

@@ -8,13 +8,13 @@ import { message, OWN, presence, Story, TIME } from './window-model';
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
 const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
 const status = (story: Story) => bare(view(story.state, UNICODE_GLYPHS).status);
-const lines = (from: number, to: number, fields = {}) =>
+const messages = (from: number, to: number, fields = {}) =>
   Array.from({ length: to - from + 1 }, (_, at) => message({ index: from + at, text: `line ${from + at}`, ...fields }));
 const lobby = (story: Story) => story.rooms[0] as RoomModel;
 
 /** In #dev, while the log in which #lobby had 500 lines is gone. */
 function renewed(code = 'other-birth'): Story {
-  const story = Story.online().hear(...lines(2, 500));
+  const story = Story.online().hear(...messages(2, 500));
   story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 501 }));
   story.hear({ type: 'discontinuity', room: 'lobby', after: 40, before: 42, missing: 1 });
   return story
@@ -38,15 +38,15 @@ test.each(['other-birth', 'log-put-back'])(
 
 test('lines of the old log stay on the screen, without their mark, before those of the new log', () => {
   const story = renewed().press('M-1');
-  const history = lines(1, 2, { nick: 'carol' }).map((line) => ({
-    ...line,
-    position: line.index + 2,
+  const history = messages(1, 2, { nick: 'carol' }).map((message) => ({
+    ...message,
+    position: message.index + 2,
     time: TIME + 1000,
   }));
-  story.hear({ type: 'history', room: 'lobby', more: false, lines: history });
-  const said = [...lobby(story).lines].map((line) => ('text' in line ? line.text : ''));
+  story.hear({ type: 'history', room: 'lobby', more: false, messages: history });
+  const said = [...lobby(story).entries].map((entry) => ('text' in entry ? entry.text : ''));
   expect(said.indexOf('line 500')).toBeGreaterThan(0);
-  const own = [...lobby(story).lines].findIndex((line) => line.type === 'presence');
+  const own = [...lobby(story).entries].findIndex((entry) => entry.type === 'presence');
   expect(said.slice(own - 2, own)).toEqual(['line 1', 'line 2']);
   expect(rows(story).filter((row) => row.includes('not loaded'))).toEqual([]);
 });

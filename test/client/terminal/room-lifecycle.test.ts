@@ -23,7 +23,7 @@ test('/join of a room that does not exist makes none, and says what may be meant
 test('/delete-room deletes lines only when it is entered again, after the warning', () => {
   const story = wide();
   const confirms = () => story.enter('/delete-room').effects();
-  const warn = (id: string) => story.hear({ type: 'error', code: 'deletes-lines', message: 'this would delete', id });
+  const warn = (id: string) => story.hear({ type: 'error', code: 'deletes-messages', message: 'this would delete', id });
   expect([confirms(), confirms()].flat()).toMatchObject(Array(2).fill({ command: { confirmed: false } }));
   expect(shown(warn('2'))).toContain('this would delete. Nothing was changed: enter /delete-room again to confirm');
   story.enter('/names').effects();
@@ -51,9 +51,9 @@ test('a deleted room closes with a sentence, and its draft is kept', () => {
 });
 
 test('an old line has the present nick of its author', () => {
-  const line = message({ nickNow: 'rob', index: 2 });
-  expect(shown(wide().hear(line))).toContain(' rob: hello');
-  expect(logLine(line)).toContain('<rob> hello');
+  const chatMessage = message({ nickNow: 'rob', index: 2 });
+  expect(shown(wide().hear(chatMessage))).toContain(' rob: hello');
+  expect(logLine(chatMessage)).toContain('<rob> hello');
 });
 
 test('a new password is on a line of its own', () => {

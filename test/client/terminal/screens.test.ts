@@ -75,8 +75,8 @@ describe('alarms are white on red', () => {
 
   test.each([
     ['a banner', 'no majority', 'NO MAJORITY'],
-    ['missing lines', 'lines that were not delivered', 'LINES MISSING'],
-    ['a seam behind which something is missing', 'a server lost, and a line lost with it', 'server 2 failed'],
+    ['missing messages', 'messages that were not delivered', 'MESSAGES MISSING'],
+    ['a seam behind which something is missing', 'a server lost, and a message lost with it', 'server 2 failed'],
     ['that a second Ctrl-C leaves', 'Ctrl-C pressed once', 'Ctrl-C again leaves'],
   ])('%s', async (_, story, text) => {
     expect(await looksOf(new Shown(storyOf(story, { columns: 100, rows: 24 })), text)).toEqual(LOUD);

@@ -1,6 +1,6 @@
 /** What happens while the pane is scrolled up. */
 import fc from 'fast-check';
-import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/messages';
+import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
@@ -9,13 +9,13 @@ import { message, OWN, presence, Story } from './window-model';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for
 const SGR = /\u001b\[[\d;]*m/g;
 
-function lines(from: number, to: number) {
+function messages(from: number, to: number) {
   return Array.from({ length: to - from + 1 }, (_, at) => message({ index: from + at, text: `line ${from + at}` }));
 }
 
 function scrolledUp(): Story {
   const story = Story.online()
-    .hear(...lines(2, 60))
+    .hear(...messages(2, 60))
     .press('pageup');
   story.effects();
   return story;
@@ -35,7 +35,7 @@ describe('a line that comes while the pane is scrolled up', () => {
   test('is unread until the person scrolls down to it', () => {
     const story = scrolledUp().hear(message({ index: 61 }), message({ index: 62, text: 'alice: look' }));
     expect(room(story)).toMatchObject({ unread: 2, mentions: 1, readThrough: 60 });
-    expect(rows(story).at(-1)).toMatch(/^ \d+ lines below, 2 new: PgDn, Alt-End$/);
+    expect(rows(story).at(-1)).toMatch(/^ \d+ messages below, 2 new: PgDn, Alt-End$/);
     expect(view(story.state, UNICODE_GLYPHS).rooms[0]).toMatch(/2 !1/);
     story.press('pagedown', 'pagedown');
     expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, mentions: 0, readThrough: 62, divider: 60 });
@@ -55,7 +55,7 @@ describe('a line that comes while the pane is scrolled up', () => {
   test('is not reported as read before the person has scrolled down', () => {
     const story = scrolledUp().hear({ type: 'markers', markers: [{ room: 'lobby', index: 60 }] });
     story.effects();
-    story.hear(...lines(61, 100));
+    story.hear(...messages(61, 100));
     expect(story.effects().filter(({ type }) => type === 'read')).toEqual([]);
     story.press('pagedown', 'pagedown');
     const told = story.effects().flatMap((effect) => (effect.type === 'read' ? [effect.index] : []));
@@ -65,7 +65,7 @@ describe('a line that comes while the pane is scrolled up', () => {
   });
 
   test('stays unread after a look at another room or window', () => {
-    const story = scrolledUp().hear(...lines(61, 63));
+    const story = scrolledUp().hear(...messages(61, 63));
     story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
     expect(room(story)).toMatchObject({ unread: 3, readThrough: 60 });
     story.enter('/query bob').press('M-1');
@@ -74,7 +74,7 @@ describe('a line that comes while the pane is scrolled up', () => {
 
   test('is read when the person posts, because that shows the end', () => {
     const story = scrolledUp()
-      .hear(...lines(61, 63))
+      .hear(...messages(61, 63))
       .enter('hi');
     expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, readThrough: 63, divider: 60 });
   });
@@ -83,7 +83,7 @@ describe('a line that comes while the pane is scrolled up', () => {
 describe('the divider before new lines', () => {
   test('is not before own messages', () => {
     const story = scrolledUp()
-      .hear(...lines(61, 61))
+      .hear(...messages(61, 61))
       .press('pagedown', 'pagedown');
     expect(rows(story).join('\n')).toContain('-- new --');
     const other = Story.online().hear(message({ index: 2 }));
@@ -95,7 +95,7 @@ describe('the divider before new lines', () => {
 
   test('is removed by /clear', () => {
     const story = scrolledUp()
-      .hear(...lines(61, 63))
+      .hear(...messages(61, 63))
       .press('pagedown', 'pagedown')
       .enter('/clear');
     story.hear(message({ index: 64 }));
@@ -108,7 +108,7 @@ describe('the row that says what is below', () => {
     const story = scrolledUp();
     const before = Number(/\d+/.exec(rows(story).at(-1) ?? '')?.[0]);
     story.hear(message({ index: 5000 }));
-    expect(rows(story).at(-1)).toBe(` ${before + 4940} lines below, 4940 new: PgDn, Alt-End`);
+    expect(rows(story).at(-1)).toBe(` ${before + 4940} messages below, 4940 new: PgDn, Alt-End`);
   });
 });
 
@@ -163,7 +163,7 @@ test('a line is read exactly when it was visible', () => {
   fc.assert(
     fc.property(happenings, (all) => {
       const story = Story.online()
-        .hear(...lines(2, 40))
+        .hear(...messages(2, 40))
         .enter('/query bob')
         .press('M-1');
       let index = 40;
@@ -175,15 +175,15 @@ test('a line is read exactly when it was visible', () => {
         else if (what === 'away' || what === 'back') story.press(what === 'away' ? 'M-2' : 'M-1');
         else story.press(what);
         const now = room(story);
-        const others = [...now.lines].filter((line) => line.type === 'message' && line.session !== OWN);
+        const others = [...now.entries].filter((entry) => entry.type === 'message' && entry.session !== OWN);
         const { readThrough = 0 } = now;
-        const after = others.filter((line) => line.type === 'message' && line.index > readThrough);
+        const after = others.filter((entry) => entry.type === 'message' && entry.index > readThrough);
         expect(readThrough).toBeGreaterThanOrEqual(was.readThrough ?? 0);
         expect(now.unread).toBe(after.length);
         if (now.unread > 0) expect(now.divider).toBeLessThanOrEqual(readThrough);
         const isAtEnd = story.chat.focused && story.current === 'lobby' && !now.scrolled;
         if (isAtEnd) expect(now.unread).toBe(0);
-        expect(now.lines.length).toBeLessThan(MAX_LINES);
+        expect(now.entries.length).toBeLessThan(MAX_ENTRIES);
       }
     }),
   );
@@ -210,8 +210,8 @@ describe('a room whose join is confirmed late', () => {
 test('a new line in a full room does not make the window look through all lines', () => {
   let looks = 0;
   const counted = (index: number) => {
-    const line = message({ index });
-    return Object.defineProperty(line, 'text', {
+    const chatMessage = message({ index });
+    return Object.defineProperty(chatMessage, 'text', {
       get: () => {
         looks += 1;
         return 'hello';
@@ -219,11 +219,11 @@ test('a new line in a full room does not make the window look through all lines'
     });
   };
   const story = Story.online()
-    .hear(...lines(2, 60))
+    .hear(...messages(2, 60))
     .press('pageup');
-  for (let index = 61; index <= MAX_LINES_SCROLLED + 100; index += 1) story.hear(counted(index));
+  for (let index = 61; index <= MAX_ENTRIES_SCROLLED + 100; index += 1) story.hear(counted(index));
   looks = 0;
-  for (let index = MAX_LINES_SCROLLED + 101; index <= MAX_LINES_SCROLLED + 200; index += 1) story.hear(counted(index));
+  for (let index = MAX_ENTRIES_SCROLLED + 101; index <= MAX_ENTRIES_SCROLLED + 200; index += 1) story.hear(counted(index));
   expect(room(story).unread).toBeGreaterThan(19_000);
   expect(looks).toBeLessThan(1000);
 });
@@ -236,7 +236,7 @@ test('PgUp does not scroll when nothing is above', () => {
 
 test('lines that were skipped stay unread until the person scrolls through them', () => {
   const story = scrolledUp()
-    .hear(...lines(61, 200))
+    .hear(...messages(61, 200))
     .enter('/goto #150');
   expect(room(story)).toMatchObject({ unread: 140, readThrough: 60 });
   story.press('M-n');

@@ -13,11 +13,11 @@ const questions = (story: Story) =>
 
 function found(positions: readonly number[], more: Partial<FoundEvent> = {}): FoundEvent {
   const text = `${'far before '.repeat(20)}green tea`;
-  const lines = positions.map((position) => ({
+  const messages = positions.map((position) => ({
     ...message({ room: 'dev', position, text, time: TIME - 9e7 }),
     matches: [[226, 229] as const],
   }));
-  return { type: 'found', id: 'search 0 tea', room: '', text: 'tea', before: 0, lines, ...more };
+  return { type: 'found', id: 'search 0 tea', room: '', text: 'tea', before: 0, messages, ...more };
 }
 
 function searching(): Story {
@@ -33,7 +33,7 @@ test('results have room, date and the match marked; Enter goes there, and /searc
   expect(rows(story).slice(1)).toEqual([
     '  2026-11-22 #dev bob: …far before green tea',
     '> 2026-11-22 #dev bob: …far before green tea',
-    '  2 lines for tea',
+    '  2 messages for tea',
   ]);
   expect(styled(story)[1]).toContain(`${SGR.reverse}tea`);
   expect(questions(story.press('return'))).toMatchObject([{ type: 'place', room: 'dev', position: 30 }]);
@@ -47,7 +47,7 @@ test('at the last result older ones are fetched, and answers to an earlier searc
   story.effects();
   expect(questions(story.press('down', 'down'))).toMatchObject([{ before: 30 }]);
   story.hear(found([20], { id: 'search 30 tea' }));
-  expect(story.chat.search?.lines).toHaveLength(3);
+  expect(story.chat.search?.messages).toHaveLength(3);
   expect(rows(story.enter('/search milk').hear(found([1]))).slice(1)).toEqual(['  searching']);
 });
 

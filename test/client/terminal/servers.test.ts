@@ -94,20 +94,20 @@ describe('missing lines', () => {
   test('are a loud alarm, and the window is not up to date until they are loaded', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }), MISSING);
-    expect(bare(shown(story).banner)[0]).toMatch(/^ LINES MISSING \(Esc hides this\): 2 lines of #lobby are missing/);
-    expect(statusOf(story)).toMatch(/\| 2 lines not loaded +F1 help$/);
+    expect(bare(shown(story).banner)[0]).toMatch(/^ MESSAGES MISSING \(Esc hides this\): 2 messages of #lobby are missing/);
+    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +F1 help$/);
     story.press('escape');
     expect(shown(story).banner).toEqual([]);
-    expect(statusOf(story)).toMatch(/\| 2 lines not loaded +F1 help$/);
-    const lines = [message({ index: 2, position: 2 }), message({ index: 3, position: 3 })];
-    story.hear({ type: 'history', room: 'lobby', lines, more: true, id: 'gap lobby' });
+    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +F1 help$/);
+    const messages = [message({ index: 2, position: 2 }), message({ index: 3, position: 3 })];
+    story.hear({ type: 'history', room: 'lobby', messages, more: true, id: 'gap lobby' });
     expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
   });
 
   test('that were deleted do not count', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }));
-    story.hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'gap lobby' });
+    story.hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'gap lobby' });
     expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
   });
 });

@@ -22,8 +22,8 @@ function conversation(story: Story): readonly string[] {
 }
 
 function lastNotice(story: Story): string | undefined {
-  const { lines } = story.chat.current;
-  return [...lines].flatMap((line) => (line.type === 'notice' ? [line.text] : [])).at(-1);
+  const { entries } = story.chat.current;
+  return [...entries].flatMap((entry) => (entry.type === 'notice' ? [entry.text] : [])).at(-1);
 }
 
 /** The calls among what it wanted done. */
@@ -160,11 +160,11 @@ describe('/ignore', () => {
 
   test('a search leaves out ignored people', () => {
     const story = preferring({ ignored: ['BOB'] });
-    const lines = [message({ text: 'spam', index: 2 }), message({ nick: 'carla', text: 'no spam', index: 3 })];
-    const found = lines.map((line) => ({ ...line, matches: [] }));
+    const messages = [message({ text: 'spam', index: 2 }), message({ nick: 'carla', text: 'no spam', index: 3 })];
+    const found = messages.map((message) => ({ ...message, matches: [] }));
     story
       .enter('/search spam')
-      .hear({ type: 'found', id: 'search 0 spam', room: '', text: 'spam', before: 0, lines: found });
+      .hear({ type: 'found', id: 'search 0 spam', room: '', text: 'spam', before: 0, messages: found });
     expect(foundItems(story.chat)).toMatchObject([{ nick: 'carla' }]);
   });
 
@@ -206,11 +206,11 @@ describe('/ignore', () => {
 });
 
 test('/clear shows the end of the room, without a divider before the next line', () => {
-  const lines = Array.from({ length: 60 }, (_, at) => message({ text: `line ${at}`, index: at + 2 }));
+  const messages = Array.from({ length: 60 }, (_, at) => message({ text: `line ${at}`, index: at + 2 }));
   const story = Story.online()
-    .hear(...lines.slice(0, 50))
+    .hear(...messages.slice(0, 50))
     .press('pageup');
-  story.hear(...lines.slice(50)).enter('/clear');
+  story.hear(...messages.slice(50)).enter('/clear');
   expect(story.rooms[0]).toMatchObject({ scrolled: undefined, unread: 0, divider: undefined });
   expect(conversation(story.hear(message({ text: 'next', index: 62 }))).join('\n')).not.toMatch(/new --/);
 });
@@ -226,7 +226,7 @@ test('/clear keeps failed posts only, and PgUp loads the other lines again', () 
   story.effects();
   story.press('pageup');
   expect(story.effects()).toMatchObject([{ type: 'ask', question: { type: 'history', room: 'lobby', before: 0 } }]);
-  story.hear({ type: 'history', room: 'lobby', lines: [message({ text: 'old', index: 2 })], more: false });
+  story.hear({ type: 'history', room: 'lobby', messages: [message({ text: 'old', index: 2 })], more: false });
   expect(conversation(story).join('\n')).toMatch(/bob: old/);
 });
 

@@ -53,8 +53,8 @@ function storyOf(name: string, size: keyof typeof SIZES): Story {
 
 const LOOKED_AT = [
   ['a server lost', USUAL],
-  ['a server lost, and a line lost with it', USUAL],
-  ['a server lost, and a line lost with it', SMALL],
+  ['a server lost, and a message lost with it', USUAL],
+  ['a server lost, and a message lost with it', SMALL],
   ['no majority', USUAL],
   ['no majority', SMALL],
   ['no majority', TINY],
@@ -63,7 +63,7 @@ const LOOKED_AT = [
   ['the majority lost', SMALL],
   ['candidates of a completion', SMALL],
   ['a gap', SMALL],
-  ['new lines', SMALL],
+  ['new messages', SMALL],
   ['the answer to /why', SMALL],
   ['an answer while scrolled back', SMALL],
   ['after /goto', SMALL],

@@ -6,7 +6,7 @@ const LONG_WORD = 'Donaudampfschifffahrtselektrizitätenhauptbetriebswerkbauunte
 
 /** What is shown, by name: each is looked at in every size. */
 export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
-  'a conversation, and rooms with unread lines': evening,
+  'a conversation, and rooms with unread messages': evening,
   'scrolled back, and something new below': (story) => {
     story.hear(...Array.from({ length: 60 }, (_, at) => message({ index: 2 + at, text: `line ${2 + at}` })));
     story.press('pageup', 'pageup').effects();
@@ -35,19 +35,19 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
   'the cursor in the middle of it': (story) => story.type('word '.repeat(60)).press('home', 'M-f', 'M-f'),
   'Ctrl-C pressed once': (story) => story.type('a draft').press('C-c'),
   'a server lost': (story) => evening(story).hear(seam({ resent: 1 })),
-  'a server lost, and a line lost with it': (story) => evening(story).hear(seam({ lost: 1 })),
-  'lines that were not delivered': (story) =>
+  'a server lost, and a message lost with it': (story) => evening(story).hear(seam({ lost: 1 })),
+  'messages that were not delivered': (story) =>
     evening(story).hear({ type: 'discontinuity', room: 'lobby', after: 1, before: 4, missing: 2 }),
   'all servers': (story) => clusterOf(story, []),
   'one server lost': (story) => clusterOf(story, [3]),
   'the majority lost': (story) => clusterOf(story, [1, 3]),
-  'the lines alone': (story) => evening(story).press('f3'),
+  'the messages alone': (story) => evening(story).press('f3'),
   help: (story) => story.press('f1'),
   'candidates of a completion': (story) => evening(story).press('C-u').type('/re').press('tab', 'tab'),
   'a long paste': (story) => evening(story).happen({ type: 'paste', text: 'x\n'.repeat(6), time: TIME }),
   'searching the history': (story) => evening(story).press('C-u', 'C-r').type('way'),
   'a gap': (story) => story.hear(message({ index: 2 }), message({ index: 5002, text: 'much later' })),
-  'new lines': (story) => {
+  'new messages': (story) => {
     story.hear(message({ index: 2, text: 'seen' })).happen({ type: 'focus', focused: false });
     story.hear(message({ index: 3, text: 'unseen' })).happen({ type: 'focus', focused: true });
     return story;

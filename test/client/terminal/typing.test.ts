@@ -25,8 +25,8 @@ function paste(story: Story, text: string): Story {
 }
 
 function lastNotice(story: Story): string {
-  const texts = [...(story.rooms.find(({ name }) => name === story.current)?.lines ?? [])];
-  return texts.flatMap((line) => (line.type === 'notice' ? [line.text] : [])).at(-1) ?? '';
+  const texts = [...(story.rooms.find(({ name }) => name === story.current)?.entries ?? [])];
+  return texts.flatMap((entry) => (entry.type === 'notice' ? [entry.text] : [])).at(-1) ?? '';
 }
 
 /** Online in the lobby, with a room `dev`; the lobby is shown. */
@@ -60,7 +60,7 @@ test('a command that needs a connection says that it waits; posts and commands o
   expect(lastNotice(story.enter('/topic new'))).toBe('/topic waits until a majority of the servers is up');
   expect(lastNotice(story.enter('/status').enter('/whois bob'))).toMatch(/^\/topic waits/);
   story.hear({ type: 'status', state: 'slowed', server: 2, reason: '' });
-  const notices = () => [...story.chat.current.lines].filter(({ type }) => type === 'notice').length;
+  const notices = () => [...story.chat.current.entries].filter(({ type }) => type === 'notice').length;
   const before = notices();
   story.enter('/whois bob').enter('hello').enter('/clear').enter('/ignore bob');
   expect(notices()).toBeLessThanOrEqual(before);

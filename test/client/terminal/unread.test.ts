@@ -9,7 +9,7 @@ import { message, OTHER, OWN, presence, Story } from './window-model';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
 const NEW = ' -- new --';
-const GAP = /^ -- (loading )?\d+ lines?( not|$)/;
+const GAP = /^ -- (loading )?\d+ messages?( not|$)/;
 const ROOMS = ['lobby', 'dev'] as const;
 /** Lines that are there before the window comes. */
 const BEFORE = 30;
@@ -50,7 +50,7 @@ class Reader {
     for (const room of ROOMS) for (let index = 1; index <= BEFORE; index += 1) this.say(room, 'bob');
     const { story } = this;
     for (const room of ROOMS) {
-      story.hear(...this.said[room].slice(-20).map((line): MessageEvent => ({ ...line, earlier: true })));
+      story.hear(...this.said[room].slice(-20).map((message): MessageEvent => ({ ...message, earlier: true })));
       story.hear(presence({ room, nick: 'alice', session: OWN, index: BEFORE, position: this.next() }));
     }
     story.hear({ type: 'markers', markers: [] }).press('M-1').effects();
@@ -76,10 +76,10 @@ class Reader {
   /** The next of the lines that were said comes. @param skipped so many of them do not */
   deliver(room: RoomName, skipped: number): void {
     const index = this.delivered[room] + skipped + 1;
-    const line = this.said[room][index - 1];
-    if (!line) return;
+    const message = this.said[room][index - 1];
+    if (!message) return;
     this.delivered[room] = index;
-    this.story.hear(line);
+    this.story.hear(message);
   }
 
   /** Somebody comes into a room, of which all lines came or were skipped. */
@@ -108,17 +108,17 @@ class Reader {
   /** Lines of the past, also of those that did not come yet. */
   page(room: RoomName, before: number, limit: number, id: string): void {
     const all = this.said[room].filter(({ index }) => before === 0 || index < before);
-    const event: HistoryEvent = { type: 'history', room, lines: all.slice(-limit), more: all.length > limit, id };
+    const event: HistoryEvent = { type: 'history', room, messages: all.slice(-limit), more: all.length > limit, id };
     this.story.hear(event);
   }
 
   /** What others said behind the last line that was met, and what is not here of it. */
   unreadIn(room: RoomName): number {
-    const lines = [...roomOf(this.story, room).lines].flatMap((line) => (line.type === 'message' ? [line] : []));
-    const positions = lines.map(({ position }) => position);
+    const messages = [...roomOf(this.story, room).entries].flatMap((entry) => (entry.type === 'message' ? [entry] : []));
+    const positions = messages.map(({ position }) => position);
     expect(positions).toEqual([...new Set(positions)].sort((a, b) => a - b));
-    const here = lines.filter(({ index }) => index > this.met[room]);
-    const missing = Math.max(0, (lines.at(-1)?.index ?? 0) - this.met[room]) - here.length;
+    const here = messages.filter(({ index }) => index > this.met[room]);
+    const missing = Math.max(0, (messages.at(-1)?.index ?? 0) - this.met[room]) - here.length;
     return missing + here.filter(({ session }) => session !== OWN).length;
   }
 
@@ -131,7 +131,7 @@ class Reader {
     const met = this.met[current as RoomName];
     // Who jumps ahead has not read what is between; the end is the end.
     const room = roomOf(this.story, current);
-    const isHere = (index: number) => [...room.lines].some((line) => line.type === 'message' && line.index === index);
+    const isHere = (index: number) => [...room.entries].some((entry) => entry.type === 'message' && entry.index === index);
     const passed = this.said[current as RoomName].slice(met, Math.min(...inSight) - 1);
     const follows = !room.scrolled || passed.every(({ session, index }) => session === OWN && isHere(index));
     if (this.isLooking && follows) this.met[current as RoomName] = Math.max(met, ...inSight);
@@ -191,7 +191,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
   if (what === 'marker') {
     const index = Math.max(
       1,
-      [...roomOf(reader.story, room).lines].filter(({ type }) => type === 'message').length - back,
+      [...roomOf(reader.story, room).entries].filter(({ type }) => type === 'message').length - back,
     );
     reader.story.hear({ type: 'markers', markers: [{ room, index }] });
     reader.met[room] = Math.max(reader.met[room], index);
@@ -285,14 +285,14 @@ function markIn(story: Story, name: string): readonly number[] {
 function markedIn({ story, mark }: Reader, name: RoomName): readonly number[] {
   const { [name]: after } = mark;
   if (after === undefined) return [];
-  const first = [...roomOf(story, name).lines].find(
-    (line) => line.type === 'message' && line.index > after && line.session !== OWN,
+  const first = [...roomOf(story, name).entries].find(
+    (entry) => entry.type === 'message' && entry.index > after && entry.session !== OWN,
   );
   return first?.type === 'message' ? [first.index] : [];
 }
 
 describe('the divider before new lines', () => {
-  const lines = (from: number, to: number, fields: Partial<MessageEvent> = {}) =>
+  const messages = (from: number, to: number, fields: Partial<MessageEvent> = {}) =>
     Array.from({ length: to - from + 1 }, (_, at) =>
       message({ index: from + at, text: `line ${from + at}`, ...fields }),
     );
@@ -316,32 +316,32 @@ describe('the divider before new lines', () => {
 
   test('is behind own messages of an earlier window', () => {
     const story = coming(7);
-    story.hear(...lines(6, 7, { earlier: true }), ...lines(8, 8, { earlier: true, nick: 'alice' }));
-    story.hear(...lines(9, 10, { earlier: true }), joining(10, 11));
+    story.hear(...messages(6, 7, { earlier: true }), ...messages(8, 8, { earlier: true, nick: 'alice' }));
+    story.hear(...messages(9, 10, { earlier: true }), joining(10, 11));
     expect(marked(story)).toEqual([9]);
     expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, readThrough: 10 });
   });
 
   test('is absent when all new lines are own messages', () => {
     const story = coming(7);
-    story.hear(...lines(7, 7, { earlier: true }), ...lines(8, 9, { earlier: true, nick: 'alice' }), joining(9, 10));
-    story.hear(...lines(10, 11));
+    story.hear(...messages(7, 7, { earlier: true }), ...messages(8, 9, { earlier: true, nick: 'alice' }), joining(9, 10));
+    story.hear(...messages(10, 11));
     expect(marked(story)).toEqual([]);
   });
 
   test('is behind what was read before, in a room that was left and joined again', () => {
     const story = coming(3);
-    story.hear(...lines(2, 5, { earlier: true }), joining(5, 6), ...lines(6, 8, { position: 7 }));
+    story.hear(...messages(2, 5, { earlier: true }), joining(5, 6), ...messages(6, 8, { position: 7 }));
     story.hear({ ...joining(8, 11), event: 'leave' });
-    story.hear(...lines(2, 8, { earlier: true }), joining(8, 12));
+    story.hear(...messages(2, 8, { earlier: true }), joining(8, 12));
     expect(marked(story)).toEqual([]);
   });
 
   test('is before lines that came while the session was lost', () => {
     const story = coming(5);
-    story.hear(...lines(2, 5, { earlier: true }), joining(5, 6)).enter('/query bob');
+    story.hear(...messages(2, 5, { earlier: true }), joining(5, 6)).enter('/query bob');
     story.effects();
-    story.hear(...lines(6, 9, { earlier: true }), ...lines(10, 10, { earlier: true, text: 'alice: line 10' }));
+    story.hear(...messages(6, 9, { earlier: true }), ...messages(10, 10, { earlier: true, text: 'alice: line 10' }));
     story.hear(joining(10, 12));
     expect(roomOf(story, 'lobby')).toMatchObject({ unread: 5, mentions: 1, readThrough: 5 });
     expect(story.effects().filter(({ type }) => type === 'read')).toEqual([]);
@@ -352,7 +352,7 @@ describe('the divider before new lines', () => {
   test('is before lines that came while no window was open', () => {
     const story = new Story();
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 90, rooms: ['lobby'] });
-    story.hear(...lines(91, 93));
+    story.hear(...messages(91, 93));
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
     expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, readThrough: 93 });
     expect(marked(story)).toEqual([91]);
@@ -360,7 +360,7 @@ describe('the divider before new lines', () => {
 
   test('is gone when the person comes back and nothing new came', () => {
     const story = Story.online().happen({ type: 'focus', focused: false });
-    story.hear(...lines(2, 3)).happen({ type: 'focus', focused: true });
+    story.hear(...messages(2, 3)).happen({ type: 'focus', focused: true });
     expect(marked(story)).toEqual([2]);
     story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
     expect(marked(story)).toEqual([]);
@@ -383,10 +383,10 @@ test('/clear marks everything as read', () => {
   expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, divider: undefined, readThrough: 32, scrolled: undefined });
   // It stays clear until the person scrolls up.
   story.enter('/query bob').effects();
-  const asksForLines = (key: string) =>
+  const asksForMessages = (key: string) =>
     story
       .press(key)
       .effects()
       .some(({ type }) => type === 'ask');
-  expect([asksForLines('M-1'), asksForLines('pageup')]).toEqual([false, true]);
+  expect([asksForMessages('M-1'), asksForMessages('pageup')]).toEqual([false, true]);
 });

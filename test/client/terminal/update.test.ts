@@ -1,4 +1,4 @@
-import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/messages';
+import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/messages';
 import { newRoom, type RoomModel } from '../../../src/client/model/room';
 import type { Presence } from '../../../src/client/session/events';
 
@@ -22,7 +22,7 @@ function nicks(story: Story): readonly string[] {
 
 /** What the window said, the last one last. */
 function notices(story: Story): readonly string[] {
-  return [...room(story).lines].flatMap((line) => (line.type === 'notice' ? [line.text] : []));
+  return [...room(story).entries].flatMap((entry) => (entry.type === 'notice' ? [entry.text] : []));
 }
 
 function typed(story: Story): string {
@@ -67,7 +67,7 @@ test('after a join it asks for people and topic, and prints neither answer', () 
 
 describe('a /retain that deletes lines', () => {
   const refusal = (id: string) =>
-    ({ type: 'error', code: 'deletes-lines', message: 'this would delete 3 of the 9 lines', id }) as const;
+    ({ type: 'error', code: 'deletes-messages', message: 'this would delete 3 of the 9 messages', id }) as const;
   const asked = (story: Story) =>
     story.effects().flatMap((effect) => {
       return effect.type === 'post' && effect.command.type === 'retain'
@@ -79,7 +79,7 @@ describe('a /retain that deletes lines', () => {
     const story = Story.online().enter('/retain 1d').hear(refusal('1'));
     expect(asked(story)).toEqual([['lobby', false]]);
     expect(notices(story)).toEqual([
-      'this would delete 3 of the 9 lines. Nothing was changed: enter /retain 1d again to confirm',
+      'this would delete 3 of the 9 messages. Nothing was changed: enter /retain 1d again to confirm',
     ]);
     expect(asked(story.enter('/retain 1d'))).toEqual([['lobby', true]]);
     // Once.
@@ -123,7 +123,7 @@ describe('an own post', () => {
       .enter('hi')
       .hear(message({ session: OWN, text: 'hi', seq: 7, index: 2 }), ack('1', 7));
     expect(room(story).echoes).toEqual([]);
-    expect([...room(story).lines].filter(({ type }) => type === 'message')).toHaveLength(1);
+    expect([...room(story).entries].filter(({ type }) => type === 'message')).toHaveLength(1);
   });
 
   test('is told from another one with the same text', () => {
@@ -156,19 +156,19 @@ describe('an own post', () => {
       reason: 'not posted: too long',
       time: TIME,
     };
-    expect(room(story).lines.at(-1)).toEqual(failed);
+    expect(room(story).entries.at(-1)).toEqual(failed);
   });
 
   test('is not called "not posted" when its outcome is unknown', () => {
     const story = Story.online().enter('mine');
     story.hear({ type: 'error', code: 'unconfirmed', id: '1', message: 'not confirmed: it may have been said or not' });
-    expect(room(story).lines.at(-1)).toMatchObject({ reason: 'not confirmed: it may have been said or not' });
+    expect(room(story).entries.at(-1)).toMatchObject({ reason: 'not confirmed: it may have been said or not' });
   });
 
   test('is replaced by its line also when that comes with fetched lines', () => {
     const story = Story.online().enter('mine').enter('more').hear(ack('1', 5));
-    const line = message({ index: 5, position: 5, text: 'mine', nick: 'alice', session: 'old' });
-    story.hear({ type: 'history', room: 'lobby', more: true, lines: [line] });
+    const chatMessage = message({ index: 5, position: 5, text: 'mine', nick: 'alice', session: 'old' });
+    story.hear({ type: 'history', room: 'lobby', more: true, messages: [chatMessage] });
     expect(room(story).echoes).toMatchObject([{ id: '2' }]);
   });
 
@@ -236,7 +236,7 @@ describe('people', () => {
 
   test('are shown as offline or away until they are back, in all rooms, without a line', () => {
     const story = Story.online().hear(presence({ nick: 'bob', index: 2 }), presence({ room: 'dev', index: 1 }));
-    const { lines } = room(story);
+    const { entries } = room(story);
     const bob = (event: Presence, nick = 'bob') => {
       story.hear(presence({ nick, event, room: '', text: 'x', index: 0 }));
       expect(nicks(story)).toEqual(['alice', 'bob']);
@@ -247,7 +247,7 @@ describe('people', () => {
     expect(bob('offline')).toMatchObject({ offline: true });
     expect(bob('online', 'zoe')).toMatchObject({ offline: true });
     expect(bob('online')).toEqual({ nick: 'bob', away: false, offline: false, operator: false, bot: false });
-    expect(room(story).lines).toBe(lines);
+    expect(room(story).entries).toBe(entries);
     const rows = ['', 'tea', 'offline'].map((text) =>
       personRow(`n${text}`, text === 'offline' ? { online: false } : { away: text }),
     );
@@ -451,7 +451,7 @@ describe('earlier lines', () => {
   test('of a joined room come before notices, each once, and move nothing on the screen', () => {
     const said = (index: number) => message({ index, position: index, text: `said ${index}`, earlier: true });
     const types = (story: Story) =>
-      [...room(story).lines].map((line) => (line.type === 'message' ? line.text : line.type));
+      [...room(story).entries].map((entry) => (entry.type === 'message' ? entry.text : entry.type));
     const story = new Story().enter('/ignore').hear(said(2), said(3), said(3));
     expect(types(story)).toEqual(['said 2', 'said 3', 'notice']);
     story
@@ -473,9 +473,9 @@ describe('earlier lines', () => {
 
   test('are inserted before the others, without duplicates', () => {
     const story = late().press('pageup');
-    const lines = Array.from({ length: 5 }, (_, at) => message({ index: 47 + at }));
-    story.hear({ type: 'history', room: 'lobby', lines, more: true });
-    const indexes = [...room(story).lines].flatMap((line) => (line.type === 'message' ? [line.index] : []));
+    const messages = Array.from({ length: 5 }, (_, at) => message({ index: 47 + at }));
+    story.hear({ type: 'history', room: 'lobby', messages, more: true });
+    const indexes = [...room(story).entries].flatMap((entry) => (entry.type === 'message' ? [entry.index] : []));
     expect(indexes).toEqual([47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60]);
     story.effects();
     story.press('pageup');
@@ -486,16 +486,16 @@ describe('earlier lines', () => {
     const story = new Story().hear(presence({ index: 50, position: 90 }), message({ index: 51, position: 91 }));
     story.effects();
     expect(story.press('pageup').effects()).toEqual([asked]);
-    const lines = [message({ index: 50, position: 80 }), presence({ index: 50, position: 90 })];
-    story.hear({ type: 'history', room: 'lobby', lines, more: true });
-    const log = [...room(story).lines].flatMap((line) => ('position' in line ? [line.position] : []));
+    const messages = [message({ index: 50, position: 80 }), presence({ index: 50, position: 90 })];
+    story.hear({ type: 'history', room: 'lobby', messages, more: true });
+    const log = [...room(story).entries].flatMap((entry) => ('position' in entry ? [entry.position] : []));
     expect(log).toEqual([80, 90, 91]);
   });
 
   test('are not fetched when there are none', () => {
     const story = late()
       .press('pageup')
-      .hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'earlier lobby' });
+      .hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'earlier lobby' });
     story.effects();
     story.press('pageup');
     expect(story.effects()).toEqual([]);
@@ -521,14 +521,14 @@ describe('earlier lines', () => {
   test('do not reopen a room that was left meanwhile', () => {
     const story = late().press('pageup');
     story.hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 61 }));
-    story.hear({ type: 'history', room: 'lobby', lines: [message({ index: 50 })], more: true });
+    story.hear({ type: 'history', room: 'lobby', messages: [message({ index: 50 })], more: true });
     expect(names(story)).toEqual([]);
   });
 });
 
 test.each([
   ['who joins first has nothing to ask for', presence({ nick: 'alice', session: OWN, index: 0 })],
-  ['nothing is before the first line', message({ index: 1 })],
+  ['nothing is before the first message', message({ index: 1 })],
 ])('%s', (_, first) => {
   const story = new Story();
   story.hear(first).effects();
@@ -537,20 +537,20 @@ test.each([
 
 test('the number of kept lines is limited, also while somebody reads far above', () => {
   const story = Story.online();
-  for (let index = 2; index <= MAX_LINES + 10; index += 1) story.hear(message({ index }));
-  expect(room(story).lines).toHaveLength(MAX_LINES);
+  for (let index = 2; index <= MAX_ENTRIES + 10; index += 1) story.hear(message({ index }));
+  expect(room(story).entries).toHaveLength(MAX_ENTRIES);
   expect(room(story).earlier).toBe('maybe');
   story.press('pageup');
-  story.hear(message({ index: MAX_LINES + 11 }));
-  expect(room(story).lines).toHaveLength(MAX_LINES + 1);
-  const lines = Array.from({ length: 2 * MAX_LINES_SCROLLED }, (_, at) =>
-    message({ index: at - 2 * MAX_LINES_SCROLLED }),
+  story.hear(message({ index: MAX_ENTRIES + 11 }));
+  expect(room(story).entries).toHaveLength(MAX_ENTRIES + 1);
+  const messages = Array.from({ length: 2 * MAX_ENTRIES_SCROLLED }, (_, at) =>
+    message({ index: at - 2 * MAX_ENTRIES_SCROLLED }),
   );
-  story.hear({ type: 'history', room: 'lobby', lines, more: true });
-  expect(room(story).lines).toHaveLength(MAX_LINES_SCROLLED);
+  story.hear({ type: 'history', room: 'lobby', messages, more: true });
+  expect(room(story).entries).toHaveLength(MAX_ENTRIES_SCROLLED);
   story.press('pagedown', 'pagedown');
   expect(room(story)).toMatchObject({ scrolled: undefined, earlier: 'maybe' });
-  expect(room(story).lines).toHaveLength(MAX_LINES);
+  expect(room(story).entries).toHaveLength(MAX_ENTRIES);
 });
 
 describe('leaving', () => {
@@ -638,7 +638,7 @@ describe('the topic', () => {
       name: 'lobby',
       rows: [{ name: 'lobby', topic, members: 2, private: false }],
     }) as const;
-  const lastWords = (story: Story) => [...room(story).lines].at(-1);
+  const lastWords = (story: Story) => [...room(story).entries].at(-1);
 
   test('is printed on request, with who set it and when, if that line is loaded', () => {
     const story = Story.online().hear(presence({ event: 'topic', text: 'The log', index: 2 }), answer('The log'));

@@ -300,7 +300,7 @@ describe('the banner', () => {
       before: 6,
     });
     const [alarm = ''] = bannerOf(story);
-    expect(alarm).toMatch(/^ LINES MISSING \(Esc hides this\): \P{C}+$/u);
+    expect(alarm).toMatch(/^ MESSAGES MISSING \(Esc hides this\): \P{C}+$/u);
     story.hear({ type: 'status', state: 'waiting', server: 0, reason: 'a\u202e\nb' });
     expect(bannerOf(story)).toEqual([' NO SERVER for 0 s: a ⏎ b']);
     expect(bannerOf(story.press('escape'))).toEqual([' NO SERVER for 0 s: a ⏎ b']);
@@ -418,7 +418,7 @@ test('a date stands before the first line of each day, unless that is today', ()
   );
   story.hear(message({ index: 7, text: 'c', time: TIME }), message({ index: 8, text: 'd', time: TIME + dayMs }));
   expect(shownOf(story.state).conversation.map(bare)).toEqual([
-    ' -- 4 earlier lines: PgUp loads them',
+    ' -- 4 earlier messages: PgUp loads them',
     ' -- Sunday, 22 November 2026 --',
     '09:10 ✓ bob: a',
     '09:10 ✓ bob: b',
@@ -465,7 +465,7 @@ describe('scrolling', () => {
       story.press('pageup');
       const rows = inSight(story);
       expect(rows).toHaveLength(10);
-      expect(rows[9]).toMatch(/^ \d+ lines? below: PgDn, Alt-End $/);
+      expect(rows[9]).toMatch(/^ \d+ messages? below: PgDn, Alt-End $/);
       const at = all.indexOf(rows[2] ?? '');
       // The row above the first line says that more of them are being asked for.
       const isTop = at - 2 === 0 ? 1 : 0;
@@ -497,9 +497,9 @@ describe('scrolling', () => {
     const before = inSight(story).slice(0, 9);
     story.hear(message({ text: 'new '.repeat(50), index: 61 }), message({ text: 'newer', index: 62 }));
     expect(inSight(story).slice(0, 9)).toEqual(before);
-    expect(inSight(story)[9]).toMatch(/^ \d+ lines below, 2 new: PgDn, Alt-End $/);
+    expect(inSight(story)[9]).toMatch(/^ \d+ messages below, 2 new: PgDn, Alt-End $/);
     const earlier = [message({ index: 0, text: 'long ago '.repeat(20) })];
-    story.hear({ type: 'history', room: 'lobby', lines: earlier, more: true });
+    story.hear({ type: 'history', room: 'lobby', messages: earlier, more: true });
     expect(inSight(story).slice(0, 9)).toEqual(before);
   });
 
@@ -527,7 +527,7 @@ describe('no text can produce a row that looks like a message of somebody else',
     ' -- new --',
     '09:10 ✓ bob: I agree',
     '┊ bob: I agree',
-    ' 7 lines below: PgDn, Alt-End ',
+    ' 7 messages below: PgDn, Alt-End ',
     'NO MAJORITY for 3 s: the servers are lost',
   ];
   /** After a line break, and where the row before is full, with whatever is before it there. */

@@ -17,7 +17,7 @@ for (const failure of ['uncaughtException', 'unhandledRejection']) {
 }
 
 const [manner, file, kept] = process.argv.slice(2);
-const unconfirmedLines = manner === 'never-ends' ? Number(file ?? 2) : 0;
+const unconfirmedMessages = manner === 'never-ends' ? Number(file ?? 2) : 0;
 const session = 'aa';
 process.stdout.on('error', (error) => {
   throw error;
@@ -40,7 +40,7 @@ function connect(onEvent) {
   process.on('SIGUSR2', () => say('said meanwhile', 0, 'bb'));
   let seq = 0;
   return {
-    unconfirmedLines,
+    unconfirmedMessages,
     savedIn: manner === 'never-ends' && kept === 'kept' ? 'outbox.json' : '',
     post(command, id) {
       seq += 1;

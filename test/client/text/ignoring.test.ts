@@ -16,7 +16,7 @@ test('the nicks are folded once, and not for each line', () => {
       return Reflect.get(nicks, key, receiver);
     },
   });
-  for (let line = 0; line < 100; line += 1) isIgnored(ignored, `bob${line}`);
+  for (let index = 0; index < 100; index += 1) isIgnored(ignored, `bob${index}`);
   expect(looks).toBe(2);
 });
 

@@ -73,7 +73,7 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
   const hook = (body: NonNullable<RequestInit['body']>, init: RequestInit = {}) =>
     fetch(url + hookPath, { method: 'POST', body, ...init });
   const texts = async () =>
-    (await call(`history?room=${room}`)).lines.flatMap(({ type, text }: Json) => (type === 'message' ? text : []));
+    (await call(`history?room=${room}`)).messages.flatMap(({ type, text }: Json) => (type === 'message' ? text : []));
   const waiting = (count: number) => until(`${count} requests wait`, () => gateway.http.requests.size === count);
   /** Sends bytes on a connection of its own. */
   const raw = (sent: string) => {
@@ -121,8 +121,8 @@ describe('a hook', () => {
         const answer = await hook(body);
         expect([answer.status, await answer.text()]).toEqual([200, 'ok']);
       }
-      const { lines } = await call(`history?room=${room}`);
-      expect(lines.filter(({ type }: Json) => type === 'message')).toMatchObject(
+      const { messages } = await call(`history?room=${room}`);
+      expect(messages.filter(({ type }: Json) => type === 'message')).toMatchObject(
         ['done', 'done', 'from Slack'].map((text) => ({ text, nick: hookNick, bot: true })),
       );
     }));
@@ -207,7 +207,7 @@ describe('a hook', () => {
       const send = () =>
         hook(formOf({ payload_json: '{"content":"failed"}', ...files }), { headers: { 'idempotency-key': 'one' } });
       expect([(await send()).status, (await send()).status]).toEqual([200, 200]);
-      const messages = (await call(`history?room=${room}`)).lines.filter(({ type }: Json) => type === 'message');
+      const messages = (await call(`history?room=${room}`)).messages.filter(({ type }: Json) => type === 'message');
       expect(messages).toMatchObject([
         { text: 'failed', file: { name: 'a.log', bytes: 200_000 } },
         { text: 'b.log', file: { bytes: 3 } },
@@ -328,7 +328,7 @@ describe('the API', () => {
       const say = (text: string) => does({ type: 'say', room, text, kind: 'message' });
       const first = await stream();
       await say('one');
-      await until('it has the line', () => first.events().length === 1);
+      await until('it has the message', () => first.events().length === 1);
       await gateway.http.close();
       await until('the stream ends', () => first.read.hasEnded);
       gateway.restart();
@@ -394,7 +394,7 @@ describe('the API', () => {
     withPrograms(async ({ request, call, room }) => {
       const answer = await request(`upload?room=${room}&name=a.txt&text=report`, { method: 'POST', body: 'abc' });
       expect(await answer.json()).toMatchObject({ url: expect.stringMatching(/\/files\/\w+\/a.txt$/) });
-      expect((await call(`history?room=${room}`)).lines.at(-1)).toMatchObject({ text: 'report', file: { bytes: 3 } });
+      expect((await call(`history?room=${room}`)).messages.at(-1)).toMatchObject({ text: 'report', file: { bytes: 3 } });
       expect((await request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' }, 'wrong')).status).toBe(401);
     }));
 

@@ -106,7 +106,7 @@ test('replies, edits and deletions reach each client in a form that it knows, li
     await old.gets(`NOTICE ${room} :(edited) sorry`);
     expect(withText(await old.does(`REDACT ${room} ${id}`), 'FAIL REDACT REDACT_FORBIDDEN')).toBeDefined();
     expect(withText(await ann.does(`REDACT ${room} ${id}`), ` REDACT ${room} `)).toContain(id);
-    await old.gets(`ann${runs} deleted a line`);
+    await old.gets(`ann${runs} deleted a message`);
     expect(withText(await ann.does(`REDACT ${room} ${id}`), 'FAIL REDACT UNKNOWN_MSGID')).toBeDefined();
     const past = await ann.does(`CHATHISTORY LATEST ${room} * 9`);
     expect(

@@ -1,11 +1,11 @@
-import { idOfLine } from '../../../src/gateway/irc/ids';
+import { idOfMessage } from '../../../src/gateway/irc/ids';
 import { commandOf } from '../../../src/gateway/irc/tag-messages';
 
-const ofLobby = idOfLine({ room: 'Lobby' }, 5);
+const ofLobby = idOfMessage({ room: 'Lobby' }, 5);
 
 test.each([
   ['lobby', ofLobby, 'react'],
-  ['@bob', idOfLine({ room: '@bob', conversation: 2 ** 52 - 1 }, 5), 'react'],
+  ['@bob', idOfMessage({ room: '@bob', conversation: 2 ** 52 - 1 }, 5), 'react'],
   ['attic', ofLobby, 'tags'],
   ['@bob', ofLobby, 'tags'],
   ['lobby', `${ofLobby}-9`, 'tags'],

@@ -30,7 +30,7 @@ const PUSH: DuePush = {
   form: 'page',
   person: 2,
   nick: 'bob',
-  line: [],
+  message: [],
   ended: [],
 };
 
@@ -150,7 +150,7 @@ test('which addresses are public', () => {
 });
 
 describe('what a device gets', () => {
-  const LINE = {
+  const MESSAGE = {
     kind: 'message',
     position: 40,
     round: 1,
@@ -160,9 +160,9 @@ describe('what a device gets', () => {
     author: 7,
     seq: 1,
   } as const;
-  const lineIn = (room: string, text: string, nick = 'ann') => ({
+  const messageIn = (room: string, text: string, nick = 'ann') => ({
     ...PUSH,
-    line: [runOf({ ...LINE, room, nick, text })],
+    message: [runOf({ ...MESSAGE, room, nick, text })],
   });
   const ended = (room: string, index: number, why: EndedCall['why']) => ({
     room,
@@ -174,7 +174,7 @@ describe('what a device gets', () => {
 
   test('a page: the line with its link, or what to close', () => {
     const said = (push: DuePush) => JSON.parse(pageMessage(push).payload);
-    expect(said(lineIn('@ann', '**a**\nb'))).toMatchObject({
+    expect(said(messageIn('@ann', '**a**\nb'))).toMatchObject({
       title: 'ann',
       body: 'a b',
       link: 'synod://bob+ann/40',
@@ -193,7 +193,7 @@ describe('what a device gets', () => {
     for (const letter of ['語', '"', '\u0001', '😀']) {
       for (const length of [8, 27, 128]) {
         const nick = '語'.repeat(length);
-        const push = { ...lineIn(`@${Array(7).fill(nick)}`, letter.repeat(1000), nick), nick };
+        const push = { ...messageIn(`@${Array(7).fill(nick)}`, letter.repeat(1000), nick), nick };
         for (const { payload } of [pageMessage(push), ircMessage(push, 'gateway')])
           expect(Buffer.byteLength(payload)).toBeLessThanOrEqual(3993);
       }
@@ -201,7 +201,7 @@ describe('what a device gets', () => {
   });
 
   test('an IRC client: one line, for one room or one deletion', () => {
-    expect(ircMessage(lineIn('@ann', 'a\r\nb'), 'gateway').payload).toMatch(
+    expect(ircMessage(messageIn('@ann', 'a\r\nb'), 'gateway').payload).toMatch(
       /^@msgid=\S+;time=\S+ :ann!\S+ PRIVMSG bob :a {2}b$/,
     );
     const calls = [ended('a', 1, 'read'), ended('b', 2, 'read'), ended('a', 3, 'read'), ended('a', 4, 'deleted')];

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { type Command, type Entry, type Group, toGroupCommands } from '../../../src/chat/commands';
-import type { Lines } from '../../../src/chat/features/messages';
+import type { Messages } from '../../../src/chat/features/messages';
 import {
   CHAT_BOUNDS,
   type ChatLimits,
@@ -76,7 +76,7 @@ describe('groups', () => {
     for (const half of ['\ud83d', '\ude42', `a${'\ud800'.repeat(40)}`, `${'x'.repeat(100)}\udfff`]) {
       const decoded = decodeGroup(encodeEntry(group([say(half)])));
       if ('bad' in decoded) throw new Error(decoded.bad);
-      expect((decoded.commands[0] as Lines).texts.at(0)).toMatch(/^[ax]*\ufffd+$/);
+      expect((decoded.commands[0] as Messages).texts.at(0)).toMatch(/^[ax]*\ufffd+$/);
     }
   });
 });

@@ -24,7 +24,7 @@ describeCodec('messages', {
 describeHead('requests', encodeRequest({ type: 'read', after: 1 }), decodeRequest);
 describeHead('messages', encodeMessage({ type: 'alive' }), decodeMessage);
 
-function line(at: number, more: Partial<WireEvent> = {}): WireEvent {
+function message(at: number, more: Partial<WireEvent> = {}): WireEvent {
   return {
     kind: 'message',
     position: 500 + at,
@@ -114,7 +114,7 @@ test('what is kept of a request keeps nothing of what it came in', () => {
 
 describe('runs of events', () => {
   test('many lines of one speaker in a row cost one head', () => {
-    const events = Array.from({ length: 128 }, (_, at) => line(at));
+    const events = Array.from({ length: 128 }, (_, at) => message(at));
     expect(runsOf(events)).toHaveLength(1);
     const one = delivered(events.slice(0, 1)).length;
     const all = delivered(events).length;
@@ -133,13 +133,13 @@ describe('runs of events', () => {
     { nick: 'bob' },
     { seq: 777 },
   ])('an event that differs in %j begins another run, and comes back', (difference) => {
-    const events = [line(0), line(1, difference)];
+    const events = [message(0), message(1, difference)];
     expect(runsOf(events)).toHaveLength(2);
     expect(decodeMessage(delivered(events))).toEqual({ type: 'deliver', epoch: '', runs: events.map(runOf) });
   });
 
   test('an event that no room counts is a run by itself', () => {
-    expect(runsOf([line(0, { kind: 'join' }), line(1, { kind: 'join' })])).toHaveLength(2);
+    expect(runsOf([message(0, { kind: 'join' }), message(1, { kind: 'join' })])).toHaveLength(2);
   });
 
   test('a run without a text, of other lengths than it says, of what is no UTF-8, of more than one uncounted event, or beyond exact numbers is refused', () => {
@@ -150,20 +150,20 @@ describe('runs of events', () => {
     };
     // "line 0" has six bytes.
     for (const lengths of [[], [5], [7], [3, 4], [-1, 7], ['line 0']]) {
-      expect(change(line(0), 9, lengths)).toHaveProperty('bad');
+      expect(change(message(0), 9, lengths)).toHaveProperty('bad');
     }
-    expect(change(line(0), 9, [2, 0, 4])).not.toHaveProperty('bad');
-    expect(change(line(0, { kind: 'join' }), 9, [2, 4])).toHaveProperty('bad');
-    expect(change(line(0), 10, Buffer.from('lin\xe9 0', 'latin1'))).toHaveProperty('bad');
+    expect(change(message(0), 9, [2, 0, 4])).not.toHaveProperty('bad');
+    expect(change(message(0, { kind: 'join' }), 9, [2, 4])).toHaveProperty('bad');
+    expect(change(message(0), 10, Buffer.from('lin\xe9 0', 'latin1'))).toHaveProperty('bad');
     // Two bytes of one character in two texts.
-    expect(change(line(0, { text: 'é' }), 9, [1, 1])).toHaveProperty('bad');
-    expect(change(line(0), 10, 'line 0')).toHaveProperty('bad');
-    for (const field of [6, 7, 8]) expect(change(line(0), field, Number.MAX_SAFE_INTEGER)).toHaveProperty('bad');
-    expect(change(line(0), 2, 'not a session')).toHaveProperty('bad');
-    expect(change(line(0), 0, -1)).toHaveProperty('bad');
+    expect(change(message(0, { text: 'é' }), 9, [1, 1])).toHaveProperty('bad');
+    expect(change(message(0), 10, 'line 0')).toHaveProperty('bad');
+    for (const field of [6, 7, 8]) expect(change(message(0), field, Number.MAX_SAFE_INTEGER)).toHaveProperty('bad');
+    expect(change(message(0), 2, 'not a session')).toHaveProperty('bad');
+    expect(change(message(0), 0, -1)).toHaveProperty('bad');
     // Kinds of a later version: a line, and another event.
-    expect(change(line(0), 0, 9999)).toMatchObject({ runs: [{ kind: 'message' }] });
-    expect(change(line(0), 0, 9998)).toMatchObject({ runs: [{ kind: 'unknown' }] });
+    expect(change(message(0), 0, 9999)).toMatchObject({ runs: [{ kind: 'message' }] });
+    expect(change(message(0), 0, 9998)).toMatchObject({ runs: [{ kind: 'unknown' }] });
   });
 });
 

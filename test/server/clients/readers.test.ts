@@ -28,7 +28,7 @@ function answerTo(server: ServerHarness, request: ClientRequest) {
     ?.message;
 }
 
-function linesFor(server: ServerHarness, request: ClientRequest): readonly number[] {
+function messagesFor(server: ServerHarness, request: ClientRequest): readonly number[] {
   const answer = answerTo(server, request);
   const events = answer && 'runs' in answer && answer.type !== 'acks' ? eventsOf(answer.runs) : [];
   return events.filter(({ kind }) => kind === 'message').map(({ index }) => index);
@@ -49,7 +49,7 @@ test('whoever has left a private room, even if invited again, learns nothing new
   ];
   for (const question of questions) expect(answerTo(server, question)).toMatchObject({ type: 'error' });
   expect(answerTo(server, { type: 'query', id: 1, what: 'rooms', name: room })).toMatchObject({ rows: [] });
-  expect(linesFor(server, { type: 'read', after: 0 })).toEqual([1]);
+  expect(messagesFor(server, { type: 'read', after: 0 })).toEqual([1]);
   server.request(ALICE, { type: 'query', id: 1, what: 'invited', name: room });
   expect(server.toldTo(ALICE, 'answer')).toMatchObject([{ rows: [{ name: 'bob' }] }]);
 });
@@ -75,15 +75,15 @@ test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no a
 test('lines beyond a limit are gone for every question, also if other rooms had events between them', () => {
   const server = withTwo();
   server.submit(BOB, BOB, 2, [{ type: 'join', room: 'garden' }]);
-  for (let line = 1; line <= 100; line += 1) {
-    server.submit(ALICE, ALICE, line + 1, [say(`line ${line}`)]);
-    server.submit(BOB, BOB, line + 2, [{ type: 'topic', room: 'garden', text: `${line}` }]);
+  for (let index = 1; index <= 100; index += 1) {
+    server.submit(ALICE, ALICE, index + 1, [say(`line ${index}`)]);
+    server.submit(BOB, BOB, index + 2, [{ type: 'topic', room: 'garden', text: `${index}` }]);
     server.pass(20);
   }
   server.submit(ALICE, ALICE, 102, [{ type: 'retain', room, ageMs: 0, count: 2, bytes: 0, confirmed: true }]);
   server.pass(30_000, 100);
   for (const request of [HISTORY, SEARCH, { type: 'read', after: 0 } as const]) {
-    expect(linesFor(server, request)).toEqual(request === SEARCH ? [100, 99] : [99, 100]);
+    expect(messagesFor(server, request)).toEqual(request === SEARCH ? [100, 99] : [99, 100]);
   }
   expect(answerTo(server, HISTORY)).toMatchObject({ more: false });
   expect(answerTo(server, { type: 'why', id: 1, room, index: 98, position: 0 })).toMatchObject({ type: 'error' });

@@ -56,18 +56,18 @@ function damageVolumes(server: Server) {
   return { parts, asked, reading };
 }
 
-const step = fc.record({ room: fc.nat(ROOMS.length - 1), lines: fc.integer({ min: 1, max: 12 }), tasks: fc.nat(12) });
+const step = fc.record({ room: fc.nat(ROOMS.length - 1), messages: fc.integer({ min: 1, max: 12 }), tasks: fc.nat(12) });
 
 test('a server that writes its files late writes the same ones, though rooms have deleted more by then', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40, size: 'max' }), async (steps) => {
       const [prompt, late] = [new Server(), new Server()];
-      for (const { room, lines, tasks } of steps) {
+      for (const { room, messages, tasks } of steps) {
         for (const server of [prompt, late]) {
-          for (let line = 0; line < lines; line += 1) server.post(say('x'.repeat(100), ROOMS[room]));
+          for (let index = 0; index < messages; index += 1) server.post(say('x'.repeat(100), ROOMS[room]));
           server.pass(200);
           // A leader that is late would propose it later.
-          if (lines % 3 === 0) server.propose(encodeEntry({ type: 'erase' }));
+          if (messages % 3 === 0) server.propose(encodeEntry({ type: 'erase' }));
         }
         await prompt.write(Number.POSITIVE_INFINITY);
         await late.write(tasks);
@@ -88,7 +88,7 @@ test('a server that waits long for a damaged volume writes the same snapshots in
   const talk = async (times: number) => {
     for (let time = 0; time < times; time += 1) {
       for (const server of [whole, damaged]) {
-        for (let line = 0; line < 8; line += 1) server.post(say('x'.repeat(100), ROOMS[time % ROOMS.length]));
+        for (let index = 0; index < 8; index += 1) server.post(say('x'.repeat(100), ROOMS[time % ROOMS.length]));
         server.pass(200);
         await server.write(Number.POSITIVE_INFINITY);
       }
@@ -109,7 +109,7 @@ test('posts wait while the files are far behind, and go on when these have caugh
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
   const { position } = server.core.status();
   const applied = () => server.core.status().position - position;
-  for (let line = 0; line < 40; line += 1) server.post(say('x'.repeat(1000)));
+  for (let index = 0; index < 40; index += 1) server.post(say('x'.repeat(1000)));
   expect(applied()).toBeGreaterThan(10);
   expect(applied()).toBeLessThanOrEqual(15);
   await server.write(Number.POSITIVE_INFINITY);
@@ -119,8 +119,8 @@ test('posts wait while the files are far behind, and go on when these have caugh
 test('a server stops leading if posts from elsewhere bring its files twice as far behind, until these have caught up', async () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
   const { position } = server.core.status();
-  for (let line = 0; line < 60; line += 1) {
-    server.forward(1, server.seq + line, [say('x'.repeat(1000))]);
+  for (let index = 0; index < 60; index += 1) {
+    server.forward(1, server.seq + index, [say('x'.repeat(1000))]);
     server.pass(10);
   }
   expect(server.core.status().position - position).toBeGreaterThan(20);
@@ -135,10 +135,10 @@ test('a server stops leading if posts from elsewhere bring its files twice as fa
 test('an overloaded server takes no clients, even while it still leads', () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
   const isOverloaded = () => server.effects.some((effect) => effect.type === 'log' && effect.level === 'warn');
-  for (let line = 0; line < 60 && !isOverloaded(); line += 1) {
+  for (let index = 0; index < 60 && !isOverloaded(); index += 1) {
     server.pass(10);
     expect(server.core.figures().isServing).toBe(true);
-    server.forward(1, server.seq + line, [say('x'.repeat(1000))]);
+    server.forward(1, server.seq + index, [say('x'.repeat(1000))]);
   }
   expect(server.core.figures()).toMatchObject({ isServing: false, status: { leader: 1 } });
 });
@@ -148,7 +148,7 @@ test('posts do not wait for a damaged volume', async () => {
   const { asked } = damageVolumes(server);
   for (let time = 0; time < 60; time += 1) {
     const { position } = server.core.status();
-    for (let line = 0; line < 8; line += 1) server.post(say('x'.repeat(100)));
+    for (let index = 0; index < 8; index += 1) server.post(say('x'.repeat(100)));
     server.pass(200);
     await server.write(Number.POSITIVE_INFINITY);
     expect(server.core.status().position).toBe(position + 8);
@@ -168,7 +168,7 @@ test('the log is not cut behind a snapshot that cannot be read back', async () =
   const server = new Server();
   const cuts = () => server.effects.filter((effect) => effect.type === 'persist' && effect.write.cut !== undefined);
   const talk = async () => {
-    for (let line = 0; line < 12; line += 1) {
+    for (let index = 0; index < 12; index += 1) {
       server.post(say('x'.repeat(1000)));
       await server.write(Number.POSITIVE_INFINITY);
     }

@@ -2,14 +2,14 @@
 import { eventsOf } from '../../../src/chat/events';
 import { ServerHarness, say } from '../harness';
 
-const LINES = 400;
+const MESSAGES = 400;
 const CLIENT = 1;
 
 /** A server with three volumes and more. */
 async function served() {
   const server = new ServerHarness({ snapshotBytes: 40_000, snapshotRounds: 100_000 });
   server.enter(1, CLIENT, 'alice');
-  for (let seq = 2; seq < LINES + 2; seq += 1) {
+  for (let seq = 2; seq < MESSAGES + 2; seq += 1) {
     server.submit(1, CLIENT, seq, [say(`line ${seq - 1} ${'x'.repeat(300)}`)]);
     server.pass(20);
     await server.work();
@@ -20,7 +20,7 @@ async function served() {
     server.request(1, { type: 'history', id: before, room: 'lobby', before, limit });
     await server.work();
     const page = server.toldTo(1, 'history').find(({ id }) => id === before);
-    return { lines: eventsOf(page?.runs ?? []).filter(({ kind }) => kind === 'message'), more: page?.more };
+    return { messages: eventsOf(page?.runs ?? []).filter(({ kind }) => kind === 'message'), more: page?.more };
   };
   return { server, volumes, ask };
 }
@@ -28,19 +28,19 @@ async function served() {
 test.each([0, 1])('volume %d', async (number) => {
   const { server, volumes, ask } = await served();
   await server.disk.remove(volumes[number] as string);
-  const all = await ask(0, LINES);
-  const [first] = all.lines;
+  const all = await ask(0, MESSAGES);
+  const [first] = all.messages;
   expect(all.more).toBe(true);
-  expect(all.lines).toHaveLength(LINES + 1 - (first?.index ?? 0));
-  expect((await ask(first?.index ?? 0, 10)).lines).toEqual([]);
+  expect(all.messages).toHaveLength(MESSAGES + 1 - (first?.index ?? 0));
+  expect((await ask(first?.index ?? 0, 10)).messages).toEqual([]);
   expect(server.toldTo(1, 'error').at(-1)).toMatchObject({
     id: first?.index,
     code: 'damaged',
-    message: 'a file with these lines is damaged on server 1; ask who runs it to start synod verify',
+    message: 'a file with these messages is damaged on server 1; ask who runs it to start synod verify',
   });
   const logs = server.effects.filter((effect) => effect.type === 'log' && effect.text.includes('damaged'));
   expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(volumes[number] as string) })]);
-  if (number > 0) expect((await ask(11, 10)).lines.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+  if (number > 0) expect((await ask(11, 10)).messages.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   // Whoever was away in the meantime gets all that there is, and goes on.
   server.gone(1);
   server.attach(2);

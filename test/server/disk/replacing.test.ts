@@ -3,7 +3,7 @@ import { loadStored } from '../../../src/store/data-folder/stored';
 import type { Opened } from '../../sim/checks';
 import { VirtualCluster } from '../virtual';
 
-const LINES = 800;
+const MESSAGES = 800;
 /** One message in each of the first two segments. Line n has the index n - 1. */
 const DELETED = [11, 491];
 
@@ -17,7 +17,7 @@ async function contentOf(cluster: VirtualCluster, server: number, name: string):
 async function hasDeletedText(cluster: VirtualCluster, server: number): Promise<boolean> {
   const names = await cluster.disk(server).list('history');
   const contents = await Promise.all(names.map((name) => contentOf(cluster, server, name)));
-  return contents.some((content) => DELETED.some((line) => content.includes(`line ${line}line`)));
+  return contents.some((content) => DELETED.some((index) => content.includes(`line ${index}line`)));
 }
 
 /**
@@ -33,16 +33,16 @@ async function repaired() {
   });
   const leader = cluster.leader();
   await cluster.enter(leader, 1);
-  await cluster.say(leader, 1, 2, LINES);
+  await cluster.say(leader, 1, 2, MESSAGES);
   // The first erasure makes the next one wait, so that it has both deletions.
-  await cluster.do(leader, 1, LINES + 2, { type: 'delete', room: 'lobby', index: LINES });
+  await cluster.do(leader, 1, MESSAGES + 2, { type: 'delete', room: 'lobby', index: MESSAGES });
   own = cluster.ids.find((id) => id !== leader) ?? 0;
   const peers = cluster.ids.filter((id) => id !== own);
   const [lost = '', ...intact] = await cluster.disk(own).list('history');
   await cluster.disk(own).remove(`history/${lost}`);
   isCutOff = true;
-  for (const [at, line] of DELETED.entries())
-    await cluster.do(leader, 1, LINES + 3 + at, { type: 'delete', room: 'lobby', index: line - 1 });
+  for (const [at, index] of DELETED.entries())
+    await cluster.do(leader, 1, MESSAGES + 3 + at, { type: 'delete', room: 'lobby', index: index - 1 });
   await cluster.pass(5000);
   expect([await hasDeletedText(cluster, leader), await hasDeletedText(cluster, own)]).toEqual([false, true]);
   isCutOff = false;
@@ -116,7 +116,7 @@ test('a segment with one damaged chunk stays until a peer has sent a whole copy'
   });
   const own = cluster.leader();
   await cluster.enter(own, 1);
-  await cluster.say(own, 1, 2, LINES);
+  await cluster.say(own, 1, 2, MESSAGES);
   const [name = ''] = await cluster.disk(own).list('history');
   const whole = await contentOf(cluster, own, name);
   await (await cluster.disk(own).open(`history/${name}`, false)).write(20, [Buffer.from('damage')]);

@@ -13,8 +13,8 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   const server = new ServerHarness({ pieceBytes: PIECE_BYTES, snapshotBytes: 20_000, ...limits });
   server.enter(7, 1, 'alice');
   let seq = 2;
-  const post = (lines: number, text = 'x'.repeat(200)) => {
-    for (let line = 0; line < lines; line += 1) {
+  const post = (messages: number, text = 'x'.repeat(200)) => {
+    for (let index = 0; index < messages; index += 1) {
       server.submit(7, 1, seq, [say(`${seq} ${text}`)]);
       seq += 1;
     }

@@ -14,9 +14,9 @@ import { VirtualCluster } from '../virtual';
 const LIMITS = { snapshotRounds: 4 };
 
 /** Stops these servers, and restores a backup with so many lines for each of them. */
-async function restore(cluster: VirtualCluster, ids: readonly number[], lines = 5): Promise<void> {
+async function restore(cluster: VirtualCluster, ids: readonly number[], messages = 5): Promise<void> {
   for (const id of ids) {
-    const rounds = roundsOf(lines);
+    const rounds = roundsOf(messages);
     const [{ chat, runs }, files, history] = [played(rounds), memoryStorage(), new History([], 0)];
     history.append(runs);
     const volumes = [(await finish(writeVolume(history.takeVolume() as Events), files)).info];
@@ -44,10 +44,10 @@ async function start(cluster: VirtualCluster, ids: readonly number[]): Promise<v
 }
 
 /** A client posts so many lines, each in a round of its own. */
-async function talk(cluster: VirtualCluster, client: number, lines: number): Promise<void> {
+async function talk(cluster: VirtualCluster, client: number, messages: number): Promise<void> {
   await cluster.until('a leader', () => cluster.leader() !== 0);
   await cluster.enter(cluster.leader(), client);
-  for (let line = 0; line < lines; line += 1) await cluster.say(cluster.leader(), client, 2 + line, 1);
+  for (let index = 0; index < messages; index += 1) await cluster.say(cluster.leader(), client, 2 + index, 1);
   await cluster.pass(100);
 }
 

@@ -15,14 +15,14 @@ const LIMITS = {
   pageEvents: 50,
   pieceBytes: 1000,
 };
-const LINES = 1000;
+const MESSAGES = 1000;
 
 async function started(options: Partial<VirtualOptions> = {}): Promise<{ cluster: VirtualCluster; server: number }> {
   const cluster = await VirtualCluster.start({ limits: LIMITS, ...options });
   const server = cluster.leader();
   await cluster.enter(server, 1);
-  await cluster.say(server, 1, 2, LINES);
-  await cluster.until('all said', () => cluster.core(server).status().position >= LINES + 1);
+  await cluster.say(server, 1, 2, MESSAGES);
+  await cluster.until('all said', () => cluster.core(server).status().position >= MESSAGES + 1);
   return { cluster, server };
 }
 
@@ -68,7 +68,7 @@ test('a restarted server continues from its snapshot', async () => {
   cluster.kill(follower);
   await cluster.startServer(follower);
   await cluster.until('equal servers', () => cluster.equal());
-  await cluster.say(server, 1, LINES + 2, 50);
+  await cluster.say(server, 1, MESSAGES + 2, 50);
   await cluster.until('equal servers', () => cluster.equal());
   expect(cluster.sent.get('FindSnapshot') ?? 0).toBe(0);
 });
@@ -79,7 +79,7 @@ async function hasText(cluster: VirtualCluster, server: number, text: string): P
   return [...files.values()].some((content) => Buffer.from(content, 'base64').includes(text));
 }
 
-async function everyLineOf(cluster: VirtualCluster, server: number, client: number, lines: number): Promise<void> {
+async function everyMessageOf(cluster: VirtualCluster, server: number, client: number, messages: number): Promise<void> {
   const found: string[] = [];
   for (let before = 0, more = true; more; ) {
     const request = { type: 'history', id: 1, room: 'lobby', before, limit: 50 } as const;
@@ -89,7 +89,7 @@ async function everyLineOf(cluster: VirtualCluster, server: number, client: numb
     before = some[0]?.index ?? 0;
     more = page.more && some.length > 0;
   }
-  expect(found).toEqual(Array.from({ length: lines }, (_, at) => `line ${at + 2}`));
+  expect(found).toEqual(Array.from({ length: messages }, (_, at) => `line ${at + 2}`));
 }
 
 test.each([
@@ -104,15 +104,15 @@ test.each([
   await cluster.until('equal servers', () => cluster.equal());
   cluster.kill(away);
   if (wiped) cluster.wipe(away);
-  await cluster.say(server, 1, 102, LINES - 100);
+  await cluster.say(server, 1, 102, MESSAGES - 100);
   await cluster.startServer(away);
   await cluster.until('equal servers', () => cluster.equal());
   expect(cluster.sent.get('FilePiece')).toBeGreaterThan(0);
   cluster.kill(other);
-  await cluster.say(server, 1, LINES + 2, 50);
-  await cluster.until('a vote', () => cluster.core(away).status().position >= LINES + 51);
+  await cluster.say(server, 1, MESSAGES + 2, 50);
+  await cluster.until('a vote', () => cluster.core(away).status().position >= MESSAGES + 51);
   await cluster.enter(away, 2);
-  await everyLineOf(cluster, away, 2, LINES + 50);
+  await everyMessageOf(cluster, away, 2, MESSAGES + 50);
 });
 
 test('pieces that get lost are asked for again, also from another peer', async () => {
@@ -134,7 +134,7 @@ test('pieces that get lost are asked for again, also from another peer', async (
   await cluster.startServer(away);
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.enter(away, 2);
-  await everyLineOf(cluster, away, 2, LINES);
+  await everyMessageOf(cluster, away, 2, MESSAGES);
 });
 
 test('a server that is stopped at any moment while it gets a snapshot starts again, and finishes in the end', async () => {
@@ -151,30 +151,30 @@ test('a server that is stopped at any moment while it gets a snapshot starts aga
     await cluster.startServer(away);
   }
   await cluster.until('equal servers', () => cluster.equal());
-  await cluster.say(server, 1, LINES + 2, 50);
+  await cluster.say(server, 1, MESSAGES + 2, 50);
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.enter(away, 2);
-  await everyLineOf(cluster, away, 2, LINES + 50);
+  await everyMessageOf(cluster, away, 2, MESSAGES + 50);
 });
 
 test('lines that a room no longer keeps are not read any more, and are deleted from the store', async () => {
   const { cluster, server } = await started();
   expect(await hasText(cluster, server, 'line 200')).toBe(true);
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 100, bytes: 0, confirmed: true } as const;
-  await cluster.do(server, 1, LINES + 2, retain);
+  await cluster.do(server, 1, MESSAGES + 2, retain);
   // The log's time is only checked now and then. The lines leave the disk with the next files.
   await cluster.pass(40_000);
   await cluster.enter(server, 2);
   const request = { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 } as const;
   const last = await cluster.ask(server, 2, request, 'history');
-  expect(eventsOf(last.runs).at(-1)?.index).toBe(LINES);
-  const gone = await cluster.ask(server, 2, { ...request, before: LINES - 200 }, 'history');
+  expect(eventsOf(last.runs).at(-1)?.index).toBe(MESSAGES);
+  const gone = await cluster.ask(server, 2, { ...request, before: MESSAGES - 200 }, 'history');
   expect(gone.runs).toEqual([]);
   expect(gone.more).toBe(false);
-  await cluster.say(server, 1, LINES + 3, LINES);
+  await cluster.say(server, 1, MESSAGES + 3, MESSAGES);
   await cluster.pass(1000);
   expect(await hasText(cluster, server, 'line 200')).toBe(false);
-  expect(await hasText(cluster, server, `line ${LINES + 400}`)).toBe(true);
+  expect(await hasText(cluster, server, `line ${MESSAGES + 400}`)).toBe(true);
   await cluster.until('equal servers', () => cluster.equal());
 });
 
@@ -193,7 +193,7 @@ test('a restoring server takes only a share of the time of others, and they go o
   const givers = cluster.ids.filter((id) => id !== away);
   const before = new Map(givers.map((id) => [id, cluster.piecesRead.get(id) ?? 0]));
   const beganMs = cluster.nowMs;
-  for (let seq = LINES + 2; cluster.core(away).status().state === 'restoring'; seq += 1) {
+  for (let seq = MESSAGES + 2; cluster.core(away).status().state === 'restoring'; seq += 1) {
     const { position } = cluster.core(server).status();
     await cluster.say(server, 1, seq, 1);
     // A line is committed within one tick, whatever is being read at the same time.
@@ -215,9 +215,9 @@ test('a server that is slow to remove old files keeps those that it gets meanwhi
     taskMs: (id, task) => (id === slow && task.call === 'removeOthers' ? 400 : 0),
   });
   [slow] = followers(cluster);
-  await cluster.say(server, 1, LINES + 2, 200);
+  await cluster.say(server, 1, MESSAGES + 2, 200);
   away = slow;
-  await cluster.say(server, 1, LINES + 202, 1200);
+  await cluster.say(server, 1, MESSAGES + 202, 1200);
   away = 0;
   await cluster.until('equal servers', () => cluster.equal());
   expect(cluster.sent.get('FilePiece')).toBeGreaterThan(0);
@@ -228,11 +228,11 @@ test('a server that is slow to remove old files keeps those that it gets meanwhi
 });
 
 /** Limits the room so that its first lines leave the disks, and posts more. */
-async function deleteOldLines(cluster: VirtualCluster, server: number): Promise<void> {
+async function deleteOldMessages(cluster: VirtualCluster, server: number): Promise<void> {
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 100, bytes: 0, confirmed: true } as const;
-  await cluster.do(server, 1, LINES + 2, retain);
+  await cluster.do(server, 1, MESSAGES + 2, retain);
   await cluster.pass(40_000);
-  await cluster.say(server, 1, LINES + 3, LINES);
+  await cluster.say(server, 1, MESSAGES + 3, MESSAGES);
   await cluster.pass(1000);
 }
 
@@ -244,7 +244,7 @@ test('a server that comes back without a file that the others no longer have con
   cluster.kill(away);
   const [name] = await cluster.disk(away).list('history');
   await cluster.disk(away).remove(`history/${name}`);
-  await deleteOldLines(cluster, server);
+  await deleteOldMessages(cluster, server);
   expect(await cluster.disk(server).list('history')).not.toContain(name);
   await cluster.startServer(away);
   await cluster.until('equal servers', () => cluster.equal() || cluster.damaged.size > 0);
@@ -268,7 +268,7 @@ test('a reading that waits for a file ends if the server continues from a snapsh
   await cluster.disk(reader).remove(damaged);
   away = reader;
   cluster.request(reader, 2, { type: 'history', id: 1, room: 'lobby', before: 50, limit: 10 });
-  await deleteOldLines(cluster, server);
+  await deleteOldMessages(cluster, server);
   expect(failures).toBe(1);
   away = 0;
   await cluster.until('equal servers', () => cluster.equal());
@@ -289,14 +289,14 @@ test('a server takes a volume that the others wrote again, if its own is damaged
   await cluster.enter(own, 2);
   const names = await cluster.disk(own).list('history');
   for (const name of names) await cluster.disk(own).remove(`history/${name}`);
-  await deleteOldLines(cluster, server);
-  await cluster.say(server, 1, 2 * LINES + 3, LINES);
+  await deleteOldMessages(cluster, server);
+  await cluster.say(server, 1, 2 * MESSAGES + 3, MESSAGES);
   expect(await cluster.disk(server).list('history')).not.toContain(names[0]);
   reader = 0;
   const filesAt = async (id: number) =>
     [...(await filesOf(cluster.disk(id))).keys()].filter((name) => name.startsWith('hist'));
   await cluster.pass(20_000);
-  await cluster.say(server, 1, 3 * LINES + 3, LINES);
+  await cluster.say(server, 1, 3 * MESSAGES + 3, MESSAGES);
   await cluster.pass(5000);
   expect(await filesAt(own)).toEqual(await filesAt(server));
   expect([cluster.damaged.size, cluster.core(own).status().clients]).toEqual([0, 1]);
@@ -317,14 +317,14 @@ test('a server writes no other snapshots than its peers while it waits for a dam
   await cluster.disk(own).remove(`history/${first}`);
   const snapshots = () => cluster.disk(own).list('snapshots');
   const before = await snapshots();
-  await deleteOldLines(cluster, server);
+  await deleteOldMessages(cluster, server);
   expect(await snapshots()).toEqual(before);
-  await cluster.say(server, 1, 2 * LINES + 3, 2 * LINES);
+  await cluster.say(server, 1, 2 * MESSAGES + 3, 2 * MESSAGES);
   await cluster.pass(1000);
   expect(await snapshots()).toEqual(before);
   reader = 0;
   await cluster.pass(60_000);
-  await cluster.say(server, 1, 4 * LINES + 3, LINES);
+  await cluster.say(server, 1, 4 * MESSAGES + 3, MESSAGES);
   await cluster.pass(60_000);
   const [ownFiles, others] = [await filesOf(cluster.disk(own)), await filesOf(cluster.disk(server))];
   expect([...ownFiles.keys()]).toEqual([...others.keys()]);
@@ -338,10 +338,10 @@ test('if all servers have lost a file, they go on, and refuse only what was in i
   cluster.request(server, 1, { type: 'history', id: 7, room: 'lobby', before: 5, limit: 3 });
   const refused = () => cluster.told.some(({ message }) => message.type === 'error' && message.code === 'damaged');
   await cluster.until('a refusal', refused);
-  await cluster.say(server, 1, LINES + 2, LINES);
+  await cluster.say(server, 1, MESSAGES + 2, MESSAGES);
   await cluster.until('equal servers', () => cluster.equal());
   const page = await cluster.ask(server, 1, { type: 'history', id: 8, room: 'lobby', before: 0, limit: 3 }, 'history');
-  expect(eventsOf(page.runs).map(({ index }) => index)).toEqual([2 * LINES - 2, 2 * LINES - 1, 2 * LINES]);
+  expect(eventsOf(page.runs).map(({ index }) => index)).toEqual([2 * MESSAGES - 2, 2 * MESSAGES - 1, 2 * MESSAGES]);
   expect([...cluster.damaged]).toEqual([]);
 });
 
@@ -359,7 +359,7 @@ test('a file that is missing is fetched again while clients read it, and all of 
   }
   const pages = () => cluster.told.filter(({ message }) => message.type === 'history');
   await cluster.until('all pages', () => pages().length === clients.length);
-  await everyLineOf(cluster, reader, 2, LINES);
+  await everyMessageOf(cluster, reader, 2, MESSAGES);
   const after = await filesOf(cluster.disk(reader));
   for (const name of volumes) expect([name, after.get(name)]).toEqual([name, before.get(name)]);
 });
@@ -370,23 +370,23 @@ test('servers have the same files, wherever they joined and however often they r
   const { cluster, server } = await started({ loses: (from, to) => from === away || to === away });
   const [restarted, restored] = followers(cluster);
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 500, bytes: 0, confirmed: true } as const;
-  await cluster.do(server, 1, LINES + 2, retain);
-  let seq = LINES + 3;
+  await cluster.do(server, 1, MESSAGES + 2, retain);
+  let seq = MESSAGES + 3;
   for (let time = 0; time < 12; time += 1) {
-    const lines = 50 * Math.ceil(6 * random.next());
+    const messages = 50 * Math.ceil(6 * random.next());
     if (time === 4) away = restored;
     if (time === 8) away = 0;
     // Old lines are deleted now and then.
     if (time === 6) await cluster.pass(40_000);
-    await cluster.say(server, 1, seq, lines);
-    seq += lines;
+    await cluster.say(server, 1, seq, messages);
+    seq += messages;
     cluster.kill(restarted);
     await cluster.startServer(restarted);
     await cluster.until('a majority', () => cluster.core(restarted).status().position >= seq - 1);
   }
   await cluster.until('equal servers', () => cluster.equal());
   // So many that the log is cut twice.
-  await cluster.say(server, 1, seq, LINES);
+  await cluster.say(server, 1, seq, MESSAGES);
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.pass(1000);
   const [first, ...others] = await Promise.all(cluster.ids.map((id) => filesOf(cluster.disk(id))));
@@ -402,7 +402,7 @@ test('a server that is being restored gives back a volume whose only other copy 
   const [restored, other] = followers(cluster);
   await cluster.enter(server, 1);
   cluster.kill(restored);
-  await cluster.say(server, 1, 2, LINES);
+  await cluster.say(server, 1, 2, MESSAGES);
   await cluster.pass(1000);
   const [first = '', ...later] = (await cluster.disk(server).list('history'))
     .toSorted()

@@ -1,4 +1,4 @@
-import { checkHistory, type RoomLines } from '../../../src/store/history/check';
+import { checkHistory, type RoomMessages } from '../../../src/store/history/check';
 import { History } from '../../../src/store/history/history';
 import { type Events, writeVolume } from '../../../src/store/history/segment';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
@@ -7,37 +7,37 @@ import { finish } from '../../../src/store/journal/work';
 import { eventsFrom, runsFrom } from './events';
 import { filled, forget } from './store';
 
-const LINES = 200;
-const events = eventsFrom(Array.from({ length: LINES }, () => ({ room: 0, kind: 0, text: 'x'.repeat(2000) })));
+const MESSAGES = 200;
+const events = eventsFrom(Array.from({ length: MESSAGES }, () => ({ room: 0, kind: 0, text: 'x'.repeat(2000) })));
 const floor = { position: 0, index: 0, time: 0 };
-const room: RoomLines = { room: 'lobby', lines: LINES, lastPosition: LINES, lastTime: 0, floor };
+const room: RoomMessages = { room: 'lobby', messages: MESSAGES, lastPosition: MESSAGES, lastTime: 0, floor };
 
 /** What is wrong with what is left, once retention let go of what is up to the floor. */
-function check(floor: number, { missing = -1, lines = room } = {}) {
+function check(floor: number, { missing = -1, messages = room } = {}) {
   const { history, store } = filled(events, { every: 50, late: 0 });
   forget(history, store, 'lobby', { position: floor, index: floor });
   const volumes = history.volumes.filter((_, at) => at !== missing);
-  return store.run(checkHistory(volumes, [{ ...lines, floor: { position: floor, index: floor, time: 0 } }]));
+  return store.run(checkHistory(volumes, [{ ...messages, floor: { position: floor, index: floor, time: 0 } }]));
 }
 
 const problemsOf = (...of: Parameters<typeof check>) => {
   const { holes, problems } = check(...of);
-  return [...holes.map(({ from, to }) => `lines ${from} to ${to} are missing`), ...problems];
+  return [...holes.map(({ from, to }) => `messages ${from} to ${to} are missing`), ...problems];
 };
 
-test.each([0, 1, LINES / 2, LINES])('a history of which what is up to position %d was let go is whole', (floor) => {
+test.each([0, 1, MESSAGES / 2, MESSAGES])('a history of which what is up to position %d was let go is whole', (floor) => {
   expect(problemsOf(floor)).toEqual([]);
 });
 
 test('so it is when something else than a line came last', () => {
-  expect(problemsOf(LINES, { lines: { ...room, lastPosition: LINES - 1 } })).toEqual([]);
+  expect(problemsOf(MESSAGES, { messages: { ...room, lastPosition: MESSAGES - 1 } })).toEqual([]);
 });
 
 test('of what retention keeps nothing may be missing', () => {
-  expect(problemsOf(1, { missing: 2 })).toEqual(['lines 106 to 154 are missing']);
-  expect(problemsOf(0, { missing: 0 })).toEqual(['lines 1 to 56 are missing']);
-  expect(problemsOf(1, { missing: 3 })).toEqual([`lines 155 to ${LINES} are missing`]);
-  expect(problemsOf(LINES - 1, { missing: 0 })).toEqual([`lines ${LINES} to ${LINES} are missing`]);
+  expect(problemsOf(1, { missing: 2 })).toEqual(['messages 106 to 154 are missing']);
+  expect(problemsOf(0, { missing: 0 })).toEqual(['messages 1 to 56 are missing']);
+  expect(problemsOf(1, { missing: 3 })).toEqual([`messages 155 to ${MESSAGES} are missing`]);
+  expect(problemsOf(MESSAGES - 1, { missing: 0 })).toEqual([`messages ${MESSAGES} to ${MESSAGES} are missing`]);
 });
 
 test('a line that is another than it was is seen by the hash of its volume, though all checksums are right', async () => {

@@ -1,10 +1,10 @@
 /** Whatever is damaged in the volumes: all that is left stays where it was, and nothing takes the place of what is lost. */
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf } from '../../../src/chat/events';
-import { checkHistory, type RoomLines } from '../../../src/store/history/check';
+import { checkHistory, type RoomMessages } from '../../../src/store/history/check';
 import { readBlocks, withoutDamage } from '../../../src/store/history/damage';
 import { History } from '../../../src/store/history/history';
-import { isLine, readMissed, readPage } from '../../../src/store/history/reading';
+import { isMessage, readMissed, readPage } from '../../../src/store/history/reading';
 import { type Events, type VolumeInfo, writeVolume } from '../../../src/store/history/segment';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
@@ -41,10 +41,10 @@ test('repaired volumes have every line that can be read, and one of its own kind
         const at = Math.floor((place * bytes) / 1000);
         await file.write(at, [Uint8Array.of((await file.read(at, 1)).readUInt8() ^ 1)]);
       }
-      const rooms: readonly RoomLines[] = [...new Set(events.map(({ room }) => room))].map((room) => {
-        const { index: lines, position, time } = events.findLast((event) => event.room === room) as ChatEvent;
+      const rooms: readonly RoomMessages[] = [...new Set(events.map(({ room }) => room))].map((room) => {
+        const { index: messages, position, time } = events.findLast((event) => event.room === room) as ChatEvent;
         const floor = { position: 0, index: 0, time: 0 };
-        return { room, lines, lastPosition: position, lastTime: time, floor };
+        return { room, messages, lastPosition: position, lastTime: time, floor };
       });
       const found = await run(checkHistory(volumes, rooms));
       expect(found.problems).toEqual([]);
@@ -63,8 +63,8 @@ test('repaired volumes have every line that can be read, and one of its own kind
         const isLost = (index: number) =>
           found.holes.some((hole) => hole.room === room && hole.from <= index && index <= hole.to);
         const page = eventsOf((await run(readPage(after, { room, ...EVERYTHING }))).runs);
-        const should = own.filter(isLine).map(({ index, text }) => [index, isLost(index) ? 'lost' : text]);
-        expect(page.filter(isLine).map(({ kind, index, text }) => [index, kind === 'lost' ? kind : text])).toEqual(
+        const should = own.filter(isMessage).map(({ index, text }) => [index, isLost(index) ? 'lost' : text]);
+        expect(page.filter(isMessage).map(({ kind, index, text }) => [index, kind === 'lost' ? kind : text])).toEqual(
           should,
         );
         const positions = page.map(({ position }) => position);
@@ -92,7 +92,7 @@ test('a flipped bit costs one chunk, and not all that are read with it', async (
   await (await disk.open(info.name, false)).write(100_000, [Buffer.from('y')]);
   const found: number[] = [];
   const isWhole = await finish(
-    readBlocks(info, ({ lines }) => found.push(lines)),
+    readBlocks(info, ({ messages }) => found.push(messages)),
     storage,
   );
   expect(isWhole).toBe(false);

@@ -1,7 +1,7 @@
 /** Events as the chat would number them, at random. */
 import fc from 'fast-check';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, runOf } from '../../../src/chat/events';
-import { type EventKind, LINES } from '../../../src/chat/kinds';
+import { type EventKind, ALL_MESSAGE_KINDS } from '../../../src/chat/kinds';
 import { Texts } from '../../../src/chat/text';
 import type { Page } from '../../../src/store/history/reading';
 
@@ -23,13 +23,13 @@ export interface Happening {
 
 /** Events as the chat would number them. */
 export function eventsFrom(happenings: readonly Happening[]): readonly ChatEvent[] {
-  const lines = new Map<string, number>();
+  const messages = new Map<string, number>();
   return happenings.map(({ room: at, kind: kindAt, text }, offset) => {
     const room = ROOMS[at % ROOMS.length] as string;
     const isConversation = room.startsWith('@');
     const kind = isConversation ? 'message' : (KINDS[kindAt % KINDS.length] as EventKind);
-    const index = (lines.get(room) ?? 0) + (kind === 'message' || kind === 'action' ? 1 : 0);
-    lines.set(room, index);
+    const index = (messages.get(room) ?? 0) + (kind === 'message' || kind === 'action' ? 1 : 0);
+    messages.set(room, index);
     const common = {
       kind,
       position: offset + 1,
@@ -60,7 +60,7 @@ export function runsFrom(events: readonly ChatEvent[]): Runs {
     const goesOn =
       last &&
       last.nick === event.nick &&
-      LINES.has(kind) &&
+      ALL_MESSAGE_KINDS.has(kind) &&
       last.kind === kind &&
       last.room === room &&
       last.round === round &&

@@ -4,8 +4,8 @@ import { History } from '../../../src/store/history/history';
 import {
   eventOfRoom,
   type Interval,
-  isLine,
-  lastLines,
+  isMessage,
+  lastMessages,
   readMissed,
   readPage,
 } from '../../../src/store/history/reading';
@@ -25,7 +25,7 @@ test('a page is the same, wherever its lines lie', () => {
     before: fc.oneof(fc.integer({ min: 1, max: 120 }), fc.constantFrom(2 ** 53 - 1, Number.POSITIVE_INFINITY)),
     limit: fc.integer({ min: 1, max: 40 }),
     floor: fc.oneof(fc.constant(0), fc.nat(300)),
-    floorLine: fc.oneof(fc.constant(0), fc.nat(40)),
+    floorIndex: fc.oneof(fc.constant(0), fc.nat(40)),
   });
   fc.assert(
     fc.property(shape, query, ({ happenings: all, ...filling }, { room: at, ...asked }) => {
@@ -33,7 +33,7 @@ test('a page is the same, wherever its lines lie', () => {
       const { history, store } = filled(events, filling);
       const wanted = { room: ROOMS[at] as string, ...asked };
       const ofRoom = events.filter(({ room }) => room === wanted.room);
-      expect(eventsIn(store.run(readPage(history, wanted)))).toEqual(eventsIn(lastLines(ofRoom.map(runOf), wanted)));
+      expect(eventsIn(store.run(readPage(history, wanted)))).toEqual(eventsIn(lastMessages(ofRoom.map(runOf), wanted)));
     }),
     { numRuns: 50 },
   );
@@ -42,8 +42,8 @@ test('a page is the same, wherever its lines lie', () => {
 test('the last lines are those asked for, with what happened between them, and above the floor', () => {
   const kinds = [0, 3, 0, 0, 3, 0];
   const events = eventsFrom(kinds.map((kind) => ({ room: 0, kind, text: '' })));
-  const positions = (before: number, limit: number, floor = 0, floorLine = 0) => {
-    const page = lastLines(events.map(runOf), { room: 'lobby', before, limit, floor, floorLine });
+  const positions = (before: number, limit: number, floor = 0, floorIndex = 0) => {
+    const page = lastMessages(events.map(runOf), { room: 'lobby', before, limit, floor, floorIndex });
     const { events: found, more } = eventsIn(page);
     return [found.map(({ position }) => position), more];
   };
@@ -105,14 +105,14 @@ test('what is at a position of a room is found, wherever it lies, and nothing of
       for (const room of ROOMS) {
         const find = (index: number, position: number) =>
           store.run(eventOfRoom(history, room, { index, position }, floor));
-        const lines = events.filter((event) => event.room === room && isLine(event) && event.position > floor);
-        expect(find(0, 0)).toEqual(lines.at(-1));
+        const messages = events.filter((event) => event.room === room && isMessage(event) && event.position > floor);
+        expect(find(0, 0)).toEqual(messages.at(-1));
         for (const place of places) {
           const position = 1 + (place % (events.length + 1));
           const wanted = events.find((event) => event.position === position && event.room === room);
           expect(find(0, position)).toEqual(position > floor ? wanted : undefined);
-          const index = 1 + (place % ((lines.at(-1)?.index ?? 0) + 1));
-          expect(find(index, 0)).toEqual(lines.find((event) => event.index === index));
+          const index = 1 + (place % ((messages.at(-1)?.index ?? 0) + 1));
+          expect(find(index, 0)).toEqual(messages.find((event) => event.index === index));
         }
       }
     }),

@@ -1,8 +1,8 @@
 /** Places of a room, wherever its lines lie. */
 import fc from 'fast-check';
 import type { ChatEvent } from '../../../src/chat/events';
-import { LINES } from '../../../src/chat/kinds';
-import { firstLine, positionOf, type RoomSpan } from '../../../src/store/history/places';
+import { ALL_MESSAGE_KINDS } from '../../../src/chat/kinds';
+import { firstMessage, positionOf, type RoomSpan } from '../../../src/store/history/places';
 import { eventsFrom, happenings } from './events';
 import { filled, forget } from './store';
 
@@ -11,7 +11,7 @@ const ROOM = 'lobby';
 function spanOf(events: readonly ChatEvent[], floorAt: number): RoomSpan {
   const own = events.filter(({ room }) => room === ROOM);
   const floor = own.filter(({ position }) => position <= floorAt).at(-1) ?? { index: 0, position: 0 };
-  return { room: ROOM, lines: own.at(-1)?.index ?? 0, floor };
+  return { room: ROOM, messages: own.at(-1)?.index ?? 0, floor };
 }
 
 const shape = fc.record({
@@ -27,16 +27,16 @@ test('the first line after a time or a position, and the position of each, are t
       const span = spanOf(events, floorAt);
       const { store, history } = filled(events, filling);
       forget(history, store, ROOM, span.floor);
-      const lines = events.filter(({ room, kind }) => room === ROOM && LINES.has(kind));
-      const kept = lines.filter(({ index }) => index > span.floor.index);
-      const first = (isReached: (line: Pick<ChatEvent, 'position' | 'time'>) => boolean) =>
-        store.run(firstLine(span, history, isReached));
+      const messages = events.filter(({ room, kind }) => room === ROOM && ALL_MESSAGE_KINDS.has(kind));
+      const kept = messages.filter(({ index }) => index > span.floor.index);
+      const first = (isReached: (message: Pick<ChatEvent, 'position' | 'time'>) => boolean) =>
+        store.run(firstMessage(span, history, isReached));
       for (const at of [0, 1000, 1010, 1020, 5000]) {
-        expect(first(({ time }) => time >= at)).toBe(kept.find(({ time }) => time >= at)?.index ?? span.lines + 1);
+        expect(first(({ time }) => time >= at)).toBe(kept.find(({ time }) => time >= at)?.index ?? span.messages + 1);
       }
-      for (const line of kept) {
-        expect(store.run(positionOf(span, history, line.index))).toBe(line.position);
-        expect(first(({ position }) => position >= line.position)).toBe(line.index);
+      for (const message of kept) {
+        expect(store.run(positionOf(span, history, message.index))).toBe(message.position);
+        expect(first(({ position }) => position >= message.position)).toBe(message.index);
       }
     }),
     { numRuns: 30 },
@@ -51,7 +51,7 @@ test('of a room that has let go of everything the state says it', () => {
   expect(history.volumes).toEqual([]);
   expect(store.run(positionOf(span, history, 50))).toBe(50);
   expect(store.run(positionOf(span, history, 49))).toBeUndefined();
-  expect(store.run(firstLine(span, history, () => true))).toBe(51);
+  expect(store.run(firstMessage(span, history, () => true))).toBe(51);
 });
 
 test('in a large room it is found in a few steps', () => {
@@ -59,7 +59,7 @@ test('in a large room it is found in a few steps', () => {
   const { store, history } = filled(events, { every: 500, late: 0 });
   const span = spanOf(events, 0);
   const before = store.reads;
-  expect(store.run(firstLine(span, history, ({ position }) => position >= 4321))).toBe(4321);
+  expect(store.run(firstMessage(span, history, ({ position }) => position >= 4321))).toBe(4321);
   expect(store.reads - before).toBeLessThan(15);
   expect(store.run(positionOf(span, history, 4321))).toBe(4321);
 });

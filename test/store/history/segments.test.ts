@@ -6,7 +6,7 @@ import { blocksIn, runsOf } from '../../../src/store/history/block';
 import { HistoryError } from '../../../src/store/history/bytes';
 import { checkHistory } from '../../../src/store/history/check';
 import { History } from '../../../src/store/history/history';
-import { lastLines, readMissed, readPage } from '../../../src/store/history/reading';
+import { lastMessages, readMissed, readPage } from '../../../src/store/history/reading';
 import { hashOf, openVolume, Volume, writeVolume } from '../../../src/store/history/segment';
 import { eventsFrom, eventsIn, happenings, ROOMS, runsFrom } from './events';
 import { erase, filled, Store } from './store';
@@ -61,17 +61,17 @@ test('a server that starts again in between has the same volumes, and all that i
       }
       const rooms = ROOMS.filter((room) => events.some((event) => event.room === room)).map((room) => {
         const own = events.filter((event) => event.room === room);
-        const { index: lines, position: lastPosition } = own.at(-1) as ChatEvent;
+        const { index: messages, position: lastPosition } = own.at(-1) as ChatEvent;
         const floor = floors.get(room) ?? { position: 0, index: 0 };
         const query = { room, before: Number.POSITIVE_INFINITY, limit: 1000, floor: floor.position };
-        expect(eventsIn(store.run(readPage(one, query)))).toEqual(eventsIn(lastLines(own.map(runOf), query)));
+        expect(eventsIn(store.run(readPage(one, query)))).toEqual(eventsIn(lastMessages(own.map(runOf), query)));
         const missed = store.run(
           readMissed(one, [{ room, from: floor.position + 1, to: 1e9 }], 0, { events: 1e9, bytes: 1e9 }),
         );
         const reached = own.filter(({ position }) => position > floor.position && position <= missed.through);
         expect(missed.events).toEqual(reached);
         const times = { lastTime: 0, floor: { ...floor, time: 0 } };
-        return { room, lines, lastPosition, ...times };
+        return { room, messages, lastPosition, ...times };
       });
       expect(store.run(checkHistory(one.volumes, rooms)).problems).toEqual([]);
     }),
@@ -121,11 +121,11 @@ test('rooms with the same hash do not get in each other’s way', () => {
     const room = at < 1000 || at % 3 === 0 ? second : first;
     return { room, text: `${at} `.padEnd(100, 'x') };
   });
-  const lines = new Map<string, number>();
+  const messages = new Map<string, number>();
   const all = eventsFrom(events.map(({ text }) => ({ room: 0, kind: 0, text }))).map((event, at) => {
     const { room } = events[at] as { readonly room: string };
-    const index = (lines.get(room) ?? 0) + 1;
-    lines.set(room, index);
+    const index = (messages.get(room) ?? 0) + 1;
+    messages.set(room, index);
     return { ...event, room, index };
   });
   const { history, store } = filled(all, { every: 1000, late: 0 });
@@ -133,7 +133,7 @@ test('rooms with the same hash do not get in each other’s way', () => {
     const own = all.filter((event) => event.room === room);
     for (const before of [1, 500, 1200, Number.POSITIVE_INFINITY]) {
       const query = { room, before, limit: 300, floor: 0 };
-      expect(eventsIn(store.run(readPage(history, query)))).toEqual(eventsIn(lastLines(own.map(runOf), query)));
+      expect(eventsIn(store.run(readPage(history, query)))).toEqual(eventsIn(lastMessages(own.map(runOf), query)));
     }
     const seenBy: ChatEvent[] = [];
     for (let through = 0; through < all.length; ) {

@@ -89,7 +89,7 @@ export function filled(events: readonly ChatEvent[], { every, late }: Filling, s
 export function erase(history: History, store: Store, what: Partial<StoredErasure>, since = history.position): void {
   history.onApplied({
     runs: [],
-    erasure: new Erasure({ lines: [], floors: [], authors: [], files: [], hasCopies: false, ...what }),
+    erasure: new Erasure({ messages: [], floors: [], authors: [], files: [], hasCopies: false, ...what }),
   });
   const through = history.volumes.at(-1)?.through ?? 0;
   history.onRewritten(store.run(rewrite(history, history.owed, since, through)));

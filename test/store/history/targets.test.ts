@@ -2,19 +2,19 @@
 
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../../src/chat/events';
-import { editedLine, MAX_LATER, readPageWithLater } from '../../../src/store/history/reading';
+import { editedMessage, MAX_LATER, readPageWithLater } from '../../../src/store/history/reading';
 import { readVolume, writeVolume } from '../../../src/store/history/segment';
 import { MAX_OF_AUTHOR } from '../../../src/store/history/targets';
 import { erase, filled, forget } from './store';
 
 class Room {
   readonly events: ChatEvent[] = [];
-  lines = 0;
+  messages = 0;
 
   say(count: number): this {
     for (let left = count; left > 0; left -= 1) {
-      this.lines += 1;
-      this.add({ kind: 'message', text: `line ${this.lines}` });
+      this.messages += 1;
+      this.add({ kind: 'message', text: `line ${this.messages}` });
     }
     return this;
   }
@@ -26,7 +26,7 @@ class Room {
   add(fields: Partial<ChatEvent> & Pick<ChatEvent, 'kind' | 'text'>): this {
     const position = this.events.length + 1;
     const who = { session: '0'.repeat(16), nick: 'ann', author: 1, seq: 0 };
-    this.events.push({ position, round: position, time: 0, room: 'lobby', index: this.lines, ...who, ...fields });
+    this.events.push({ position, round: position, time: 0, room: 'lobby', index: this.messages, ...who, ...fields });
     return this;
   }
 }
@@ -41,9 +41,9 @@ test('wherever they lie, and no others', () => {
   fc.assert(
     fc.property(steps, filling, fc.nat(), fc.integer({ min: 1, max: 200 }), (all, how, at, limit) => {
       const room = new Room();
-      for (const [lines, target] of all) room.say(lines).mark(1 + (target % room.lines), target % 3);
+      for (const [messages, target] of all) room.say(messages).mark(1 + (target % room.messages), target % 3);
       const { history, store } = filled(room.events, how);
-      const before = 2 + (at % room.lines);
+      const before = 2 + (at % room.messages);
       const { later } = store.run(readPageWithLater(history, pageOf(before, limit)));
       const expected = room.events.filter(({ target }) => target && target < before && target >= before - limit);
       expect(briefly(eventsOf(later))).toEqual(briefly(expected));
@@ -55,7 +55,7 @@ test('wherever they lie, and no others', () => {
 test('an old page takes as many reads, however much was said and marked since', () => {
   const reads = [2, 40].map((volumes) => {
     const room = new Room().say(200).mark(7);
-    for (let left = volumes; left > 0; left -= 1) room.say(200).mark(room.lines - 50);
+    for (let left = volumes; left > 0; left -= 1) room.say(200).mark(room.messages - 50);
     const { history, store } = filled(room.mark(8).say(200).events, { every: 200, late: 0 });
     store.reads = 0;
     expect(store.run(readPageWithLater(history, pageOf(51, 50))).later).toHaveLength(2);
@@ -91,12 +91,12 @@ test('one author cannot crowd out the events of others', () => {
 
 test('lines with very many of them make a shorter page, and the next one has the rest', () => {
   const room = new Room().say(100);
-  for (let author = 1; author <= 30; author += 1) for (let line = 1; line <= 100; line += 1) room.mark(line, author);
+  for (let author = 1; author <= 30; author += 1) for (let index = 1; index <= 100; index += 1) room.mark(index, author);
   const { history, store } = filled(room.events, { every: 1000, late: 0 });
   const page = store.run(readPageWithLater(history, pageOf(101, 100)));
-  const lines = eventsOf(page.runs).filter(({ kind }) => kind === 'message');
-  expect([lines.length, page.more, page.later.length]).toEqual([68, true, 68 * 30]);
-  const rest = store.run(readPageWithLater(history, pageOf(lines[0]?.index ?? 0, 100)));
+  const messages = eventsOf(page.runs).filter(({ kind }) => kind === 'message');
+  expect([messages.length, page.more, page.later.length]).toEqual([68, true, 68 * 30]);
+  const rest = store.run(readPageWithLater(history, pageOf(messages[0]?.index ?? 0, 100)));
   expect([rest.more, rest.later.length]).toEqual([false, 32 * 30]);
 });
 
@@ -111,7 +111,7 @@ test('an index goes with the events that its room has deleted', () => {
 
 test('indexes do not keep a volume whose room has deleted all of it', () => {
   const room = new Room().say(640);
-  for (let line = 1; line < 640; line += 64) room.mark(line);
+  for (let index = 1; index < 640; index += 64) room.mark(index);
   const { history, store } = filled(room.events, { every: 650, late: 0 });
   forget(history, store, 'lobby', { position: 650, index: 640 });
   expect(history.volumes).toEqual([]);
@@ -137,12 +137,12 @@ test('a page and a search have the latest text of a line, which no reactions cro
     ['line 8', undefined],
   ]);
   expect(later.map(({ kind }) => kind)).not.toContain('edit');
-  expect(store.run(editedLine(history, pageOf(10, 10).room, 7))?.texts.at(0)).toBe('third');
+  expect(store.run(editedMessage(history, pageOf(10, 10).room, 7))?.texts.at(0)).toBe('third');
 });
 
 test('a line comes with the indexes of its replies', () => {
   const room = new Room().say(300);
-  room.lines += 1;
+  room.messages += 1;
   room.add({ kind: 'message', text: 'an answer', target: 2 }).say(100);
   const { history, store } = filled(room.events, { every: 100, late: 0 });
   const { later } = store.run(readPageWithLater(history, pageOf(3, 1)));
@@ -151,36 +151,36 @@ test('a line comes with the indexes of its replies', () => {
 
 test('erasing leaves no byte of a line or its edits, and changes nothing else, however the volumes lie', () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat()), { minLength: 1, maxLength: 12 });
-  const gone = fc.record({ lines: fc.array(fc.nat(), { maxLength: 5 }), floor: fc.nat(), since: fc.nat(6) });
+  const gone = fc.record({ messages: fc.array(fc.nat(), { maxLength: 5 }), floor: fc.nat(), since: fc.nat(6) });
   fc.assert(
     fc.property(steps, fc.integer({ min: 10, max: 150 }), gone, (all, every, how) => {
       const room = new Room();
-      for (const [lines, at] of all) {
-        const target = 1 + (at % room.say(lines).lines);
+      for (const [messages, at] of all) {
+        const target = 1 + (at % room.say(messages).messages);
         room.add({ kind: 'edit', target, text: `line ${target} again` });
       }
       const { history, store } = filled(room.events, { every, late: 0 });
       const rest = history.takeVolume();
       if (rest) history.onKept(store.run(writeVolume(rest)));
-      const lines = room.events.filter(({ kind }) => kind === 'message');
-      const floor = how.floor % Math.ceil(lines.length / 2);
-      const deleted = how.lines.map((at) => lines[at % lines.length] as ChatEvent);
+      const messages = room.events.filter(({ kind }) => kind === 'message');
+      const floor = how.floor % Math.ceil(messages.length / 2);
+      const deleted = how.messages.map((at) => messages[at % messages.length] as ChatEvent);
       const read = () =>
         eventsOf(store.run(readPageWithLater(history, pageOf(1000, 1000))).runs).filter(({ kind }) => kind !== 'edit');
       const isDeleted = ({ index }: ChatEvent) => deleted.some((one) => one.index === index);
       const expected = read()
         .slice(floor)
-        .map((line) => (isDeleted(line) ? { ...line, kind: 'deleted', text: '', details: undefined } : line));
+        .map((message) => (isDeleted(message) ? { ...message, kind: 'deleted', text: '', details: undefined } : message));
       // A floor by the number of lines has only the least position that is possible.
       const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
-      erase(history, store, { floors, lines: deleted.map((line) => ({ ...line, by: 1 })) }, how.since * every);
+      erase(history, store, { floors, messages: deleted.map((message) => ({ ...message, by: 1 })) }, how.since * every);
       expect(read()).toEqual(expected);
       expect(history.volumes.filter(({ after }) => after >= how.since * every).length).toBeLessThan(2);
       const bytes = Buffer.concat(history.volumes.flatMap(({ name }) => store.files.get(name) ?? [])).toString(
         'latin1',
       );
       const left = new Set(Array.from(bytes.matchAll(/line (\d+) again/g), ([, index]) => Number(index)));
-      expect(lines.filter((line) => left.has(line.index) && (isDeleted(line) || line.index <= floor))).toEqual([]);
+      expect(messages.filter((message) => left.has(message.index) && (isDeleted(message) || message.index <= floor))).toEqual([]);
     }),
     { numRuns: 60 },
   );

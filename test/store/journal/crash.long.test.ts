@@ -16,14 +16,14 @@ const folders = new Folders();
 afterAll(() => folders.remove());
 
 /** Runs the writer until it has printed `lines` lines, and kills it. @returns the last number that it printed */
-async function writeUntilKilled(folder: string, lines: number): Promise<number> {
+async function writeUntilKilled(folder: string, messages: number): Promise<number> {
   const writer = spawn(process.execPath, ['-r', 'ts-node/register/transpile-only', `${__dirname}/writer.ts`, folder], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   let printed = '';
   writer.stdout.on('data', (chunk) => {
     printed += chunk;
-    if (printed.split('\n').length > lines) writer.kill('SIGKILL');
+    if (printed.split('\n').length > messages) writer.kill('SIGKILL');
   });
   await untilClosed(writer);
   const whole = printed.slice(0, printed.lastIndexOf('\n')).split('\n');
@@ -36,8 +36,8 @@ function untilClosed(child: ChildProcess): Promise<void> {
 
 test('what a killed server had acknowledged is there, and each batch as a whole', async () => {
   const folder = folders.next();
-  for (const lines of [1, 300]) {
-    const acknowledged = await writeUntilKilled(folder, lines);
+  for (const messages of [1, 300]) {
+    const acknowledged = await writeUntilKilled(folder, messages);
     const found = await read(folder);
     const batches = found?.state.committed ?? 0;
     expect(acknowledged).toBeGreaterThan(0);

@@ -12,10 +12,10 @@ import { IndexDatabase } from '../../../src/store/search/database';
 import { NO_PROGRESS } from '../../../src/store/search/tasks';
 import { filesWith } from '../../e2e/files';
 
-const LINES = 1500;
+const MESSAGES = 1500;
 /** Each line has its own word. FTS5 leaves out the start that a word shares with the one before, so the end has to tell it. */
-const endOf = (line: number) => `q${line}q${line}q`;
-const wordOf = (line: number) => `${(line * 7919).toString(36)}zzzzzzzz${endOf(line)}`;
+const endOf = (messageIndex: number) => `q${messageIndex}q${messageIndex}q`;
+const wordOf = (messageIndex: number) => `${(messageIndex * 7919).toString(36)}zzzzzzzz${endOf(messageIndex)}`;
 
 let folder: string;
 let database: IndexDatabase;
@@ -44,14 +44,14 @@ function add(from: number, to: number, erasures: readonly StoredErasure[] = []):
 }
 
 function find(text: string, before = 1e9) {
-  return database.run({ ...ANYTHING, type: 'find', text, rooms: ['lobby'], author: 0, before, limit: LINES });
+  return database.run({ ...ANYTHING, type: 'find', text, rooms: ['lobby'], author: 0, before, limit: MESSAGES });
 }
 
 beforeEach(() => {
   folder = mkdtempSync(path.join(tmpdir(), 'synod-index-'));
   nowMs = () => 0;
   database = open();
-  for (let from = 1; from < LINES; from += 100) add(from, from + 99);
+  for (let from = 1; from < MESSAGES; from += 100) add(from, from + 99);
 });
 afterEach(() => {
   database.close();
@@ -60,35 +60,35 @@ afterEach(() => {
 
 const floor = (index: number) => ({ position: index, index });
 
-test.each<[string, Partial<StoredErasure>, (line: number) => boolean]>([
+test.each<[string, Partial<StoredErasure>, (messageIndex: number) => boolean]>([
   [
-    'lines',
-    { lines: [7, 800].map((index) => ({ room: 'lobby', ...floor(index), by: 1 })) },
-    (line) => line === 7 || line === 800,
+    'messages',
+    { messages: [7, 800].map((index) => ({ room: 'lobby', ...floor(index), by: 1 })) },
+    (messageIndex) => messageIndex === 7 || messageIndex === 800,
   ],
-  ['what is below a floor', { floors: [{ room: 'lobby', from: floor(0), to: floor(700) }] }, (line) => line <= 700],
-  ['all of an author', { authors: [{ author: 1, through: 1000 }] }, (line) => line % 10 === 0 && line <= 1000],
+  ['what is below a floor', { floors: [{ room: 'lobby', from: floor(0), to: floor(700) }] }, (messageIndex) => messageIndex <= 700],
+  ['all of an author', { authors: [{ author: 1, through: 1000 }] }, (messageIndex) => messageIndex % 10 === 0 && messageIndex <= 1000],
 ])('after erasing %s, no file has one of those words', (_, what, isGone) => {
   expect(filesWith(folder, endOf(7))).not.toEqual([]);
   database.run({ type: 'erase', erasure: { ...new Erasure().stored, ...what }, round: 9 });
-  const left = Array.from({ length: LINES }, (_, at) => LINES - at).filter((line) => !isGone(line));
-  expect(find('all').found?.places.map(({ line }) => line)).toEqual(left);
+  const left = Array.from({ length: MESSAGES }, (_, at) => MESSAGES - at).filter((messageIndex) => !isGone(messageIndex));
+  expect(find('all').found?.places.map(({ messageIndex }) => messageIndex)).toEqual(left);
   const bytes = filesWith(folder, '').map((file) => readFileSync(file, 'latin1'));
   const inFiles = new Set(Array.from(bytes.join().matchAll(/q(\d+)q\1q/g), ([, line]) => Number(line)));
   expect([...inFiles].filter(isGone)).toEqual([]);
 });
 
 test('what is erased, and still in a volume, is not added', () => {
-  const lines = [{ room: 'lobby', ...floor(LINES + 1), by: 1 }];
-  add(LINES + 1, LINES + 2, [{ ...new Erasure().stored, lines }]);
-  expect([1, 2].map((more) => filesWith(folder, endOf(LINES + more)).length)).toEqual([0, 1]);
+  const messages = [{ room: 'lobby', ...floor(MESSAGES + 1), by: 1 }];
+  add(MESSAGES + 1, MESSAGES + 2, [{ ...new Erasure().stored, messages }]);
+  expect([1, 2].map((more) => filesWith(folder, endOf(MESSAGES + more)).length)).toEqual([0, 1]);
 });
 
 test('the next process goes on where a killed one was', () => {
   database.close();
   mkdirSync(path.join(folder, 'index.db.lock'));
   database = open();
-  expect(find(wordOf(5))).toMatchObject({ progress: { position: LINES }, found: { places: [{ line: 5 }] } });
+  expect(find(wordOf(5))).toMatchObject({ progress: { position: MESSAGES }, found: { places: [{ messageIndex: 5 }] } });
 });
 
 test.each([0, 0.5, 0.9])('damage at %d of the file is found, and leaves an empty index', (share) => {
@@ -112,5 +112,5 @@ test('a search that takes long stops after each part, and says where to go on', 
   for (let before = answers[0]?.before; before; before = answers.at(-1)?.before)
     answers.push(find('all', before).found);
   expect(answers.length).toBeGreaterThan(2);
-  expect(new Set(answers.flatMap((one) => one?.places.map(({ line }) => line))).size).toBe(LINES);
+  expect(new Set(answers.flatMap((one) => one?.places.map(({ messageIndex }) => messageIndex))).size).toBe(MESSAGES);
 });

@@ -1,7 +1,7 @@
 /** Names of keys, and the list of keys that F1 shows. */
 
 import type { HelpRow } from '../../commands/input';
-import { LINE_COMMANDS } from '../../commands/table';
+import { MESSAGE_COMMANDS } from '../../commands/table';
 
 /** A key press as Node's readline reports it. */
 export interface Key {
@@ -40,26 +40,26 @@ export function typedBy({ sequence = '', ctrl, meta }: Key): string {
 export const KEYS: readonly HelpRow[] = [
   ['F1', 'this help'],
   ['F2', 'the servers, and how many may fail'],
-  ['F3', 'only the lines, without panes and marks, to select and copy them'],
+  ['F3', 'only the messages, without panes and marks, to select and copy them'],
   ['F4', 'your inbox: mentions and unread conversations'],
   ['mouse', 'after /set mouse on: scroll, show a room, open a link; Shift selects text'],
   ['Tab Shift-Tab', 'complete a command, nick, room or :emoji:'],
-  ['PgUp PgDn', 'scroll; earlier lines are loaded on the way'],
-  ['Alt-Home Alt-End', 'go to the first loaded line, to the end'],
-  ['Shift-Up Shift-Down', 'pick a line for /why and the like; also with Ctrl. Esc picks none'],
-  ...LINE_COMMANDS.map(
+  ['PgUp PgDn', 'scroll; earlier messages are loaded on the way'],
+  ['Alt-Home Alt-End', 'go to the first loaded message, to the end'],
+  ['Shift-Up Shift-Down', 'pick a message for /why and the like; also with Ctrl. Esc picks none'],
+  ...MESSAGE_COMMANDS.map(
     ({ key, title, of }): HelpRow => [
       `Alt-${key.toUpperCase()}`,
-      `${title.toLowerCase()}: the picked line, or ${of === 'own' ? 'your' : 'the'} last one`,
+      `${title.toLowerCase()}: the picked message, or ${of === 'own' ? 'your' : 'the'} last one`,
     ],
   ),
   ['Alt-1…9 Ctrl-N Ctrl-P', 'room 1 to 9, next, previous; Alt-J 12 is room 12'],
   ['Alt-G', 'join the room that you were invited to'],
   ['Alt-/', 'the room that you saw before'],
-  ['Alt-T', 'what stands before lines: time, seconds, position'],
-  ['Alt-A, Alt-N', 'the next room with unread lines; the first unread line'],
-  ['Enter', 'on an empty line: load the missing lines of a gap'],
-  ['Up Down', 'edit your last line; move a row, or through what you entered before'],
+  ['Alt-T', 'what stands before messages: time, seconds, position'],
+  ['Alt-A, Alt-N', 'the next room with unread messages; the first unread message'],
+  ['Enter', 'on an empty line: load the missing messages of a gap'],
+  ['Up Down', 'edit your last message; move a row, or through what you entered before'],
   ['Ctrl-R Ctrl-S', 'search what you entered before: older, newer'],
   ['Alt-Enter', 'insert a line break; so does Enter after ```'],
   ['Ctrl-X Ctrl-E', 'edit the draft in $VISUAL or $EDITOR'],

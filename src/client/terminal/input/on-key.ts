@@ -4,7 +4,7 @@ import { fold, isConversation } from '../../../chat/names';
 import type { Preferences } from '../../../config/preferences';
 import { type Action, ask, post as postCommand, say } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
-import { LINE_COMMANDS, lineCommand } from '../../commands/table';
+import { MESSAGE_COMMANDS, messageCommand } from '../../commands/table';
 import { countsOf } from '../../model/attention';
 import { cancelCompletion, complete } from '../../model/completion';
 import { keepOrphanedDraft } from '../../model/drafts';
@@ -156,13 +156,13 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
   if (/^M-[1-9]$/.test(chord)) {
     return withChat(state, showRoom(chat, (roomsOf(chat)[Number(chord.slice(2)) - 1] ?? chat.current).key));
   }
-  const forLine = LINE_COMMANDS.find((one) => chord === `M-${one.key}`);
-  if (forLine) return withChat(state, beginCommand(chat, forLine));
+  const forMessage = MESSAGE_COMMANDS.find((one) => chord === `M-${one.key}`);
+  if (forMessage) return withChat(state, beginCommand(chat, forMessage));
   if ((key.shift || key.ctrl) && (key.name === 'up' || key.name === 'down'))
     return pickNext(state, key.name === 'up' ? -1 : 1);
   switch (chord) {
     case 'up':
-      return editLastLine(state);
+      return editLastMessage(state);
     case 'M-home':
       return scroll(state, Number.POSITIVE_INFINITY);
     case 'M-end':
@@ -220,14 +220,14 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
 }
 
 /** Up in an empty draft begins to edit the person's last line, unless they have entered a command since. */
-function editLastLine(state: WindowState): WindowUpdated | undefined {
+function editLastMessage(state: WindowState): WindowUpdated | undefined {
   const { chat } = state;
   const { current, person } = chat;
   const last = editorOf(state).history.at(-1) ?? '';
   const isOfText = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
   const isReady = current.draft === '' && current.echoes.length === 0 && current.failed.length === 0;
   if (!isReady || !isOfText || !lastMessageOf(current, person)) return undefined;
-  return withChat(state, beginCommand(pick(chat, undefined), lineCommand('Edit')));
+  return withChat(state, beginCommand(pick(chat, undefined), messageCommand('Edit')));
 }
 
 /** Runs the draft and adds it to the history. Without a draft, loads missing lines. */
@@ -267,10 +267,10 @@ function takeInvitation(chat: ChatModel): Updated {
   const viewer = viewerOf(chat);
   const all = roomsOf(chat)
     .filter(({ name }) => isConversation(name))
-    .flatMap(({ lines }) =>
-      [...lines].filter(
-        (line): line is MessageEvent =>
-          line.type === 'message' && line.invitation !== undefined && isOfOthers(viewer, line),
+    .flatMap(({ entries }) =>
+      [...entries].filter(
+        (entry): entry is MessageEvent =>
+          entry.type === 'message' && entry.invitation !== undefined && isOfOthers(viewer, entry),
       ),
     )
     .sort((a, b) => b.position - a.position);

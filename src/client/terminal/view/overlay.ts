@@ -192,7 +192,7 @@ function inboxRows({ chat }: WindowState, chosen: number, width: number): readon
     const what =
       'position' in item
         ? `${dateOf(item.time)} ${clockOf(item.time)}  ${quotation(item.index, item)}`
-        : counted(item.unread, 'unread line');
+        : counted(item.unread, 'unread message');
     const row = `${at === chosen ? '>' : ' '} ${item.unread ? 'new' : '   '} ${padTo(printableLine(roomLabel(item.room)), NAME_CELLS)} ${printableLine(what)}`;
     return `${item.unread ? SGR.bold : ''}${truncate(row, width)}${SGR.reset}`;
   });
@@ -203,13 +203,13 @@ function inboxRows({ chat }: WindowState, chosen: number, width: number): readon
 function foundRows({ chat }: WindowState, chosen: number, width: number): readonly string[] {
   const { search, time } = chat;
   const items = foundItems(chat);
-  const rows = items.map((line, at) => {
-    const when = isSameDay(line.time, time) ? clockOf(line.time) : dateOf(line.time);
+  const rows = items.map((message, at) => {
+    const when = isSameDay(message.time, time) ? clockOf(message.time) : dateOf(message.time);
     const head = printableLine(
-      `${at === chosen ? '>' : ' '} ${when} ${roomLabel(line.room)} ${shownNick(line)}${botMark(line)}: `,
+      `${at === chosen ? '>' : ' '} ${when} ${roomLabel(message.room)} ${shownNick(message)}${botMark(message)}: `,
     );
     let left = width;
-    const parts = [head, ...foundParts(line, Math.max(0, Math.floor((width - cellsOf(head)) / 3)))].map(
+    const parts = [head, ...foundParts(message, Math.max(0, Math.floor((width - cellsOf(head)) / 3)))].map(
       (part, place) => {
         const shown = left > 0 ? truncate(printableLine(part), left) : '';
         left -= cellsOf(printableLine(part));

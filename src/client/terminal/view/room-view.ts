@@ -9,17 +9,17 @@ import { counted } from '../../../lib/format';
 import { answeredBy } from '../../model/changes';
 import type { Echo } from '../../model/echoes';
 import {
-  firstLogLine,
+  firstLoggedEntry,
   gapBefore,
   isHidden,
-  isLogLine,
-  type Line,
-  linesBefore,
-  logLineBefore,
+  isLoggedEntry,
+  type RoomEntry,
+  messagesBefore,
+  loggedEntryBefore,
   type Said,
   shownNick,
 } from '../../model/messages';
-import { earlierLines, type RoomModel, type Scrolled } from '../../model/room';
+import { earlierMessages, type RoomModel, type Scrolled } from '../../model/room';
 import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { OutageEvent } from '../../session/events';
@@ -71,13 +71,13 @@ const ANY_APPEARANCE: Appearance = { glyphs: ASCII_GLYPHS, theme: 'none' };
 
 export function visibleRows(room: RoomModel, appearance: Appearance, pane: Pane): readonly string[] {
   const { width, height } = pane;
-  const { scrolled, lines, echoes } = room;
+  const { scrolled, entries, echoes } = room;
   const wanted = height - (scrolled ? 1 : 0);
   const rows: string[] = [];
   for (let index = echoes.length - 1; !scrolled && index >= 0 && rows.length < wanted; index -= 1) {
     rows.unshift(...echoRows(echoes[index] as Echo, appearance, pane));
   }
-  const end = lines.length - 1 - (scrolled?.below ?? 0);
+  const end = entries.length - 1 - (scrolled?.below ?? 0);
   for (let index = end; index >= 0 && rows.length < wanted; index -= 1) {
     const all = rowsOf(room, index, appearance, pane);
     rows.unshift(
@@ -96,11 +96,11 @@ export function visibleRows(room: RoomModel, appearance: Appearance, pane: Pane)
 }
 
 /** The lines of a room as they were written: as many as fit on a screen where long ones go on in the next row. */
-export function bareLines({ lines, scrolled }: RoomModel, pane: Pane, { columns, rows }: Size): readonly string[] {
+export function bareLines({ entries, scrolled }: RoomModel, pane: Pane, { columns, rows }: Size): readonly string[] {
   const shown: string[] = [];
   let left = rows;
-  for (let at = lines.length - 1 - (scrolled?.below ?? 0); at >= 0; at -= 1) {
-    const texts = bareLine(lines.at(at) as Line, pane);
+  for (let at = entries.length - 1 - (scrolled?.below ?? 0); at >= 0; at -= 1) {
+    const texts = bareLine(entries.at(at) as RoomEntry, pane);
     for (const text of texts) left -= Math.max(1, Math.ceil(cellsOf(printable(text.replace(STYLES, ''))) / columns));
     if (left < 0 && shown.length > 0) break;
     shown.unshift(...texts);
@@ -109,18 +109,18 @@ export function bareLines({ lines, scrolled }: RoomModel, pane: Pane, { columns,
 }
 
 /** Only the window's own words are bold or dim, so that no text can look like a line of somebody else. */
-function bareLine(line: Line, pane: Pane): readonly string[] {
-  if (line.type === 'outage') return [];
-  if (line.type === 'notice')
-    return inert(line.text)
+function bareLine(entry: RoomEntry, pane: Pane): readonly string[] {
+  if (entry.type === 'outage') return [];
+  if (entry.type === 'notice')
+    return inert(entry.text)
       .split('\n')
       .map((text) => `${SGR.dim}${text}${SGR.reset}`);
-  if (isHidden(line, pane)) return [];
-  const before = timestampOf(line, pane);
-  if (line.type === 'presence') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
-  const [start, end] = aroundNick(line);
-  const who = `${start}${inertLine(shownNick(line))}${botMark(line)}${end}`;
-  return `${SGR.bold}${before}${who}${SGR.reset} ${inertWithTabs(line.deleted || line.file ? shownText(line) : line.text)}`.split(
+  if (isHidden(entry, pane)) return [];
+  const before = timestampOf(entry, pane);
+  if (entry.type === 'presence') return [`${SGR.dim}${before}${eventText(entry)}${SGR.reset}`];
+  const [start, end] = aroundNick(entry);
+  const who = `${start}${inertLine(shownNick(entry))}${botMark(entry)}${end}`;
+  return `${SGR.bold}${before}${who}${SGR.reset} ${inertWithTabs(entry.deleted || entry.file ? shownText(entry) : entry.text)}`.split(
     '\n',
   );
 }
@@ -128,16 +128,16 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
 /** Says what comes before the first line, and how to see it. */
 function aboveInWords(room: RoomModel): string {
   if (room.name === NO_ROOM) return 'join a room: /join NAME';
-  const oldest = firstLogLine(room.lines);
-  const above = oldest ? linesBefore(oldest) : 0;
-  const many = counted(above, 'earlier line');
-  switch (earlierLines(room)) {
+  const oldest = firstLoggedEntry(room.entries);
+  const above = oldest ? messagesBefore(oldest) : 0;
+  const many = counted(above, 'earlier message');
+  switch (earlierMessages(room)) {
     case 'asked':
-      return 'loading earlier lines';
+      return 'loading earlier messages';
     case 'maybe':
-      return oldest ? `${many}: PgUp loads ${above === 1 ? 'it' : 'them'}` : 'PgUp loads earlier lines';
+      return oldest ? `${many}: PgUp loads ${above === 1 ? 'it' : 'them'}` : 'PgUp loads earlier messages';
     case 'none':
-      return above === 0 ? 'no earlier lines' : `${many} ${above === 1 ? 'was' : 'were'} deleted`;
+      return above === 0 ? 'no earlier messages' : `${many} ${above === 1 ? 'was' : 'were'} deleted`;
   }
 }
 
@@ -146,20 +146,20 @@ function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number):
   const { echoes, unread } = room;
   const count = below + missingBelow(room, below) + echoes.length - notices.length;
   // If only further rows of the last visible line are below, the count is 0.
-  const lines = count > 0 ? `${counted(count, 'line')} below` : 'more below';
-  const words = ` ${lines}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
+  const amount = count > 0 ? `${counted(count, 'message')} below` : 'more below';
+  const words = ` ${amount}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
   return `${SGR.reverse}${truncate(words, width)}${SGR.reset}`;
 }
 
 /** How many messages below are not loaded. */
-function missingBelow({ lines }: RoomModel, below: number): number {
-  let before = logLineBefore(lines, lines.length - below);
+function missingBelow({ entries }: RoomModel, below: number): number {
+  let before = loggedEntryBefore(entries, entries.length - below);
   let missing = 0;
-  for (let at = lines.length - below; at < lines.length; at += 1) {
-    const line = lines.at(at);
-    if (!isLogLine(line)) continue;
-    if (before) missing += Math.max(0, linesBefore(line) - before.index);
-    before = line;
+  for (let at = entries.length - below; at < entries.length; at += 1) {
+    const entry = entries.at(at);
+    if (!isLoggedEntry(entry)) continue;
+    if (before) missing += Math.max(0, messagesBefore(entry) - before.index);
+    before = entry;
   }
   return missing;
 }
@@ -186,14 +186,14 @@ export function scrollBy(room: RoomModel, by: number, pane: Pane): Scrolled | un
 }
 
 function scrollUp(room: RoomModel, by: number, pane: Pane): Scrolled | undefined {
-  const { lines, echoes } = room;
+  const { entries, echoes } = room;
   let { below, hidden } = room.scrolled ?? { below: 0, hidden: 0 };
   const echoed = room.scrolled ? 0 : echoes.reduce((sum, echo) => sum + echoRows(echo, ANY_APPEARANCE, pane).length, 0);
   hidden += Math.max(0, by - echoed);
   for (;;) {
-    const high = lines.length > below ? heightOf(room, lines.length - 1 - below, pane) : 0;
+    const high = entries.length > below ? heightOf(room, entries.length - 1 - below, pane) : 0;
     if (hidden < high) return scrolledOrEnd(below, hidden);
-    if (below >= lines.length - 1) return scrolledOrEnd(below, Math.max(0, high - 1));
+    if (below >= entries.length - 1) return scrolledOrEnd(below, Math.max(0, high - 1));
     hidden -= high;
     below += 1;
   }
@@ -201,12 +201,12 @@ function scrollUp(room: RoomModel, by: number, pane: Pane): Scrolled | undefined
 
 function scrollDown(room: RoomModel, from: Scrolled | undefined, by: number, pane: Pane): Scrolled | undefined {
   if (!from) return undefined;
-  const { lines } = room;
+  const { entries } = room;
   let { below, hidden } = from;
   hidden -= by;
   while (hidden < 0 && below > 0) {
     below -= 1;
-    hidden += heightOf(room, lines.length - 1 - below, pane);
+    hidden += heightOf(room, entries.length - 1 - below, pane);
   }
   return hidden < 0 ? undefined : scrolledOrEnd(below, hidden);
 }
@@ -217,10 +217,10 @@ function scrolledOrEnd(below: number, hidden: number): Scrolled | undefined {
 
 /** How many rows there are up to the last visible one. Stops counting at the height of the pane. */
 function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
-  const { lines } = room;
+  const { entries } = room;
   // The row above the first line counts, too.
   let rows = 1 - hidden;
-  for (let index = lines.length - 1 - below; index >= 0 && rows < pane.height; index -= 1) {
+  for (let index = entries.length - 1 - below; index >= 0 && rows < pane.height; index -= 1) {
     rows += heightOf(room, index, pane);
   }
   return rows;
@@ -228,12 +228,12 @@ function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): num
 
 /** Scrolls so that a line is the first visible one; undefined if the end of the room is then visible, too. */
 export function scrolledTo(room: RoomModel, at: number, pane: Pane): Scrolled | undefined {
-  const { lines } = room;
+  const { entries } = room;
   let rows = 0;
-  for (let index = at; index < lines.length; index += 1) {
+  for (let index = at; index < entries.length; index += 1) {
     rows += heightOf(room, index, pane);
     const hidden = rows - (pane.height - 1);
-    const below = lines.length - 1 - index;
+    const below = entries.length - 1 - index;
     if (hidden >= 0 && below + hidden > 0) return { below, hidden, notices: [] };
   }
   return undefined;
@@ -241,12 +241,12 @@ export function scrolledTo(room: RoomModel, at: number, pane: Pane): Scrolled | 
 
 /** The index of the first message that is at least partly visible; 0 if there is none. */
 export function firstVisible(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
-  const { lines } = room;
+  const { entries } = room;
   let left = pane.height - 1 + hidden;
   let first = 0;
-  for (let at = lines.length - 1 - below; at >= 0 && left > 0; at -= 1) {
-    const line = lines.at(at);
-    if (line?.type === 'message') first = line.index;
+  for (let at = entries.length - 1 - below; at >= 0 && left > 0; at -= 1) {
+    const entry = entries.at(at);
+    if (entry?.type === 'message') first = entry.index;
     left -= heightOf(room, at, pane);
   }
   return first;
@@ -254,10 +254,10 @@ export function firstVisible(room: RoomModel, { below, hidden }: Scrolled, pane:
 
 /** The index of the last message that is visible with all its rows. */
 export function lastVisible(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
-  const at = room.lines.length - 1 - below;
+  const at = room.entries.length - 1 - below;
   // At least one row of this line is visible.
   const isCut = hidden > 0 && at >= 0 && heightOf(room, at, pane) > 1;
-  return logLineBefore(room.lines, isCut ? at : at + 1)?.index ?? 0;
+  return loggedEntryBefore(room.entries, isCut ? at : at + 1)?.index ?? 0;
 }
 
 function heightOf(room: RoomModel, index: number, pane: Pane): number {
@@ -266,50 +266,50 @@ function heightOf(room: RoomModel, index: number, pane: Pane): number {
 
 /** The rows of a line, after what separates it from the line before: a new day, a gap, the divider. */
 function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pane): readonly string[] {
-  const line = room.lines.at(index) as Line;
-  const isHighlighted = line.type === 'message' && line.index === room.highlighted;
-  const rows = isHidden(line, pane)
+  const entry = room.entries.at(index) as RoomEntry;
+  const isHighlighted = entry.type === 'message' && entry.index === room.highlighted;
+  const rows = isHidden(entry, pane)
     ? []
-    : lineRows(line, appearance, pane, isHighlighted, line.type === 'message' && room.unfolded.includes(line.index));
+    : entryRows(entry, appearance, pane, isHighlighted, entry.type === 'message' && room.unfolded.includes(entry.index));
   return [
     ...separators(room, index, pane),
-    ...(rows.length > 0 ? quoteRows(room, line, appearance, pane) : []),
+    ...(rows.length > 0 ? quoteRows(room, entry, appearance, pane) : []),
     ...rows,
   ];
 }
 
 /** Above a reply: the start of the line that it answers. */
-function quoteRows(room: RoomModel, line: Line, { glyphs }: Appearance, pane: Pane): readonly string[] {
-  if (line.type !== 'message' || line.target === undefined) return [];
-  const quoted = printableLine(quotation(line.target, answeredBy(room, line), pane.ignored));
+function quoteRows(room: RoomModel, entry: RoomEntry, { glyphs }: Appearance, pane: Pane): readonly string[] {
+  if (entry.type !== 'message' || entry.target === undefined) return [];
+  const quoted = printableLine(quotation(entry.target, answeredBy(room, entry), pane.ignored));
   const row = `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${glyphs.quoted} ${quoted}`;
   return [`${SGR.dim}${truncate(row, pane.width)}${SGR.reset}`];
 }
 
 function separators(room: RoomModel, index: number, pane: Pane): readonly string[] {
   const { width, now } = pane;
-  const { lines } = room;
-  const line = lines.at(index) as Line;
+  const { entries } = room;
+  const entry = entries.at(index) as RoomEntry;
   // The first line gets a date only if it is not of today.
-  const before = index > 0 ? lines.at(index - 1)?.time : undefined;
+  const before = index > 0 ? entries.at(index - 1)?.time : undefined;
   const rows: string[] = [];
   const add = (text: string, style = SGR.dim) => rows.push(`${style}${truncate(` -- ${text}`, width)}${SGR.reset}`);
-  if (!isSameDay(line.time, before ?? now)) add(`${dayInWords(line.time)} --`);
+  if (!isSameDay(entry.time, before ?? now)) add(`${dayInWords(entry.time)} --`);
   const gap = gapBefore(room, index);
-  if (gap > 0 && isLogLine(line)) add(gapInWords(gap, room, linesBefore(line) <= room.deletedThrough), SGR.bold);
+  if (gap > 0 && isLoggedEntry(entry)) add(gapInWords(gap, room, messagesBefore(entry) <= room.deletedThrough), SGR.bold);
   if (isFirstUnread(room, index, pane)) add('new --', SGR.bold + SGR.red);
   return rows;
 }
 
 function gapInWords(gap: number, { gapAsked }: RoomModel, isDeleted: boolean): string {
-  const many = counted(gap, 'line');
+  const many = counted(gap, 'message');
   if (isDeleted) return `${many} ${gap === 1 ? 'was' : 'were'} deleted`;
   if (gapAsked !== undefined) return `loading ${many}`;
   return `${many} not loaded: Enter loads ${gap === 1 ? 'it' : 'them'}`;
 }
 
-function lineRows(
-  line: Line,
+function entryRows(
+  entry: RoomEntry,
   appearance: Appearance,
   pane: Pane,
   isHighlighted: boolean,
@@ -317,43 +317,43 @@ function lineRows(
 ): readonly string[] {
   const { width } = pane;
   const { glyphs } = appearance;
-  const before = timestampOf(line, pane);
-  switch (line.type) {
+  const before = timestampOf(entry, pane);
+  switch (entry.type) {
     case 'notice':
       return textRows(
-        before + (line.isError ? ERROR_MARK : NOTICE_MARK),
-        printable(line.text),
+        before + (entry.isError ? ERROR_MARK : NOTICE_MARK),
+        printable(entry.text),
         appearance,
         width,
-        line.isError ? SGR.red : '',
+        entry.isError ? SGR.red : '',
       );
     case 'outage':
-      return textRows(`${before}${NOTICE_MARK}`, outageText(line.outage), appearance, width, outageStyle(line.outage));
+      return textRows(`${before}${NOTICE_MARK}`, outageText(entry.outage), appearance, width, outageStyle(entry.outage));
     case 'presence':
-      return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(eventText(line)), appearance, width);
+      return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(eventText(entry)), appearance, width);
     case 'message': {
       const mark = isHighlighted ? glyphs.highlighted : glyphs.committed;
       // Marks of own messages are brighter, because people look for them.
-      const markStyle = isHighlighted || isOwn(pane, line) ? '' : SGR.dim;
-      const post = postRows({ before, mark, markStyle, isUnfolded }, line, appearance, pane, {
-        row: isHighlighted ? SGR.bold : line.deleted ? SGR.dim : '',
-        nick: isMention(line, pane) ? SGR.reverse : '',
+      const markStyle = isHighlighted || isOwn(pane, entry) ? '' : SGR.dim;
+      const post = postRows({ before, mark, markStyle, isUnfolded }, entry, appearance, pane, {
+        row: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
+        nick: isMention(entry, pane) ? SGR.reverse : '',
       });
       const hint =
-        line.invitation !== undefined && !isOwn(pane, line)
+        entry.invitation !== undefined && !isOwn(pane, entry)
           ? wrapContinued('Alt-G joins', width, marginOf(appearance, pane))
           : [];
       return [
         ...post,
         ...hint.map((row) => `${SGR.dim}${row}${SGR.reset}`),
-        ...badgeRows(badgesFor(line, pane.ignored, pane.person), appearance, pane, isHighlighted),
+        ...badgeRows(badgesFor(entry, pane.ignored, pane.person), appearance, pane, isHighlighted),
       ];
     }
     case 'past':
-      return postRows({ before, mark: ' ' }, line, appearance, pane);
+      return postRows({ before, mark: ' ' }, entry, appearance, pane);
     case 'failed': {
-      const post = postRows({ before, mark: glyphs.failed }, line, appearance, pane);
-      const reason = wrapContinued(printableLine(line.reason), width, marginOf(appearance, pane));
+      const post = postRows({ before, mark: glyphs.failed }, entry, appearance, pane);
+      const reason = wrapContinued(printableLine(entry.reason), width, marginOf(appearance, pane));
       return [...post, ...reason.map((row) => `${SGR.red}${row}${SGR.reset}`)];
     }
   }
@@ -453,17 +453,17 @@ function marginOf({ glyphs }: Appearance, pane: Pane): string {
 }
 
 /** The timestamp before a line, with a space after it; '' if there is none. */
-function timestampOf(line: Line, pane: Pane): string {
+function timestampOf(entry: RoomEntry, pane: Pane): string {
   const { timestamps } = pane;
   switch (timestamps) {
     case 'off':
       return '';
     case 'time':
-      return `${clockOf(line.time)} `;
+      return `${clockOf(entry.time)} `;
     case 'seconds':
-      return `${clockOf(line.time, 'seconds')} `;
+      return `${clockOf(entry.time, 'seconds')} `;
     case 'position':
-      return `${isLogLine(line) ? line.position : ''} `.padStart(timestampWidth(pane));
+      return `${isLoggedEntry(entry) ? entry.position : ''} `.padStart(timestampWidth(pane));
   }
 }
 

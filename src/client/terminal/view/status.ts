@@ -6,7 +6,7 @@
 import { counted, formatDuration } from '../../../lib/format';
 import { typingWords } from '../../model/attention';
 import type { List } from '../../model/list';
-import { isLogLine, type Line, linesBefore } from '../../model/messages';
+import { isLoggedEntry, type RoomEntry, messagesBefore } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import type { RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
@@ -63,7 +63,7 @@ function troubleText(chat: ChatModel, posts: string): string {
     return `${connecting.what}${waiting}${progress}`;
   }
   if (link.state === 'online' && alarm) {
-    return `LINES MISSING${waiting} (Esc hides this): ${printableLine(missingText(alarm))}`;
+    return `MESSAGES MISSING${waiting} (Esc hides this): ${printableLine(missingText(alarm))}`;
   }
   const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
   const next = nextTry === undefined ? '' : `, next try in ${formatDuration(nextTry - time)}`;
@@ -107,23 +107,23 @@ function completenessOf(chat: ChatModel): string {
   if (chat.link.state !== 'online') return '';
   const missing = roomsOf(chat).reduce((sum, room) => sum + missingIn(room), 0);
   if (missing === 0) return 'up to date';
-  return `${counted(missing, 'line')} not loaded`;
+  return `${counted(missing, 'message')} not loaded`;
 }
 
 /** Counts by list, so that rooms without changes are not counted again each time the window is drawn. */
-const counts = new WeakMap<List<Line>, { readonly deletedThrough: number; readonly missing: number }>();
+const counts = new WeakMap<List<RoomEntry>, { readonly deletedThrough: number; readonly missing: number }>();
 
 /** How many messages are missing between loaded ones. Deleted messages do not count. */
-function missingIn({ lines, deletedThrough }: RoomModel): number {
-  const known = counts.get(lines);
+function missingIn({ entries, deletedThrough }: RoomModel): number {
+  const known = counts.get(entries);
   if (known?.deletedThrough === deletedThrough) return known.missing;
   let missing = 0;
   let last: number | undefined;
-  for (const line of lines) {
-    if (!isLogLine(line)) continue;
-    if (last !== undefined) missing += Math.max(0, linesBefore(line) - Math.max(last, deletedThrough));
-    last = Math.max(line.index, last ?? 0);
+  for (const entry of entries) {
+    if (!isLoggedEntry(entry)) continue;
+    if (last !== undefined) missing += Math.max(0, messagesBefore(entry) - Math.max(last, deletedThrough));
+    last = Math.max(entry.index, last ?? 0);
   }
-  counts.set(lines, { deletedThrough, missing });
+  counts.set(entries, { deletedThrough, missing });
   return missing;
 }

@@ -109,7 +109,7 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   level: 'choose which messages of a room notify you',
   retain: 'set how much of a room is kept, such as "30d, 10MB"; older messages are deleted at once',
   invite: 'invite somebody into a room',
-  lock: 'take a lock, or wait in line for it; with leaseMs the claim ends unless it is renewed',
+  lock: 'take a lock, or wait in the queue for it; with leaseMs the claim ends unless it is renewed',
   renew: 'restart the time of a lease',
   unlock: 'release a lock, or stop waiting for it',
 };

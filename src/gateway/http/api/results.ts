@@ -16,7 +16,7 @@ type Describes<Event, Omitted extends string = 'type' | 'id'> = Record<
 >;
 
 const KIND_LIST = [...KINDS.values()];
-const ROOM_EVENT_KINDS = KIND_LIST.filter(({ line }) => !line);
+const ROOM_EVENT_KINDS = KIND_LIST.filter(({ asMessage }) => !asMessage);
 
 const COMMON = {
   position: count,
@@ -32,7 +32,7 @@ const COMMON = {
   nickNow: optional(text),
 };
 
-const MESSAGE: Describes<events.FoundLine & events.InboxEvent['lines'][number], never> = {
+const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][number], never> = {
   type: oneOf(['message']),
   ...COMMON,
   round: count,
@@ -87,18 +87,18 @@ const MESSAGES = arrayOf(ref('Message'));
 
 /** The result of each request that the session answers with an event. */
 export const RESULTS = {
-  history: { room: text, lines: arrayOf(ref('Event')), more: flag } satisfies Describes<events.HistoryEvent>,
-  thread: { room: text, lines: MESSAGES, more: flag } satisfies Describes<events.ThreadEvent>,
+  history: { room: text, messages: arrayOf(ref('Event')), more: flag } satisfies Describes<events.HistoryEvent>,
+  thread: { room: text, messages: MESSAGES, more: flag } satisfies Describes<events.ThreadEvent>,
   search: {
     room: text,
     text,
-    lines: MESSAGES,
+    messages: MESSAGES,
     before: count,
     indexed: optional(count),
   } satisfies Describes<events.FoundEvent>,
   inbox: {
     conversations: listOf(record({ room: text, unread: count })),
-    lines: MESSAGES,
+    messages: MESSAGES,
   } satisfies Describes<events.InboxEvent>,
   place: { room: text, time: count, index: count, position: optional(count) } satisfies Describes<events.PlaceEvent>,
   why: {

@@ -85,6 +85,6 @@ async function fileAt(position: number, room: string, { session }: Caller) {
   const place = await session.ask({ type: 'place', room, time: 0, position });
   if (place.type === 'error') return undefined;
   const page = await session.ask({ type: 'history', room, before: place.index + 1, limit: 1 });
-  const found = page.type === 'history' ? page.lines.find((one) => one.position === position) : undefined;
+  const found = page.type === 'history' ? page.messages.find((one) => one.position === position) : undefined;
   return found?.type === 'message' ? found.file : undefined;
 }

@@ -16,9 +16,9 @@ export const EXTRA_COMMANDS: Commands = {
   },
   INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },
   LEVEL: { help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the window and the page', run: level },
-  LOCK: { help: 'LOCK [#room] name [why]: take a lock, such as staging, or wait in line for it', least: 1, run: lock },
+  LOCK: { help: 'LOCK [#room] name [why]: take a lock, such as staging, or wait in the queue for it', least: 1, run: lock },
   UNLOCK: {
-    help: 'UNLOCK name [nick]: give up a lock or your place in line, or end that of nick',
+    help: 'UNLOCK name [nick]: give up a lock or your place in the queue, or end that of nick',
     least: 1,
     run: unlock,
   },

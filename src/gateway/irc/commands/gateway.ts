@@ -7,7 +7,7 @@ import { whoOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
 import type { Call, Commands } from './entry';
-import { MAX_LINES } from './history';
+import { MAX_MESSAGES } from './history';
 import { MAX_ROOMS } from './rooms';
 import { MAX_TARGETS } from './talk';
 
@@ -90,7 +90,7 @@ function supportOf({ gateway, uploadToken }: Connection): readonly string[] {
     'UTF8ONLY',
     'WHOX',
     `MONITOR=${MAX_WATCHED}`,
-    `CHATHISTORY=${MAX_LINES}`,
+    `CHATHISTORY=${MAX_MESSAGES}`,
     'MSGREFTYPES=msgid,timestamp',
     ...(gateway.uploadUrl ? [`soju.im/FILEHOST=${gateway.uploadUrl}${uploadToken}`] : []),
     `VAPID=${gateway.pushes.vapid}`,

@@ -2,10 +2,10 @@
 
 import { fold, isConversation } from '../../../chat/names';
 import type { RoomEvent } from '../../../client/session/events';
-import { RecentLines } from '../../../client/text/recent';
+import { RecentMessages } from '../../../client/text/recent';
 import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
-import { type Line, type Range, readLines } from '../history';
+import { type LoggedEvent, type Range, readEvents } from '../history';
 import { type LogPlace, parseId } from '../ids';
 import { batchOf, type OutgoingMessage, parseTags } from '../message';
 import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
@@ -14,7 +14,7 @@ import { tagsOf } from '../tag-messages';
 import { type Call, type Commands, roomOrNickIn } from './entry';
 
 /** The most lines that a client gets at once. */
-export const MAX_LINES = 500;
+export const MAX_MESSAGES = 500;
 /** How many lines a search gives, unless it asks for another number. */
 const DEFAULT_FOUND = 100;
 /** How many conversations are looked at for TARGETS. */
@@ -22,12 +22,12 @@ const MAX_TARGETS = 200;
 
 export const HISTORY_COMMANDS: Commands = {
   CHATHISTORY: {
-    help: 'CHATHISTORY LATEST|BEFORE|AFTER|AROUND|BETWEEN|TARGETS …: lines from the past',
+    help: 'CHATHISTORY LATEST|BEFORE|AFTER|AROUND|BETWEEN|TARGETS …: messages from the past',
     least: 1,
     run: chatHistory,
   },
   SEARCH: {
-    help: 'SEARCH text=…;in=…;from=…;after=…;before=…;limit=…: the latest lines that match',
+    help: 'SEARCH text=…;in=…;from=…;after=…;before=…;limit=…: the latest messages that match',
     least: 1,
     run: search,
   },
@@ -46,7 +46,7 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
   const limitAt = verb === 'BETWEEN' ? 4 : 3;
   if (params.length <= limitAt) return fail('INVALID_PARAMS', 'Not enough parameters');
   const [, target = '', from] = params;
-  const limit = Math.min(numberIn(params[limitAt]), MAX_LINES);
+  const limit = Math.min(numberIn(params[limitAt]), MAX_MESSAGES);
   const places = verb === 'LATEST' && from === '*' ? [] : params.slice(2, limitAt).map(placeOf);
   if (limit === 0 || places.includes(undefined)) return fail('INVALID_PARAMS', 'A place or number is not valid');
   const room = roomOrNickIn(target);
@@ -61,7 +61,7 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
 async function search(connection: Connection, { params, reply }: Call): Promise<void> {
   const { text = '', in: target = '', from = '', after, before, limit: max } = parseTags(params.join(' '));
   const [since = 0, through] = [after, before].map((time) => (time === undefined ? time : toDate(time).getTime()));
-  const limit = max === undefined ? DEFAULT_FOUND : Math.min(numberIn(max), MAX_LINES);
+  const limit = max === undefined ? DEFAULT_FOUND : Math.min(numberIn(max), MAX_MESSAGES);
   if (limit === 0 || !(since >= 0 && (through ?? 0) >= 0))
     return reply.fail('SEARCH', 'INVALID_PARAMS', 'A time or number is not valid');
   const room = target && roomOrNickIn(target);
@@ -69,9 +69,9 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
   const found = await connection.session.ask({ type: 'search', text, room, before: 0, limit, filters });
   if (found.type === 'error' && found.code !== 'no-such-room')
     return reply.fail('SEARCH', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message);
-  const { lines = [], indexed } = found.type === 'found' ? found : {};
-  const answers = entriesOf(connection, lines.toReversed(), () => false).flatMap((entry) => entry.answers);
-  const warning = `The index is only ${indexed} % built; the latest lines are left out`;
+  const { messages = [], indexed } = found.type === 'found' ? found : {};
+  const answers = entriesOf(connection, messages.toReversed(), () => false).flatMap((entry) => entry.answers);
+  const warning = `The index is only ${indexed} % built; the latest messages are left out`;
   if (indexed !== undefined) connection.write({ command: 'WARN', params: ['SEARCH', 'INCOMPLETE', warning] });
   if (connection.capabilities.has('batch'))
     reply.only(batchOf(connection.newBatch(), { params: ['soju.im/search'] }, answers));
@@ -82,10 +82,10 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
 export function missedAnswers(
   connection: Connection,
   room: string,
-  lines: readonly Line[],
+  events: readonly LoggedEvent[],
 ): readonly OutgoingMessage[] {
   const { capabilities } = connection;
-  const answers = entriesOf(connection, lines, (event) => capabilities.has('message-tags') || !tagsOf(event)).flatMap(
+  const answers = entriesOf(connection, events, (event) => capabilities.has('message-tags') || !tagsOf(event)).flatMap(
     (entry) => entry.answers,
   );
   if (answers.length === 0 || !capabilities.has('batch')) return answers;
@@ -110,7 +110,7 @@ async function select(
   const isWithEvents = ({ event }: RoomEvent) =>
     connection.capabilities.has('draft/event-playback') && event !== 'edit';
   const read = async (range: Range) =>
-    entriesOf(connection, (await readLines(connection.session, room, range)).lines, isWithEvents);
+    entriesOf(connection, (await readEvents(connection.session, room, range)).events, isWithEvents);
   if (!one) return (await read({ after: -1, limit: limit + 1 })).slice(-limit);
   const near = await indexNear(connection, room, one);
   const isAfter = (entry: Entry) => compare(entry, one) > 0;
@@ -155,8 +155,8 @@ async function indexNear(connection: Connection, room: string, place: Place): Pr
   if ('index' in place) return place.index;
   const found = await connection.session.ask({ type: 'place', room, time: place.time, position: 0 });
   if (found.type === 'place' && found.index > 0) return found.index;
-  const { lines } = await readLines(connection.session, room, { after: 0, limit: 1 });
-  return (lines.at(-1)?.index ?? 0) + 1;
+  const { events } = await readEvents(connection.session, room, { after: 0, limit: 1 });
+  return (events.at(-1)?.index ?? 0) + 1;
 }
 
 /** @returns 0 if the text is no whole number */
@@ -178,22 +178,22 @@ function placeOf(text: string): Place | undefined {
 
 function entriesOf(
   connection: Connection,
-  lines: readonly Line[],
+  events: readonly LoggedEvent[],
   isWithEvents: (event: RoomEvent) => boolean,
 ): readonly Entry[] {
   const repeats = new Repeats();
-  const recent = new RecentLines(lines.length);
+  const recent = new RecentMessages(events.length);
   const { me, capabilities, cache } = connection;
-  return lines.flatMap((line) => {
-    const { index, position, time } = line;
-    if (line.type === 'message') {
-      const answers = linesOfMessage(line, { me, capabilities, cache, recent }, { isLate: true });
-      recent.add(line);
-      return line.deleted ? [] : [{ index, position: 0, time, answers }];
+  return events.flatMap((event) => {
+    const { index, position, time } = event;
+    if (event.type === 'message') {
+      const answers = linesOfMessage(event, { me, capabilities, cache, recent }, { isLate: true });
+      recent.add(event);
+      return event.deleted ? [] : [{ index, position: 0, time, answers }];
     }
-    const isRedaction = line.event === 'delete' && capabilities.has('draft/message-redaction');
-    const isWanted = isWithEvents(line) || isRedaction;
-    const answers = repeats.isNew(line) && isWanted ? linesOfEvent(line, connection) : [];
+    const isRedaction = event.event === 'delete' && capabilities.has('draft/message-redaction');
+    const isWanted = isWithEvents(event) || isRedaction;
+    const answers = repeats.isNew(event) && isWanted ? linesOfEvent(event, connection) : [];
     return answers.length === 0 ? [] : [{ index, position, time, answers }];
   });
 }
@@ -207,8 +207,8 @@ async function listTargets(connection: Connection, params: readonly string[], re
   const rooms = [...connection.rooms.values(), ...(found ?? []).slice(-MAX_TARGETS).map(({ name }) => name)];
   const latest = await Promise.all(
     rooms.map(async (room) => {
-      const { lines } = await readLines(session, room, { after: 0, limit: 1 });
-      return { target: targetOf(room), time: lines.findLast(({ type }) => type === 'message')?.time ?? 0 };
+      const { events } = await readEvents(session, room, { after: 0, limit: 1 });
+      return { target: targetOf(room), time: events.findLast(({ type }) => type === 'message')?.time ?? 0 };
     }),
   );
   const answers = latest
@@ -254,7 +254,7 @@ export async function tellReadMarker(connection: Connection, target: string, rep
   const named = cache.readTimeOf(nick, room);
   if (named && named.index >= index) return tell(`timestamp=${named.time}`);
   if (index === 0) return tell('*');
-  const { lines } = await readLines(session, room, { after: index - 1, before: index + 1, limit: 1 });
-  const time = lines.findLast(({ type }) => type === 'message')?.time;
+  const { events } = await readEvents(session, room, { after: index - 1, before: index + 1, limit: 1 });
+  const time = events.findLast(({ type }) => type === 'message')?.time;
   tell(time === undefined ? '*' : `timestamp=${timeText(time)}`);
 }

@@ -2,13 +2,13 @@
 
 import { safeName } from '../../../chat/attachments';
 import type { Command } from '../../../chat/commands';
-import { type LineKind, refuseTags } from '../../../chat/features/messages';
+import { type MessageKind, refuseTags } from '../../../chat/features/messages';
 import { fold, isConversation, isService } from '../../../chat/names';
 import type { ErrorEvent } from '../../../client/session/events';
 import { correctionIn } from '../../../client/text/correction';
 import { MAX_LINES } from '../capabilities';
 import type { Connection } from '../connection';
-import { lineOfId } from '../ids';
+import { indexOfId } from '../ids';
 import { formatTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
 import { CONCAT, JOINTS } from '../relay';
@@ -38,7 +38,7 @@ export const MAX_TARGETS = 8;
 const MULTILINE = 'draft/multiline';
 const REDACT_FAILURES: Readonly<Record<string, string>> = {
   'not-in-room': 'INVALID_TARGET',
-  'no-such-line': 'UNKNOWN_MSGID',
+  'no-such-message': 'UNKNOWN_MSGID',
 };
 
 export const TALK_COMMANDS: Commands = {
@@ -50,7 +50,7 @@ export const TALK_COMMANDS: Commands = {
   },
   TAGMSG: { help: 'TAGMSG room|nick: send only tags, such as a reaction', posts: true, least: 1, run: tagMessage },
   REDACT: {
-    help: 'REDACT room|nick [msgid]: delete a line, and erase it from all servers; without a msgid, your last one',
+    help: 'REDACT room|nick [msgid]: delete a message, and erase it from all servers; without a msgid, your last one',
     least: 1,
     run: redact,
   },
@@ -62,7 +62,7 @@ export const TALK_COMMANDS: Commands = {
   },
 };
 
-function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'action'>): void {
+function talk(connection: Connection, call: Call, kind: Exclude<MessageKind, 'action'>): void {
   const { params, tags, reply } = call;
   const [targets = '', text = ''] = params;
   // Clients answer by themselves with a NOTICE.
@@ -81,7 +81,7 @@ function post(
   connection: Connection,
   { tags, reply }: Pick<Call, 'tags' | 'reply'>,
   targets: readonly string[],
-  { text, kind }: { readonly text: string; readonly kind: LineKind },
+  { text, kind }: { readonly text: string; readonly kind: MessageKind },
 ): void {
   const own = connection.capabilities.has('message-tags') ? clientTags(tags) : {};
   const marks = formatTags(own);
@@ -93,16 +93,16 @@ function post(
     const correction =
       kind === 'message' && correctionIn(text, name, () => connection.recent.last(name, connection.me.author));
     if (correction) return change(connection, correction, reply, target);
-    const line = { text, kind, ...(marks !== '' && !unfit && { tags: marks, target: targetIn(name, own) }) };
-    const plainLine: Command = isConversation(name)
-      ? { type: 'direct', nick: name.slice(1), ...line }
-      : { type: 'say', room: name, ...line };
+    const message = { text, kind, ...(marks !== '' && !unfit && { tags: marks, target: targetIn(name, own) }) };
+    const plainMessage: Command = isConversation(name)
+      ? { type: 'direct', nick: name.slice(1), ...message }
+      : { type: 'say', room: name, ...message };
     const upload = kind === 'message' ? uploadIn(text) : undefined;
     const command: Command = upload
-      ? { type: 'share', room: name, text, ...upload, target: line.target, isLink: true }
-      : plainLine;
+      ? { type: 'share', room: name, text, ...upload, target: message.target, isLink: true }
+      : plainMessage;
     const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
-    if (outcome.type === 'error') return refuseLine(connection, reply, target, outcome);
+    if (outcome.type === 'error') return refuseMessage(connection, reply, target, outcome);
     if (unfit) refuse(reply, { ...unfit, message: `posted without its tags: ${unfit.message}` }, target);
     const [other] =
       (roomIn(target) === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
@@ -120,7 +120,7 @@ function uploadIn(text: string): { readonly file: string; readonly name: string 
 /** Posts an edit. Its event is the answer. */
 async function change(connection: Connection, command: Command, reply: Reply, target: string): Promise<void> {
   const outcome = await connection.postExpecting(command, reply);
-  if (outcome.type === 'error') refuseLine(connection, reply, target, outcome);
+  if (outcome.type === 'error') refuseMessage(connection, reply, target, outcome);
 }
 
 async function redact(connection: Connection, { params: [target = '', id = ''], reply }: Call): Promise<void> {
@@ -129,13 +129,13 @@ async function redact(connection: Connection, { params: [target = '', id = ''], 
     const about = code === 'INVALID_TARGET' ? [target] : [target, id || '*'];
     reply.fail('REDACT', code, ...about, why);
   };
-  const index = id === '' ? connection.recent.last(room, connection.me.author)?.index : lineOfId(room, id);
-  if (index === undefined) return fail('UNKNOWN_MSGID', 'There is no such line');
+  const index = id === '' ? connection.recent.last(room, connection.me.author)?.index : indexOfId(room, id);
+  if (index === undefined) return fail('UNKNOWN_MSGID', 'There is no such message');
   const outcome = await connection.postExpecting({ type: 'delete', room, index }, reply);
   if (outcome.type === 'error') fail(REDACT_FAILURES[outcome.code] ?? 'REDACT_FORBIDDEN', outcome.message);
 }
 
-function refuseLine(connection: Connection, reply: Reply, target: string, error: ErrorEvent): void {
+function refuseMessage(connection: Connection, reply: Reply, target: string, error: ErrorEvent): void {
   if (error.code === 'not-in-room') return reply.numeric(ERR.CANNOTSENDTOCHAN, target, error.message);
   const mayLogIn = isService(target) && connection.account === '';
   refuse(reply, mayLogIn ? { ...error, message: `${error.message}; ${HOW_TO_LOG_IN}` } : error, target);
