@@ -1,4 +1,4 @@
-// Runs a command for "!deploy staging" once a second member has put 👍 on that line, and holds the lock "staging" meanwhile.
+// Runs a command for "!deploy staging" once a second member has put 👍 on that message, and holds the lock "staging" meanwhile.
 // It stores nothing: the chat has the request and the 👍, and the bot's own ✅ or ❌ says that it is done.
 // If it is killed during a deploy, it runs that one again. SYNOD_FENCE lets the target refuse what is left of the first run.
 //
@@ -28,7 +28,7 @@ for await (const event of chat.consume('deploys')) {
   }
 }
 
-/** Where a line asks to deploy. One that was edited may not be what was approved. */
+/** Where a message asks to deploy. One that was edited may not be what was approved. */
 function placeOf({ text, room, isNotice, isFromBot, edited }: Message): string | undefined {
   if (isNotice || isFromBot || edited || room.startsWith('@')) return undefined;
   return /^!deploy (staging|production)$/.exec(text)?.[1];

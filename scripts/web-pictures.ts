@@ -20,7 +20,7 @@ const MINUTE_MS = 60_000;
 const CLOCK_MS = 2000;
 const OTHERS = ['ada', 'jonas', 'priya', 'tomas', 'lena'];
 
-/** Who enters what, and in which room if not in #launch. Or how many minutes ago the next lines are said. */
+/** Who enters what, and in which room if not in #launch. Or how many minutes ago the next messages are said. */
 type Step = readonly [nick: string, text: string, room?: string] | number;
 
 const BEFORE_PICTURE: readonly Step[] = [

@@ -11,7 +11,7 @@ export interface Shape {
   /** The people in a room, and the rooms of each person. */
   readonly members: number;
   readonly rooms: number;
-  /** Each posts once in so many seconds, on average, a line of so many bytes. */
+  /** Each posts once in so many seconds, on average, a message of so many bytes. */
   readonly every: number;
   readonly size: number;
 }
@@ -49,7 +49,7 @@ interface Post {
 }
 
 export class People {
-  /** `wrong`: a line came twice, to somebody of another room, or before an earlier one of its author. */
+  /** `wrong`: a message came twice, to somebody of another room, or before an earlier one of its author. */
   readonly faults = { missing: 0, wrong: 0, cutOff: 0 };
   private readonly random = seededRandom(1);
   private readonly all: readonly Person[];
@@ -81,7 +81,7 @@ export class People {
     }
   }
 
-  /** Resolves when all have come, so many at once, and a line in each room has reached its people. @throws Error if that takes too long */
+  /** Resolves when all have come, so many at once, and a message in each room has reached its people. @throws Error if that takes too long */
   async come(atOnce: number): Promise<void> {
     const waiting = [...this.all];
     let count = 0;
@@ -102,7 +102,7 @@ export class People {
     await this.settle();
   }
 
-  /** @throws Error if lines stay missing */
+  /** @throws Error if messages stay missing */
   async settle(): Promise<void> {
     if (!(await until(() => this.faults.missing === 0))) throw new Error(`${this.faults.missing} messages are missing`);
   }

@@ -17,7 +17,7 @@ import { decodeToClient, encodeClient, PROTOCOL_VERSION } from '../../src/protoc
 import { newSigner } from '../lib/signer';
 import { FLOODS, type FloodKind } from './floods';
 
-/** What it says before, so that there are pages to read: lines, and their bytes. */
+/** What it says before, so that there are pages to read: messages, and their bytes. */
 const SAID = { messages: 150, bytes: 3500 };
 /** Questions that one who reads keeps under way. */
 const ASKED = 32;

@@ -1,4 +1,4 @@
-/** What a flood of one client with a valid key costs the others, who each post a few lines a second. */
+/** What a flood of one client with a valid key costs the others, who each post a few messages a second. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

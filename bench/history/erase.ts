@@ -1,4 +1,4 @@
-/** `npm run bench:erase`: what it costs to erase the first line of a long history, and to read pages whose lines have changed. */
+/** `npm run bench:erase`: what it costs to erase the first message of a long history, and to read pages whose messages have changed. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,7 +13,7 @@ import { fill, SECRET } from './fill';
 
 const ROOM = 'room-0';
 const PAGE_MESSAGES = 100;
-/** Of the lines of a changed page, every so many is edited, and as many others get a reaction. */
+/** Of the messages of a changed page, every so many is edited, and as many others get a reaction. */
 const CHANGED_EVERY = 10;
 const TURNS = 600;
 const PAGE_PAUSE_MS = 3;

@@ -20,7 +20,7 @@ const TIME = 1_700_000_000_000;
 /** Messages are parts of one text of this many bytes. */
 const TEXT_BYTES = 1024 * 1024;
 
-/** The first line of the first room. The first speaker says it. */
+/** The first message of the first room. The first speaker says it. */
 export const SECRET = 'the password is tulip-4711';
 
 export interface Fill {

@@ -153,7 +153,7 @@ async function readPages(cluster: BenchCluster, messages: number): Promise<reado
   return times.sort((a, b) => a - b);
 }
 
-/** A server loses its disk and gets all of it back: while nobody posts, and while one client posts line after line. */
+/** A server loses its disk and gets all of it back: while nobody posts, and while one client posts message after message. */
 async function restore(
   cluster: BenchCluster,
 ): Promise<Pick<HistoryRow, 'restoreMbPerSec' | 'loadedMbPerSec' | 'usualP99Ms' | 'restoringP99Ms'>> {

@@ -16,7 +16,7 @@ export interface HistoryRow {
   readonly emptyPostsPerSec: number;
   /** From the start of a wiped server's process until it follows and votes, while nobody posts. */
   readonly restoreMbPerSec: number;
-  /** The same while one client posts line after line. */
+  /** The same while one client posts message after message. */
   readonly loadedMbPerSec: number;
   /** How long that client's posts take usually, … */
   readonly usualP99Ms: number;

@@ -81,7 +81,7 @@ async function timeOf(act: () => unknown): Promise<number> {
   return performance.now() - startedMs;
 }
 
-/** @param file has all lines, for ripgrep */
+/** @param file has all messages, for ripgrep */
 async function measureSearches(asker: ChatSession, file: string, queries: Record<string, string>): Promise<void> {
   const hasRipgrep = !spawnSync('rg', ['--version']).error;
   for (const [what, text] of Object.entries(queries)) {

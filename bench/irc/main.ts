@@ -1,5 +1,5 @@
 /**
- * `npm run bench:irc`: what the gateway for IRC clients costs. How long a line takes from one IRC client to another, compared with two
+ * `npm run bench:irc`: what the gateway for IRC clients costs. How long a message takes from one IRC client to another, compared with two
  * clients of the chat, in turns on the same cluster; and how long while others abuse the gateway.
  */
 import type { ChildProcess } from 'node:child_process';
@@ -15,7 +15,7 @@ import { residentMbOf } from '../lib/usage';
 
 const TURNS = 20;
 const MESSAGES_A_TURN = 25;
-/** Lines before the first one that counts: a process that has just started is slow. */
+/** Messages before the first one that counts: a process that has just started is slow. */
 const FIRST_MESSAGES = 200;
 endWith(run());
 
@@ -33,7 +33,7 @@ async function run(): Promise<void> {
   }
 }
 
-/** Somebody who says a line and waits until somebody else has it. */
+/** Somebody who says a message and waits until somebody else has it. */
 type Say = (text: string) => Promise<void>;
 
 async function compareLatency(cluster: BenchCluster, overIrc: Say): Promise<void> {

@@ -65,7 +65,7 @@ export class Load {
     return this.posters.reduce((sum, { deliveries }) => sum + deliveries, 0);
   }
 
-  /** How old the lines were that were delivered since then. */
+  /** How old the messages were that were delivered since then. */
   delaysMs(): Float64Array {
     return Float64Array.from(this.posters.flatMap(({ delaysMs }) => delaysMs));
   }

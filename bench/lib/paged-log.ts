@@ -1,4 +1,4 @@
-/** Every line of some rooms as a client reads them, page by page: of a cluster that has nothing on its disks. */
+/** Every message of some rooms as a client reads them, page by page: of a cluster that has nothing on its disks. */
 
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent, HistoryEvent, MessageEvent } from '../../src/client/session/events';

@@ -20,7 +20,7 @@ export interface PosterSettings {
 export class Poster {
   readonly latenciesMs: number[] = [];
   readonly ackTimesMs: number[] = [];
-  /** How old the lines were that it was delivered, where they said so. */
+  /** How old the messages were that it was delivered, where they said so. */
   readonly delaysMs: number[] = [];
   deliveries = 0;
   posted = 0;
@@ -53,7 +53,7 @@ export class Poster {
     for (let count = 0; count < window; count += 1) this.post(this.text);
   }
 
-  /** A single line, that says when it was posted. */
+  /** A single message, that says when it was posted. */
   postStamped(): void {
     this.post(stamped(this.settings.size));
   }

@@ -18,7 +18,7 @@ const SLOWER = 6;
 const STARTS = 5;
 const HISTORY_MESSAGES = 20_000;
 const MESSAGES_A_MINUTE = 5000;
-/** Clicks on "Join" at once. Notes when the input and the lines are first there, and how long keys wait. */
+/** Clicks on "Join" at once. Notes when the input and the messages are first there, and how long keys wait. */
 const WATCH = `window.seen = { waits: [] };
   new MutationObserver(() => {
     document.querySelector('.ending button')?.click();

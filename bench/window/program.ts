@@ -21,7 +21,7 @@ const [file = '', room = '', seconds = '10'] = process.argv.slice(2);
 const LOOK_MS = 5;
 /** After each phase: what is on its way arrives. */
 const SETTLE_MS = 500;
-/** Earlier lines that are asked for on joining, as `synod chat` does. */
+/** Earlier messages that are asked for on joining, as `synod chat` does. */
 const HISTORY = 100;
 
 /** What came to the window so far. */
@@ -103,7 +103,7 @@ function forSeconds(): Promise<unknown> {
   return sleep(Number(seconds) * 1000);
 }
 
-/** As many lines are there as a window keeps. */
+/** As many messages are there as a window keeps. */
 async function untilBack(): Promise<void> {
   while (seen.earlierMessages < MAX_ENTRIES_SCROLLED) await sleep(LOOK_MS);
 }

@@ -11,7 +11,7 @@ export interface PhaseReport {
   /** Between two handled key presses, milliseconds. */
   readonly longestGapMs: number;
   readonly p99GapMs: number;
-  /** Lines of the past that the cluster gave so far. */
+  /** Messages of the past that the cluster gave so far. */
   readonly earlierMessages: number;
   /** Once the garbage is collected, megabytes. */
   readonly heapMb: number;

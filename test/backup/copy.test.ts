@@ -38,7 +38,7 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([cluster.stop(), transport.close()]));
 
-/** About twenty lines fill a volume. */
+/** About twenty messages fill a volume. */
 async function post(count: number): Promise<void> {
   for (let left = count; left > 0; left -= 1) {
     posted.push(`${posted.length} ${'x'.repeat(3000)}`);

@@ -44,7 +44,7 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   expect([world.state.cluster.used, snapshot?.chat.cluster.used]).toEqual([[9], []]);
   expect(snapshot?.chat.sessions.size).toBe(0);
   expect(snapshot?.volumes).toEqual((await load(backup)).volumes);
-  // The devices were last used when their sessions ended, and the lines of these count for their people.
+  // The devices were last used when their sessions ended, and the messages of these count for their people.
   for (const who of [ALICE, BOB]) world.does(who, { type: 'close' });
   for (const list of ['people', 'roomsByKey'] as const) {
     const facts = (all: Iterable<object> = []) => [...all].map((one) => ({ ...one, edition: 0 }));

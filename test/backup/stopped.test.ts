@@ -55,7 +55,7 @@ test('rounds that are cut off cannot be left out, and a backup that has more is 
   await expect(copy(folder, 24)).rejects.toThrow('has more than the cluster');
 });
 
-test('a backup with lines that the cluster has lost is not replaced, though the cluster has more rounds by now', async () => {
+test('a backup with messages that the cluster has lost is not replaced, though the cluster has more rounds by now', async () => {
   const folder = newFolder();
   const { chat: earlier } = await copy(folder);
   const { chat } = played(rounds.slice(0, 20));

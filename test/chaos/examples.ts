@@ -3,8 +3,8 @@ import type { History, HistoryEvent } from './history';
 import type { LockRequest } from './lockers';
 
 /**
- * @param steps `a1` posts, and `a1!` acknowledges, a line of person a; `b:a1`: b sees it. Each step takes 10 ms
- * @param kept the lines of the room. Whoever sees nothing in the steps sees these at the end
+ * @param steps `a1` posts, and `a1!` acknowledges, a message of person a; `b:a1`: b sees it. Each step takes 10 ms
+ * @param kept the messages of the room. Whoever sees nothing in the steps sees these at the end
  */
 export function historyOf(steps: string, kept: string): History {
   const events = steps.split(' ').map((step): Omit<HistoryEvent, 'atMs'> => {
@@ -36,7 +36,7 @@ export const NOT_LINEARIZABLE = [
   ['real time', 'a1 b1 b1! a1! c1 c1!', 'a1 c1 b1'],
 ] as const;
 
-/** More posts than in an hour, two at a time. @param swapped this line and the next change places in the room */
+/** More posts than in an hour, two at a time. @param swapped this message and the next change places in the room */
 export function longHistory(swapped?: number): History {
   const numbers = Array.from({ length: 30_000 }, (_, at) => at);
   const kept = numbers.flatMap((n) => [`a${n}`, `b${n}`]);

@@ -4,7 +4,7 @@
 export interface HistoryEvent {
   /**
    * `post`: recorded before the client gets the text. `ack`: after it said that the post is safe. `saw`: after it showed
-   * the line. `kept`: the room had this line when it was read at the end.
+   * the message. `kept`: the room had this message when it was read at the end.
    */
   readonly type: 'post' | 'ack' | 'saw' | 'kept';
   readonly who: string;
@@ -19,7 +19,7 @@ export function toJsonLines(history: readonly object[]): string {
 }
 
 /**
- * Everybody who posts must have been in the room from its first line to its last.
+ * Everybody who posts must have been in the room from its first message to its last.
  * @returns a sentence for each violation
  */
 export function violationsOf(history: History): string[] {
@@ -28,7 +28,7 @@ export function violationsOf(history: History): string[] {
   return [...exactlyOnce(history, places), ...oneOrder(history, kept), ...realTimeOrder(history, places)];
 }
 
-/** The place of each line in the room. */
+/** The place of each message in the room. */
 type Places = ReadonlyMap<string, number>;
 
 function* exactlyOnce(history: History, places: Places): Iterable<string> {
@@ -44,7 +44,7 @@ function* exactlyOnce(history: History, places: Places): Iterable<string> {
   if (past.ack.size === 0) yield 'empty: nothing was acknowledged';
 }
 
-/** Everybody saw exactly the lines of the room. Names only the first difference of each person. */
+/** Everybody saw exactly the messages of the room. Names only the first difference of each person. */
 function* oneOrder(history: History, kept: readonly string[]): Iterable<string> {
   const transcripts = new Map<string, string[]>();
   for (const { type, who, text } of history) {
@@ -57,7 +57,7 @@ function* oneOrder(history: History, kept: readonly string[]): Iterable<string> 
   }
 }
 
-/** A post comes after all lines that were acknowledged or seen before it, and after its author's earlier posts. */
+/** A post comes after all messages that were acknowledged or seen before it, and after its author's earlier posts. */
 function* realTimeOrder(history: History, places: Places): Iterable<string> {
   let known = { text: '', place: -1 };
   const lastPosts = new Map<string, typeof known>();

@@ -29,7 +29,7 @@ const LEASES_MS = [1000, 2000, 4000];
 const MAX_PAUSE_MS = 700;
 /**
  * What a program does with its claims, in turn. `vanish`: it holds the lock and says no more, as if it had died. `oversleep`: it holds the lock,
- * and renews only when its lease is about to end, or has. `withdraw`: it leaves the line at once. `try`: it does not get in line.
+ * and renews only when its lease is about to end, or has. `withdraw`: it leaves the queue at once. `try`: it does not join the queue.
  */
 const PLANS = ['vanish', 'release', 'withdraw', 'release', 'oversleep', 'try', 'release'] as const;
 type Plan = (typeof PLANS)[number];

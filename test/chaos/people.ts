@@ -93,7 +93,7 @@ export class People {
     this.timers = talkers.map(({ person, pauseMs, say }) => setInterval(() => person.post(say), pauseMs));
   }
 
-  /** Until all that was posted so far is acknowledged, and everybody has seen as many lines. */
+  /** Until all that was posted so far is acknowledged, and everybody has seen as many messages. */
   untilServed(): Promise<void> {
     const posts = this.all.reduce((sum, person) => sum + person.posts, 0);
     const due = new Set(this.all.flatMap(({ waiting }) => [...waiting]));
@@ -182,7 +182,7 @@ async function withHttp(person: Person, _: Cluster, programs: Programs): Promise
 }
 
 /**
- * The tick on the screen is the acknowledgement. Lines can scroll by between two pictures, so they are also
+ * The tick on the screen is the acknowledgement. Messages can scroll by between two pictures, so they are also
  * written to a file as the window gets them (window-lines.js).
  */
 async function withWindow(person: Person, { config, folder }: Cluster): Promise<Say> {
@@ -191,7 +191,7 @@ async function withWindow(person: Person, { config, folder }: Cluster): Promise<
   const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 24, preload });
   window.end.then((status) => person.fail(`ended with ${status}:\n${window.text}`));
   await window.until(new RegExp(`${nick} has joined`));
-  // Each picture ends by restoring the cursor. Half a picture could have the tick of one line before the text of another.
+  // Each picture ends by restoring the cursor. Half a picture could have the tick of one message before the text of another.
   window.terminal.parser.registerEscHandler({ final: '8' }, () => {
     const screen = window.text;
     for (const text of waiting) if (screen.includes(`✓ ${nick}: ${text}`)) person.ack(text);

@@ -384,7 +384,7 @@ describe('the command', () => {
       const group = groupOf(own?.id ?? id(numberOf(who)), (own?.lastSeq ?? 0) + 1, 0, [
         commandsFor(place, who, consumer?.position ?? 0)[name.replace(':other', '')] as Command,
       ]);
-      // As a server would find the first line, if it were the person's own, or Dora's.
+      // As a server would find the first message, if it were the person's own, or Dora's.
       const writer = name.endsWith(':other') ? state.nicks.holderOf('dora') : own?.person;
       const [room = '', author = 0] = [
         state.resolveRoom(own?.person ?? '', place),

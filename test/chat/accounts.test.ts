@@ -42,7 +42,7 @@ describe('somebody who is removed', () => {
     expect(world.knock(NEW, 'robert')).toBe('not-invited');
   });
 
-  test('keeps their lines and their name, and cannot be reached', () => {
+  test('keeps their messages and their name, and cannot be reached', () => {
     const world = team();
     world.does(ALICE, remove('bob'));
     world.sweep(1e11);
@@ -61,7 +61,7 @@ describe('somebody who is removed', () => {
     expect(ask(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', messages: 1 }]);
   });
 
-  test('while they post has the lines from before that, and none from after', () => {
+  test('while they post has the messages from before that, and none from after', () => {
     const world = team();
     const done = world.apply(
       world.group(BOB, say('lobby', 'before')),

@@ -112,7 +112,7 @@ test('guests who come, talk and go do not make the state grow', () => {
   expect(ChatMachine.restore(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
 });
 
-test('a backup with lines of a conversation that has ended is whole, and does not export them', async () => {
+test('a backup with messages of a conversation that has ended is whole, and does not export them', async () => {
   const world = withGuests();
   enter(world, GUEST, 'gus');
   for (let index = 0; index < 8; index += 1) world.does(GUEST, direct('gus'));

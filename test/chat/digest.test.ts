@@ -3,7 +3,7 @@ import { Digest } from '../../src/chat/digest';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { ALICE, World } from './world';
 
-test('nothing that stays in the state depends on the text of a line, only on its length', () => {
+test('nothing that stays in the state depends on the text of a message, only on its length', () => {
   const saying = (text: string) => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', text);

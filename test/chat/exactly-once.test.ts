@@ -94,7 +94,7 @@ describe('a key', () => {
 });
 
 describe('a consumer', () => {
-  /** Bob's consumer is at position 2, and two lines of Alice follow. */
+  /** Bob's consumer is at position 2, and two messages of Alice follow. */
   function consuming(limits = {}): World {
     const world = scene(limits);
     world.does(BOB, { type: 'add-consumer', name: 'main' });

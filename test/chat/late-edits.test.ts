@@ -1,4 +1,4 @@
-/** An edit that reaches the log after its line was deleted and erased. */
+/** An edit that reaches the log after its message was deleted and erased. */
 import type { Command } from '../../src/chat/commands';
 import { keyFor } from '../people';
 import { ALICE, verdicts, World } from './world';

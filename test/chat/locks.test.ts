@@ -116,7 +116,7 @@ describe('taking and giving up', () => {
     expect(world.state.table(Locks).byName.size).toBe(0);
   });
 
-  test('a person and their bots have one share of a line, and one of all locks', () => {
+  test('a person and their bots have one share of a queue, and one of all locks', () => {
     const world = withBot({ sessionWindow: 256 });
     world.does(BOT, ...many(SHARE_OF_QUEUE, (at) => lock({ claim: `job${at}` })));
     const tries = (name: string) => [BOB, BOT, CAROL].flatMap((who) => verdicts(world.does(who, lock({ name }))));
@@ -126,7 +126,7 @@ describe('taking and giving up', () => {
     expect(tries('one-more')).toEqual(['list-full', 'list-full', 'ok']);
   });
 
-  test('a line and the locks of the cluster have their bounds', () => {
+  test('a queue and the locks of the cluster have their bounds', () => {
     const world = scene({ sessions: 100, people: 100, sessionWindow: 256 });
     for (let number = 0x80; number < 0x80 + MAX_QUEUE / SHARE_OF_QUEUE; number += 1) {
       world.open(id(number), `n${number}`);

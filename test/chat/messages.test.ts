@@ -1,4 +1,4 @@
-/** Several lines in one command have the same effect as one by one. */
+/** Several messages in one command have the same effect as one by one. */
 
 import fc from 'fast-check';
 import { toGroupCommands } from '../../src/chat/commands';
@@ -54,7 +54,7 @@ function after({ roomsByKey, sessions, position }: ChatMachine) {
   return { room, position, lastSeq: sessions.get(BOB)?.lastSeq };
 }
 
-test('lines in one command have the same effect as one by one', () => {
+test('messages in one command have the same effect as one by one', () => {
   fc.assert(
     fc.property(cases, (one) => {
       const { texts, room, repeated } = one;
@@ -80,7 +80,7 @@ test('lines in one command have the same effect as one by one', () => {
   );
 });
 
-test('accepted lines in a row share one outcome; each refused one has its own', () => {
+test('accepted messages in a row share one outcome; each refused one has its own', () => {
   const world = World.withTwo();
   const { outcomes, events } = bobs(world, ['a', 'b', '', 'c'], 'lobby', 2);
   expect(outcomes).toMatchObject([
@@ -95,7 +95,7 @@ test('accepted lines in a row share one outcome; each refused one has its own', 
   ]);
 });
 
-test('events do not keep the bytes of refused or repeated lines in memory', () => {
+test('events do not keep the bytes of refused or repeated messages in memory', () => {
   const world = World.withTwo({ textBytes: 60_000 });
   const refused = 'a bell \u0007'.repeat(5000);
   const messages = (texts: readonly string[]): Messages => {
@@ -118,7 +118,7 @@ test('events do not keep the bytes of refused or repeated lines in memory', () =
   expect(kept).toEqual([1, 1]);
 });
 
-test('other commands and actions between lines keep their place', () => {
+test('other commands and actions between messages keep their place', () => {
   const world = World.withTwo();
   const action = { type: 'say', room: 'lobby', text: 'waves', kind: 'action' } as const;
   const done = world.does(
@@ -138,7 +138,7 @@ test('other commands and actions between lines keep their place', () => {
   ]);
 });
 
-test('a line with tags is a command of its own, even if they are empty', () => {
+test('a message with tags is a command of its own, even if they are empty', () => {
   const messages = [undefined, '', '', undefined].map(
     (tags) => ({ type: 'say', room: 'lobby', text: 'x', kind: 'message', tags }) as const,
   );

@@ -227,7 +227,7 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   return { ...command, from: position + command.from, to: position + command.to };
 }
 
-/** What whoever runs the servers does. Here `audited` says by how many lines a rescue is late, and `round` the same of an `expire`: see `timed`. */
+/** What whoever runs the servers does. Here `audited` says by how many messages a rescue is late, and `round` the same of an `expire`: see `timed`. */
 export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Entry> {
   const rescue = fc.record({ nick, code: hash });
   const rules = fc.record({

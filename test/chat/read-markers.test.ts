@@ -16,7 +16,7 @@ const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst',
 const known = (state: ChatMachine, session = ALICE) =>
   ask(state, state.sessions.get(session)?.person ?? '', 'markers')?.map(({ room, index }) => [room, index]);
 
-/** Alice with a second client, three lines in the lobby, one in a conversation with Bob. */
+/** Alice with a second client, three messages in the lobby, one in a conversation with Bob. */
 function talked(): World {
   const world = World.withTwo();
   world.open(LAPTOP, '', { key: keyFor(ALICE) });
@@ -60,7 +60,7 @@ test('a marker never moves back', () => {
   expect(known(world.state)).toEqual([['lobby', 3]]);
 });
 
-test('a marker beyond the last line, or in a room that one is not in, is refused', () => {
+test('a marker beyond the last message, or in a room that one is not in, is refused', () => {
   const world = talked();
   world.join(BOB, 'attic');
   const done = world.does(

@@ -86,7 +86,7 @@ describe('the command', () => {
     ]);
   });
 
-  test('without confirmation says how many lines it would delete, and deletes none', () => {
+  test('without confirmation says how many messages it would delete, and deletes none', () => {
     const world = governed(LIMITS);
     talk(world, 20);
     const ask = (limits: Partial<Retention>) => {
@@ -147,7 +147,7 @@ describe('the command', () => {
     expect(messagesOf(kept(world, 'garden'))).toBe(20);
   });
 
-  test('does not bring deleted lines back, and without a limit deletes nothing more', () => {
+  test('does not bring deleted messages back, and without a limit deletes nothing more', () => {
     const world = governed(LIMITS);
     world.does(ALICE, retain('lobby', { count: 5 }));
     talk(world, 20);
@@ -165,7 +165,7 @@ describe('what the command says', () => {
   const ask = (world: World, limits: Partial<Retention>) =>
     world.does(ALICE, { ...retain('lobby', limits), confirmed: false } as Command).outcomes[0]?.refusal?.message;
 
-  test('one line of eight is the last one', () => {
+  test('one message of eight is the last one', () => {
     const world = governed(LIMITS);
     talk(world, 8);
     expect(ask(world, { count: 1 })).toBe('this would delete 7 of the 8 messages of #lobby for everybody, up to message 7');
@@ -174,7 +174,7 @@ describe('what the command says', () => {
     expect(kept(world).map(({ kind, index }) => `${kind} ${index}`)).toEqual(['message 8', 'retain 8']);
   });
 
-  /** The model knows every event. It keeps a line unless a limit is reached without it. */
+  /** The model knows every event. It keeps a message unless a limit is reached without it. */
   function messagesWithin({ history, timeMs }: World, { ageMs = 0, count = 0, bytes = 0 }: Partial<Retention>): number {
     let [messages, size] = [0, 0];
     for (const event of history.filter(({ room }) => room === 'lobby').toReversed()) {
@@ -279,7 +279,7 @@ test('a silent room is emptied by a limit on age', () => {
   expect(kept(world)).toHaveLength(1);
 });
 
-test('lines before a long silence are deleted before those after it', () => {
+test('messages before a long silence are deleted before those after it', () => {
   const world = governed(LIMITS);
   world.does(ALICE, retain('lobby', { ageMs: 100 * HOUR }));
   talk(world, 2);
@@ -360,7 +360,7 @@ describe('a single limit keeps what it says and hardly more', () => {
     );
   }
 
-  test.each([1, 10, 200])('%d lines', (count) => {
+  test.each([1, 10, 200])('%d messages', (count) => {
     play({ count }, (world, events) => {
       expect(messagesOf(kept(world))).toBeGreaterThanOrEqual(Math.min(count, messagesOf(events)));
       expect(messagesOf(kept(world))).toBeLessThanOrEqual(count + count / 30 + 1);

@@ -40,7 +40,7 @@ test.each([
 });
 
 describe('a renamed room', () => {
-  test('keeps its lines and people, and its old name leads to it', () => {
+  test('keeps its messages and people, and its old name leads to it', () => {
     const world = World.withTwo();
     world.does(ALICE, say('lobby', 'one'), rename('lobby', '#Hall'));
     expect(world.does(BOB, say('hall', 'two'), say('lobby', 'three')).events).toMatchObject([
@@ -110,7 +110,7 @@ test('an archived room can be read and joined, is listed apart, and takes no pos
   expect([lists(), verdicts(world.say(BOB, 'lobby', 'x'))]).toEqual([[['lobby'], []], ['ok']]);
 });
 
-test('in a room without operators, nobody makes themselves one, or deletes its lines', () => {
+test('in a room without operators, nobody makes themselves one, or deletes its messages', () => {
   const world = World.withTwo();
   world.does(ALICE, say('lobby', 'hi'), { type: 'appoint', room: 'lobby', who: 'alice', on: false });
   const retain: Command = { type: 'retain', room: 'lobby', ageMs: 1, count: 0, bytes: 0, confirmed: true };
@@ -126,7 +126,7 @@ describe('a deleted room', () => {
     expect(verdicts(done)).toEqual(['no-such-room', 'no-such-room', 'ok', 'ok']);
   });
 
-  test('needs a confirmation if it has lines, and then leaves only the news of it', () => {
+  test('needs a confirmation if it has messages, and then leaves only the news of it', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'topic', room: 'lobby', text: 'secret' }, say('lobby', 'secret'));
     const asked = world.does(ALICE, erase('lobby', false)).outcomes[0]?.refusal;

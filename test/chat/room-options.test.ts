@@ -211,7 +211,7 @@ test('a guest who departs is gone at once, and everybody else only closes the se
   expect([world.state.sessions.has(BOB), listMembers(world.state, 'lobby').length]).toEqual([false, 2]);
 });
 
-test('tags are events and no lines, in rooms and in conversations', () => {
+test('tags are events and no messages, in rooms and in conversations', () => {
   const world = World.withTwo();
   const tags = (room: string): Command => ({ type: 'tags', room, text: '+x=1' });
   const tagged = (text: string, written = '+x=1'): Command => ({

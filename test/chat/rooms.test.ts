@@ -20,7 +20,7 @@ describe('a room', () => {
     ]);
   });
 
-  test('numbers its lines without a gap, and no other events', () => {
+  test('numbers its messages without a gap, and no other events', () => {
     const world = World.withTwo();
     world.join(ALICE, 'garden');
     world.does(
@@ -48,7 +48,7 @@ describe('a room', () => {
     expect([verdicts(again), again.events]).toEqual([['ok'], []]);
   });
 
-  test('keeps its lines and its topic when it is empty', () => {
+  test('keeps its messages and its topic when it is empty', () => {
     const world = World.withTwo();
     world.does(ALICE, topic('lobby', 'tea'), say('lobby', 'a'), leave('lobby'));
     world.does(BOB, leave('lobby', 'bye'));

@@ -76,7 +76,7 @@ describe('rooms and conversations', () => {
     expect(verdicts(world.does(ALICE, direct('bob')))).toEqual(['ok']);
   });
 
-  test('end if they have neither people nor lines, and give the share back', () => {
+  test('end if they have neither people nor messages, and give the share back', () => {
     const world = World.withTwo({ ...LASTING, foundedPerPerson: 4 });
     world.does(ALICE, join('empty'), leave('empty'), join('used'), say('used', 'stays'), leave('used'));
     world.does(ALICE, { type: 'tags', room: '@bob', text: '+typing=active' });

@@ -253,7 +253,7 @@ function nextOf(
     unknown,
     commands.map((one) => fitted(state, who, one)),
   );
-  // As if the person had written each line that a command is about.
+  // As if the person had written each message that a command is about.
   const person = state.people.get(state.sessions.get(who)?.person ?? '');
   const messages = messagesAskedBy(group).map(({ room, index }) => {
     const found = { room: state.resolveRoom(person?.key ?? '', room) ?? '', index, position: 1 };

@@ -136,7 +136,7 @@ test('the readable ranges after a position are those where the person was a memb
             (place) => place.room === room && position > after && position >= place.from && position <= place.to,
           ),
         );
-        // A room without people and lines has ended with all its events.
+        // A room without people and messages has ended with all its events.
         const missed = events.filter(
           ({ room, position }) =>
             position > after &&

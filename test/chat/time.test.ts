@@ -1,9 +1,9 @@
-/** The log has two times: one dates the lines, the other measures durations. */
+/** The log has two times: one dates the messages, the other measures durations. */
 import { ALICE, BOB, id, say, told, World } from './world';
 
 const DAY_MS = 24 * 3_600_000;
 
-/** A lobby that keeps 30 days, and has a line. */
+/** A lobby that keeps 30 days, and has a message. */
 function settled(): World {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 30 * DAY_MS, count: 0, bytes: 0, confirmed: true });
@@ -11,7 +11,7 @@ function settled(): World {
   return world;
 }
 
-test.each([60, -60])('clocks that jump %d days change only the dates of lines', (days) => {
+test.each([60, -60])('clocks that jump %d days change only the dates of messages', (days) => {
   const world = settled();
   world.jumpMs = 100 * DAY_MS;
   expect(told(world.sweep(400))).toEqual([]);
@@ -28,7 +28,7 @@ test.each([60, -60])('clocks that jump %d days change only the dates of lines', 
   expect(world.open(id(0xc), 'bob').opened[0]?.refusal?.code).toBe('nick-in-use');
 });
 
-test('lines have the right time again as soon as the clocks do', () => {
+test('messages have the right time again as soon as the clocks do', () => {
   const world = World.withTwo();
   const timeOf = () => world.does(ALICE, say('lobby', 'x')).events[0]?.time;
   world.timeMs = 10_000;
@@ -40,7 +40,7 @@ test('lines have the right time again as soon as the clocks do', () => {
   expect(timeOf()).toBe(10_500);
 });
 
-test('a new leader whose clock is slightly behind does not date lines back', () => {
+test('a new leader whose clock is slightly behind does not date messages back', () => {
   const world = World.withTwo();
   world.timeMs = 10_000;
   world.say(ALICE, 'lobby', 'one');

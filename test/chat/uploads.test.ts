@@ -1,4 +1,4 @@
-/** Files in the state: their quotas, their pieces, their lines, and what ends them. */
+/** Files in the state: their quotas, their pieces, their messages, and what ends them. */
 import fc from 'fast-check';
 import { DOWNLOAD, idOfSecret, safeName, typeOf, urlOfFile } from '../../src/chat/attachments';
 import type { Command } from '../../src/chat/commands';
@@ -37,7 +37,7 @@ function send(world: World, who: SessionId, file: number, more = {}) {
   return world.does(who, share(file, more));
 }
 
-test('a file gets its line only when all its pieces have come, each once and in order', () => {
+test('a file gets its message only when all its pieces have come, each once and in order', () => {
   const world = World.withTwo();
   world.does(ALICE, upload(1));
   piece(world, 1, 2);
@@ -55,7 +55,7 @@ test('a file gets its line only when all its pieces have come, each once and in 
   expect(restored(world.state).fullDigest()).toBe(world.state.fullDigest());
 });
 
-test('the link of a file that has its line already is posted as a text', () => {
+test('the link of a file that has its message already is posted as a text', () => {
   const world = World.withTwo();
   send(world, ALICE, 1);
   expect(world.does(BOB, share(1, { text: 'see the link', isLink: true })).events).toMatchObject([
@@ -132,7 +132,7 @@ test.each<[string, (world: World) => unknown]>([
   expect([world.state.table(Files).used, world.state.unerased.files.length]).toEqual([0, 1]);
 });
 
-test('pieces without a line are dropped after an hour, and one that comes later is erased as well', () => {
+test('pieces without a message are dropped after an hour, and one that comes later is erased as well', () => {
   const world = World.withTwo();
   send(world, ALICE, 1);
   world.does(ALICE, upload(2));
@@ -187,7 +187,7 @@ test.each(['<!doctype html>', '<svg xmlns="http://www.w3.org/2000/svg">', '%PDF-
   },
 );
 
-test("the line of a bot's file is marked like its other lines", () => {
+test("the message of a bot's file is marked like its other messages", () => {
   const world = World.withTwo();
   world.does(ALICE, { type: 'add-bot', nick: 'ci', room: 'lobby', renew: false, code: code('x') });
   world.open(id(3), '', { code: code('x') });

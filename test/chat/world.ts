@@ -182,7 +182,7 @@ export function restored(state: ChatMachine): ChatMachine {
   return ChatMachine.restore(chunks);
 }
 
-/** The lines of the audit room. */
+/** The messages of the audit room. */
 export function audited({ history }: World): readonly string[] {
   return history.filter(({ kind }) => kind === 'audit').map(({ nick, text }) => `${nick} ${text}`);
 }

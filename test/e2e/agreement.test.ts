@@ -1,4 +1,4 @@
-/** Proof of agreement, with real processes: who led the round of a line, before and after a leader was killed. */
+/** Proof of agreement, with real processes: who led the round of a message, before and after a leader was killed. */
 import { Cluster } from './cluster';
 import type { ClientEvent, JsonClient } from './json-client';
 
@@ -27,7 +27,7 @@ async function why(client: JsonClient, position: number, id: string): Promise<Wh
   return (await client.until((event) => event.type === 'why' && event.id === id, `why ${position}`)) as Why;
 }
 
-test('lines before and after the leader was killed name each their leader and ballot', async () => {
+test('messages before and after the leader was killed name each their leader and ballot', async () => {
   const { leader: first, servers } = await cluster.untilServing();
   const alice = cluster.client('alice');
   await alice.joined();
@@ -43,7 +43,7 @@ test('lines before and after the leader was killed name each their leader and ba
   expect(after).toMatchObject({ position: late, leader: report.leader });
   expect(after.ballot).toBe(report.servers.find(({ id }) => id === report.leader)?.ballot);
 
-  // Whichever server serves her now saw the early line too.
+  // Whichever server serves her now saw the early message too.
   const again = await why(alice, early, 'w3');
   expect(again).toMatchObject({ position: early, leader: first, ballot: before.ballot, round: before.round });
 });

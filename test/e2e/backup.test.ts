@@ -55,7 +55,7 @@ test('a backup under load has all that was acknowledged; old clients and an old 
   const before = alice.transcript();
   expect(await synod(['restore', backup, '--config', cluster.config])).toMatchObject({ status: 65 });
 
-  // Server 3 goes on running, with later lines than the backup has.
+  // Server 3 goes on running, with later messages than the backup has.
   for (const id of [1, 2]) {
     await cluster.signal(`server ${id}`, 'SIGKILL');
     cluster.wipe(id);
@@ -91,7 +91,7 @@ test('a backup under load has all that was acknowledged; old clients and an old 
   expect(digestOf(continued)).toBe(digestOf(messages));
 }, 240_000);
 
-test('somebody from an imported log gets their nick by an invitation, and an export has old and new lines', async () => {
+test('somebody from an imported log gets their nick by an invitation, and an export has old and new messages', async () => {
   const cluster = await created(1);
   const at = (name: string) => path.join(cluster.folder, name);
   const old = { type: 'message', room: 'lobby', time: '2019-10-01T09:30:00+02:00', nick: 'dora', text: 'long ago' };

@@ -129,7 +129,7 @@ export async function addDevice(page: Page): Promise<string> {
 export async function openMenu(message: Locator): Promise<void> {
   const page = message.page();
   if (!isPhone(page)) {
-    // Only the message under the mouse has the button, and lines that arrive or load may move it away.
+    // Only the message under the mouse has the button, and messages that arrive or load may move it away.
     await until('the menu', async () => {
       const more = message.getByRole('button', { name: 'More', exact: true });
       await message

@@ -154,7 +154,7 @@ export class Cluster extends RealCluster {
     await this.untilLogged('gateway', /gateway is ready/);
   }
 
-  /** All lines of #lobby. */
+  /** All messages of #lobby. */
   async history(): Promise<string> {
     return (await synod(['history', '--config', this.config, '--room', 'lobby'])).stdout;
   }

@@ -42,7 +42,7 @@ test('a new device joins with a code, hears and says everything that the first o
   await laptop.end();
 });
 
-test('closing a client is not leaving, and a script that posts now and then adds only its lines', async () => {
+test('closing a client is not leaving, and a script that posts now and then adds only its messages', async () => {
   const bob = cluster.client('bob', '--room', 'hall');
   await bob.joined('hall');
   const chat = ['chat', '--config', cluster.config, '--nick', 'cron', '--room', 'hall'];

@@ -292,7 +292,7 @@ test('a server whose history is damaged gets those files again, while its client
     if (at % 3 === 0) rmSync(volume);
     else flip(volume, statSync(volume).size >> 1);
   }
-  // One for each server, who read back to the first line.
+  // One for each server, who read back to the first message.
   const readers = cluster.serverIds.map((id) => cluster.client(`reader-${id}`));
   await Promise.all(readers.map((reader) => reader.joined()));
   await Promise.all(readers.map((reader) => readBack(reader, messages)));

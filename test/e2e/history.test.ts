@@ -1,4 +1,4 @@
-/** `synod history`: a room of a running cluster, read from its store, line for line. */
+/** `synod history`: a room of a running cluster, read from its store, message for message. */
 import { Cluster, synod } from './cluster';
 
 jest.setTimeout(240_000);
@@ -18,7 +18,7 @@ function textsOf(output: string): readonly string[] {
     .map((line) => (JSON.parse(line) as { text: string }).text);
 }
 
-test('prints all lines of a room, a part of them, or those that a search finds', async () => {
+test('prints all messages of a room, a part of them, or those that a search finds', async () => {
   cluster = await Cluster.create();
   cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
   cluster.startAll();

@@ -76,7 +76,7 @@ export class IrcClient {
     return this.lines.slice(from).filter((line) => !line.includes(` ${token}`));
   }
 
-  /** Waits until so many lines of a room have come. */
+  /** Waits until so many messages of a room have come. */
   async untilHeard(room: string, count: number): Promise<void> {
     while (this.heard(room).length < count) await this.until(/ PRIVMSG /, this.lines.length);
   }

@@ -37,7 +37,7 @@ async function member(port: number, nick: string, ...setup: readonly string[]): 
   return client(nick, `PASS ${await ircAccount(cluster.config, nick)}`, ...setup).enter(port);
 }
 
-/** Lets each of them say so many lines, one after the other, while something happens. */
+/** Lets each of them say so many messages, one after the other, while something happens. */
 async function talk(
   people: readonly IrcClient[],
   room: string,

@@ -66,7 +66,7 @@ export class JsonClient {
     return this.child.exitCode !== null || this.child.signalCode !== null;
   }
 
-  /** The lines of a room, in the order in which they came. */
+  /** The messages of a room, in the order in which they came. */
   transcript(room = 'lobby'): MessageEvent[] {
     return this.events.filter((event): event is MessageEvent => event.type === 'message' && event.room === room);
   }

@@ -110,8 +110,8 @@ describe('the installed package', () => {
     expect(filesIn(installed('ops'))).toEqual(filesIn(path.join(root, 'ops')));
   });
 
-  test('starts a cluster that confirms a line', () => {
-    // This ends with status 0 only when the line is confirmed.
+  test('starts a cluster that confirms a message', () => {
+    // This ends with status 0 only when the message is confirmed.
     expect(command(['demo', '--nick', 'alice'], 'hello\n')).toContain('#lobby <alice> hello\n');
   });
 

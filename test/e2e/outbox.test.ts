@@ -29,7 +29,7 @@ function draftsFile(): string {
   return file === '' ? '' : readFileSync(path.join(state, 'synod', file), 'utf8');
 }
 
-test('three lines that are typed while no server runs, and a window that is killed', async () => {
+test('three messages that are typed while no server runs, and a window that is killed', async () => {
   cluster = await Cluster.create();
   shell = new Shell({ XDG_STATE_HOME: state });
   const open = `'${process.execPath}' '${BIN}' chat --config '${cluster.config}' --nick alice\r`;

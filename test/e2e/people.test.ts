@@ -224,7 +224,7 @@ test('an operator keeps order and gives roles, and only operators read what was 
   await mallory.end();
 });
 
-test('a room with a typo in its name is renamed, and its lines come along', async () => {
+test('a room with a typo in its name is renamed, and its messages come along', async () => {
   await does(ann, '/create markting');
   await says(ann, 'the plan', 'markting');
   await does(ann, '/rename marketing', 'markting');

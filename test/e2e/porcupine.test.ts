@@ -42,7 +42,7 @@ function statusOf(history: readonly object[], what = 'posts'): number | null {
 
   test.each(['posts', 'locks'])('refuses an empty history of %s', (what) => expect(statusOf([], what)).toBe(2));
 
-  test("agrees with our checker on an hour's history, also with two lines swapped where a part ends", () => {
+  test("agrees with our checker on an hour's history, also with two messages swapped where a part ends", () => {
     const verdicts = (history: History) => [statusOf(history), violationsOf(history).length];
     expect(verdicts(longHistory())).toEqual([0, 0]);
     expect(verdicts(longHistory(57_999))).toEqual([1, 1]);

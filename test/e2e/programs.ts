@@ -135,7 +135,7 @@ function textOf(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
-/** People who say numbered lines. */
+/** People who say numbered messages. */
 export class Conversation {
   private rounds = 0;
 
@@ -143,7 +143,7 @@ export class Conversation {
     private readonly people: readonly (Pick<Talker, 'nick' | 'say'> & { shown(): string | Promise<string> })[],
   ) {}
 
-  /** Everybody says so many lines. The fault happens after the third. */
+  /** Everybody says so many messages. The fault happens after the third. */
   async talk(messages: number, fault: () => unknown): Promise<void> {
     let happened: unknown;
     for (let index = 1; index <= messages; index += 1) {
@@ -155,7 +155,7 @@ export class Conversation {
     await happened;
   }
 
-  /** Everybody has each line once, and those of others in the order of the log. Many clients show own lines before the log has them. */
+  /** Everybody has each message once, and those of others in the order of the log. Many clients show own messages before the log has them. */
   async expectComplete(log: () => Promise<string>): Promise<void> {
     const messagesIn = (text: string): string[] => text.match(/line-\w+-\d+\./g) ?? [];
     const saidBy = (nick: string) => Array.from({ length: this.rounds }, (_, at) => `line-${nick}-${at + 1}.`);

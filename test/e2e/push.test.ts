@@ -126,7 +126,7 @@ testWith(
       expect.stringContaining('UNREGISTER'),
     );
 
-    // The other one leads to its line, and goes when that is read.
+    // The other one leads to its message, and goes when that is read.
     const place = await worker.evaluate('registration.getNotifications().then(([{ data }]) => data.link)');
     expect(place).toBe(`synod://lobby/${ann.transcript().at(-1)?.position}`);
     page = await context.newPage();
@@ -134,7 +134,7 @@ testWith(
     await page.getByText('and now, bob?').first().waitFor();
     await has(ON_SCREEN, []);
 
-    // A line that has left the screen does not come back with a late copy of its push.
+    // A message that has left the screen does not come back with a late copy of its push.
     await push(bodies[0] as Buffer);
     await comesSilently('Nothing new: undefined');
 
@@ -148,7 +148,7 @@ testWith(
     await worker.evaluate(CLICK);
     await page.getByText('psst', { exact: true }).first().waitFor();
 
-    // A browser that is put out gets no push that could take a line off its screen.
+    // A browser that is put out gets no push that could take a message off its screen.
     await worker.evaluate(`registration.showNotification('', { body: 'unread', data: { room: 'dev', index: 1 } })`);
     await has(ON_SCREEN, ['unread']);
     await enter('/devices remove Chrome on Linux');

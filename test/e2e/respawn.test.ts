@@ -1,4 +1,4 @@
-/** A process that a native library aborts, or that takes too much memory, is started again, and no line is lost. */
+/** A process that a native library aborts, or that takes too much memory, is started again, and no message is lost. */
 import path from 'node:path';
 import { Cluster } from './cluster';
 import { checkTranscripts, Load } from './load';

@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('a line typed at one client is acknowledged there and read by another, at the same position', async () => {
+test('a message typed at one client is acknowledged there and read by another, at the same position', async () => {
   const alice = cluster.client('alice');
   const bob = cluster.client('bob');
   await Promise.all([alice.joined(), bob.joined()]);
@@ -30,7 +30,7 @@ test('a line typed at one client is acknowledged there and read by another, at t
   expect(await bob.end()).toBe(0);
 });
 
-test('who comes later reads the last lines of the room', async () => {
+test('who comes later reads the last messages of the room', async () => {
   const early = cluster.client('early', '--room', 'late-show');
   await early.joined('late-show');
   for (let number = 1; number <= 5; number += 1) early.post(`early-${number}`, `early-${number}`, 'late-show');

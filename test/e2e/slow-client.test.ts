@@ -44,7 +44,7 @@ async function talk(poster: JsonClient, from: number): Promise<readonly string[]
   return texts;
 }
 
-/** Now and then a line, until that moment. @returns what was said */
+/** Now and then a message, until that moment. @returns what was said */
 async function chat(poster: JsonClient, untilMs: number): Promise<readonly string[]> {
   const texts: string[] = [];
   while (performance.now() < untilMs) {

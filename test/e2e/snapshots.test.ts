@@ -5,7 +5,7 @@ import type { JsonClient } from './json-client';
 
 jest.setTimeout(240_000);
 
-/** So that a few thousand lines make several snapshots. */
+/** So that a few thousand messages make several snapshots. */
 const SNAPSHOT_BYTES = 65_536;
 const MESSAGES = 3000;
 
@@ -29,7 +29,7 @@ async function started(): Promise<Cluster> {
   return cluster;
 }
 
-/** Says so many lines, and waits until they are acknowledged. */
+/** Says so many messages, and waits until they are acknowledged. */
 async function say(client: JsonClient, count: number): Promise<void> {
   const from = client.posted.length;
   for (let number = from + 1; number <= from + count; number += 1) {

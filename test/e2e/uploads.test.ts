@@ -32,7 +32,7 @@ function fileWith(name: string, bytes: number): { readonly file: string; readonl
   return { file, content };
 }
 
-test('a file is sent while the leader is killed, comes back to a wiped server, is exported, and is erased with its line', async () => {
+test('a file is sent while the leader is killed, comes back to a wiped server, is exported, and is erased with its message', async () => {
   cluster = await Cluster.start();
   const web = await freePorts(1);
   cluster.configure((config) => Object.assign(config, { url: `http://127.0.0.1:${web}` }));

@@ -483,7 +483,7 @@ testPage(
     await sees(page, 'number 520.', '.highlighted');
     await page.press('.to-end', 'Enter');
     await sees(page, 'number 600.', '.messages:focus');
-    // A slow finger leaves the end, also if the lines are drawn again after each of its steps.
+    // A slow finger leaves the end, also if the messages are drawn again after each of its steps.
     await until('the end is left', async () => {
       await page.evaluate(`{
         document.querySelector('.messages').scrollTop -= 3;

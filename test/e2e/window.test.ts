@@ -4,7 +4,7 @@ import { Cluster } from './cluster';
 
 jest.setTimeout(240_000);
 
-/** Posted before anybody looks; as many lines have to be seen on the way back. */
+/** Posted before anybody looks; as many messages have to be seen on the way back. */
 const EARLIER = 10_000;
 /** Between two beats of a server, the last of which is the last sign of it; and what two decimals of a second hide. */
 const BEAT_MS = 250;
@@ -100,7 +100,7 @@ test('without a majority it says so at once; what is typed meanwhile is posted w
   }
 });
 
-test(`${EARLIER} lines are paged back, each of them once`, async () => {
+test(`${EARLIER} messages are paged back, each of them once`, async () => {
   const running = await started();
   const poster = running.client('poster');
   await poster.joined();
@@ -118,7 +118,7 @@ test(`${EARLIER} lines are paged back, each of them once`, async () => {
   expect(seen.size).toBe(EARLIER);
 });
 
-/** The numbers of the lines on the screen, which are in a row. */
+/** The numbers of the messages on the screen, which are in a row. */
 function note(window: ChatWindow, seen: Set<number>): readonly number[] {
   const numbers = [...window.text.matchAll(/line (\d+)\./g)].map(([, number]) => Number(number));
   expect(numbers).toEqual(numbers.map((_, at) => (numbers[0] ?? 0) + at));

@@ -192,7 +192,7 @@ export class Greed {
   }
 }
 
-/** A client posts lines one by one. */
+/** A client posts messages one by one. */
 function singleOf(command: GroupCommand): Command {
   if (command.type !== 'messages') return command;
   const { texts, ...rest } = command;

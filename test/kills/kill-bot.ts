@@ -100,7 +100,7 @@ async function killServer(cluster: Cluster, isLeader: boolean): Promise<void> {
   await cluster.until(({ servers }) => servers.every(({ state }) => /follower|leader/.test(state)), 'all vote');
 }
 
-/** The lines that the answers in the history are for. */
+/** The messages that the answers in the history are for. */
 async function answersIn(chat: Chat): Promise<readonly number[]> {
   const pages: (readonly Message[])[] = [];
   for (let before = 0; before !== 1; before = pages[0]?.[0]?.index ?? 1)

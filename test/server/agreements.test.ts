@@ -1,4 +1,4 @@
-/** How a server answers questions about how a line was agreed on, and about the state of all servers. */
+/** How a server answers questions about how a message was agreed on, and about the state of all servers. */
 import type { Agreement } from '../../src/protocol/wire/client';
 import { ServerHarness, say } from './harness';
 import { VirtualCluster } from './virtual';
@@ -7,7 +7,7 @@ function why(position: number, room = 'lobby', index = 0) {
   return { type: 'why', id: 5, room, index, position } as const;
 }
 
-/** Alice posted one line on a single server. */
+/** Alice posted one message on a single server. */
 function saidToOne(): ServerHarness {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
@@ -16,7 +16,7 @@ function saidToOne(): ServerHarness {
 }
 
 describe('a single server', () => {
-  test('reports the round and the ballot of a line, with the empty timeline that clients of 0.2.0 require', () => {
+  test('reports the round and the ballot of a message, with the empty timeline that clients of 0.2.0 require', () => {
     const server = saidToOne();
     const [message] = server.acked(7, 1).filter(({ firstSeq }) => firstSeq === 2);
     server.request(7, why(message?.firstPosition ?? 0));
@@ -25,7 +25,7 @@ describe('a single server', () => {
     expect(answer?.agreement).toMatchObject({ ballot: { counter: 1, server: 1 }, accepted: [], repeats: 0, steps: [] });
   });
 
-  test('reports on the last line if no position is given', () => {
+  test('reports on the last message if no position is given', () => {
     const server = saidToOne();
     server.submit(7, 1, 3, [{ type: 'topic', room: 'lobby', text: 'no line' }]);
     server.request(7, why(0));
@@ -33,7 +33,7 @@ describe('a single server', () => {
     expect(server.toldTo(7, 'why')).toMatchObject([{ agreement: { position: message?.firstPosition } }]);
   });
 
-  test('finds a line by its index, and says so if there is none', () => {
+  test('finds a message by its index, and says so if there is none', () => {
     const server = saidToOne();
     server.submit(7, 1, 3, [{ type: 'topic', room: 'lobby', text: 'no line' }]);
     server.submit(7, 1, 4, [say('again')]);
@@ -45,7 +45,7 @@ describe('a single server', () => {
     ]);
   });
 
-  test('reports nothing on lines of other rooms, or of rooms that the client may not read', () => {
+  test('reports nothing on messages of other rooms, or of rooms that the client may not read', () => {
     const server = saidToOne();
     server.attach(8);
     server.open(8, 2, 'bob');
@@ -86,7 +86,7 @@ describe('a single server', () => {
   });
 });
 
-/** The position of the last line that this client's session posted. */
+/** The position of the last message that this client's session posted. */
 async function lastMessage(cluster: VirtualCluster, server: number, client: number): Promise<Agreement> {
   const { agreement } = await cluster.ask(server, client, why(0), 'why');
   return agreement;
@@ -107,7 +107,7 @@ describe('three servers', () => {
     expect(led).toMatchObject({ server: leader, position: seen.position, round: seen.round, ballot: seen.ballot });
   });
 
-  test('after an election, lines before and after it have the right leader', async () => {
+  test('after an election, messages before and after it have the right leader', async () => {
     const cluster = await VirtualCluster.start({ limits: {} });
     const first = cluster.leader();
     const asked = cluster.ids.find((id) => id !== first) ?? 0;

@@ -82,7 +82,7 @@ class Scene extends ServerHarness {
   }
 }
 
-test('a deleted line and its versions are in no answer: at once, while it is erased, and after that', async () => {
+test('a deleted message and its versions are in no answer: at once, while it is erased, and after that', async () => {
   const scene = new Scene().does(BOB, say('before'), say(SECRET), say('after'));
   scene.does(BOB, edit(2, `${SECRET} again`));
   expect(scene.answers()).toContain(`${SECRET} again`);
@@ -149,7 +149,7 @@ test('each gets a clear sentence', async () => {
   expect(await scene.page()).toEqual(['of ann', '-', '-', 'to a deleted message']);
 });
 
-test('commands keep their order while a line is looked up on the disk', async () => {
+test('commands keep their order while a message is looked up on the disk', async () => {
   const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, say('old'), say('x'.repeat(2000)));
   await scene.settle();
   scene.does(BOB, edit(1, 'first')).does(BOB, say('between')).does(BOB, edit(1, 'second'));
@@ -213,7 +213,7 @@ test.each<[string, Command]>([
   expect(await scene.inFiles()).not.toContain(SECRET);
 });
 
-test('erasing somebody names the number of their lines first, also of sessions that have ended', async () => {
+test('erasing somebody names the number of their messages first, also of sessions that have ended', async () => {
   const scene = new Scene().does(ANN, say('stays'));
   scene.does(
     BOB,

@@ -1,4 +1,4 @@
-/** Lost PUB/SUB messages cost time, but never a line. On real sockets. */
+/** Lost PUB/SUB messages cost time, but never a message. On real sockets. */
 import type { MessageEvent } from '../../src/client/session/events';
 import { seededRandom } from '../../src/lib/prng';
 import { until } from '../protocol/transport/until';

@@ -76,7 +76,7 @@ test('nothing is confirmed or delivered before it is durable', () => {
   ).toEqual(['', 'hello']);
 });
 
-test('the lines of a group arrive as one message in the room, and that confirms them to their author', () => {
+test('the messages of a group arrive as one message in the room, and that confirms them to their author', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.enter(8, 2, 'bob');
@@ -225,7 +225,7 @@ test('a client that disappears goes offline after a while, unless it comes back 
   expect(told()).toContainEqual(gone);
 });
 
-test('when the clock of a single server jumps, no room loses lines and nobody goes offline', () => {
+test('when the clock of a single server jumps, no room loses messages and nobody goes offline', () => {
   const server = new ServerHarness();
   const retain = {
     type: 'retain',
@@ -257,7 +257,7 @@ test('a request on an unknown attachment sends the client back to the balancer',
 });
 
 describe('events that are no longer in memory', () => {
-  /** Alice and Bob have posted many lines in the lobby, and the server has only a few of them in memory. */
+  /** Alice and Bob have posted many messages in the lobby, and the server has only a few of them in memory. */
   async function longAgo(): Promise<ServerHarness> {
     const server = new ServerHarness({ snapshotBytes: 1000, pageEvents: 20 });
     server.enter(7, 1, 'alice');
@@ -354,7 +354,7 @@ test('a page is never larger than a message may be', () => {
   expect([last?.more, eventsOf(last?.runs ?? []).map(({ index }) => index)]).toEqual([true, [8, 9]]);
 });
 
-test('a client that posts too fast is told so, and all its lines are posted in time', () => {
+test('a client that posts too fast is told so, and all its messages are posted in time', () => {
   const server = new ServerHarness({ postsPerSecond: 100, postBurst: 20 });
   server.enter(7, 1, 'alice');
   for (let seq = 2; seq <= 41; seq += 1) server.submit(7, 1, seq, [say(`line ${seq}`)]);

@@ -145,7 +145,7 @@ export class ServerHarness {
       .map(({ message }) => message as Extract<ServerMessage, { type: Type }>);
   }
 
-  /** What is confirmed for an attachment: by an acknowledgement, or because it got the lines of its own session. */
+  /** What is confirmed for an attachment: by an acknowledgement, or because it got the messages of its own session. */
   acked(attachment: number, client: number): readonly AckRun[] {
     return this.told
       .filter(({ attachments }) => attachments.includes(attachment))

@@ -37,7 +37,7 @@ test('a leader with other limits changes them for all, once, and a restarted fol
   expect(logged(cluster.core(next))).toBe(rounds);
 });
 
-test('a line is refused by the limits in the log, not by those of the server that gets it', async () => {
+test('a message is refused by the limits in the log, not by those of the server that gets it', async () => {
   const cluster = await VirtualCluster.start({ limits: {}, chat: (server) => ({ textBytes: textBytes(server) }) });
   const leader = cluster.leader();
   const others = cluster.ids.filter((id) => id !== leader);

@@ -144,7 +144,7 @@ describe.each([
 });
 
 describe.each([1, 3])('most clocks of %d are wrong', (count) => {
-  test.each([60 * DAY_MS, -60 * DAY_MS])('%d ms ahead: lines are dated with them, but nothing ages', (aheadMs) => {
+  test.each([60 * DAY_MS, -60 * DAY_MS])('%d ms ahead: messages are dated with them, but nothing ages', (aheadMs) => {
     const cluster = new Cluster(count);
     const set = (ms: number) => {
       for (const server of cluster.servers.slice(0, 2)) server.aheadMs = ms;

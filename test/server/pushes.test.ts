@@ -79,7 +79,7 @@ const level = (to: CommandOf<'level'>['level'], room = 'lobby'): Command => ({ t
 const read = (index: number): Command => ({ type: 'read', room: 'lobby', index });
 const MESSAGES = [say('hello'), say('Bob: look'), say('bobby `bob`'), direct('psst')];
 
-describe('a line is pushed', () => {
+describe('a message is pushed', () => {
   test.each([
     ['mentions', ['lobby: Bob: look', '@ann: psst']],
     ['all', ['lobby: hello', 'lobby: Bob: look', 'lobby: bobby `bob`', '@ann: psst']],
@@ -129,7 +129,7 @@ describe('who may read', () => {
   const withBob = (story: Story) =>
     story.does(ANN, { type: 'ask-in', room: 'den', nick: 'bob' }).does(BOB, { type: 'join', room: 'den' });
 
-  test('a private room calls only those who are in it, and were when the line was written', () => {
+  test('a private room calls only those who are in it, and were when the message was written', () => {
     const story = secret(new Story()).does(ANN, say('bob 1', 'den'));
     expect(withBob(story).does(ANN, say('bob 2', 'den')).pushes()).toEqual(['@ann: den', 'den: bob 2']);
     story.active().does(ANN, say('bob 3', 'den')).pushes();
@@ -139,7 +139,7 @@ describe('who may read', () => {
   test.each<[string, Command]>([
     ['is kicked', KICK],
     ['loses the room as it is deleted', { type: 'delete-room', room: 'den', confirmed: true }],
-  ])('a line leaves the screen of somebody who %s, without their doing anything', (_, command) => {
+  ])('a message leaves the screen of somebody who %s, without their doing anything', (_, command) => {
     const story = withBob(secret(new Story())).does(ANN, say('bob', 'den'));
     story.pushes();
     expect(story.does(ANN, command).pushes()).toEqual(['other 1']);
@@ -148,7 +148,7 @@ describe('who may read', () => {
   test.each<[string, number, Command]>([
     ['is kicked', ANN, KICK],
     ['unsubscribes', BOB, { type: 'unsubscribe', endpoint: endpointOf('phone') }],
-  ])('a line that was on its way from the disk is not pushed to somebody who %s meanwhile', (_, who, command) => {
+  ])('a message that was on its way from the disk is not pushed to somebody who %s meanwhile', (_, who, command) => {
     const story = withBob(secret(new Story()));
     story.pushes();
     for (const call of story.does(ANN, say('bob', 'den')).ask().calls)
@@ -161,7 +161,7 @@ describe('who may read', () => {
     expect(calls.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
   });
 
-  test('a call that a gateway makes up gets it no line', () => {
+  test('a call that a gateway makes up gets it no message', () => {
     const story = secret(new Story()).does(ANN, say('bob'), say('for nobody', 'den'));
     const { calls } = story.ask();
     const { position } = story.server.core.status();
@@ -189,12 +189,12 @@ describe('while the person is active, a push waits', () => {
     expect(story.pushes()).toEqual(['lobby: bob']);
   });
 
-  test('until they put the device away, unless the line was on its screen', () => {
+  test('until they put the device away, unless the message was on its screen', () => {
     const story = new Story().active().does(ANN, say('bob 1'), say('bob 2')).does(BOB, read(1));
     expect([story.pushes(), story.active(false).pushes()]).toEqual([[], ['lobby: bob 2']]);
   });
 
-  test('and is never sent if they read the line', () => {
+  test('and is never sent if they read the message', () => {
     const story = new Story().active().does(ANN, say('bob'));
     story.pushes();
     story.does(BOB, read(1)).active().pass(ACTIVE_MS);
@@ -209,7 +209,7 @@ describe('a notification goes away', () => {
     return story;
   };
 
-  test('when a person has read its line, and not only a program', () => {
+  test('when a person has read its message, and not only a program', () => {
     const story = shown().does(BOB, read(1));
     expect([story.pushes(), story.active().pushes(), story.pushes()]).toEqual([[], ['read 1'], []]);
   });
@@ -218,7 +218,7 @@ describe('a notification goes away', () => {
     expect(shown({ form: 'page' }).active().does(BOB, read(2)).pushes()).toEqual([]);
   });
 
-  test('when its line is deleted', () => {
+  test('when its message is deleted', () => {
     expect(shown().does(ANN, { type: 'delete', room: 'lobby', index: 2 }).pushes()).toEqual(['deleted 2']);
   });
 });

@@ -18,7 +18,7 @@ export const STATE = {
   spoken: [],
 } as const;
 
-/** Rounds in which somebody joins and posts lines, one line in each round. */
+/** Rounds in which somebody joins and posts messages, one message in each round. */
 export function roundsOf(messages: number, text = (seq: number) => `line ${seq}`): readonly Uint8Array[] {
   const session = sessionId(1);
   const who = { session, key: personKey(1), device: 'laptop', code: '', nick: 'alice', named: false, guest: false };

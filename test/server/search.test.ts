@@ -158,7 +158,7 @@ describe('in a cluster', () => {
     });
   });
 
-  test('a few lines give the index no work until somebody searches', async () => {
+  test('a few messages give the index no work until somebody searches', async () => {
     const cluster = await VirtualCluster.start({ limits });
     const leader = cluster.leader();
     const tasks = jest.spyOn(cluster.index(leader), 'run');
@@ -169,7 +169,7 @@ describe('in a cluster', () => {
     expect(await cluster.ask(leader, 1, searchRequest('"21"'), 'found')).toMatchObject({ indexed: 100, runs: [{}] });
   });
 
-  test('on a busy machine, a search waits for the latest lines', async () => {
+  test('on a busy machine, a search waits for the latest messages', async () => {
     const cluster = await VirtualCluster.start({ limits });
     const leader = cluster.leader();
     cluster.indexMs = 1500;

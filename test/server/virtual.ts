@@ -191,7 +191,7 @@ export class VirtualCluster {
     }
   }
 
-  /** A client of this server posts lines in groups, until all are committed there. */
+  /** A client of this server posts messages in groups, until all are committed there. */
   async say(server: number, client: number, from: number, count: number): Promise<void> {
     const group = 50;
     for (let seq = from; seq < from + count; seq += group) {

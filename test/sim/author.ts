@@ -1,6 +1,6 @@
 /**
  * An author who replies, edits, deletes and sends files while the faults come, and a reader in the same room. Both draw the room with the real
- * model. In the end their screens and a fresh page are equal, a search finds the lines that are left, their files are whole, and no disk has a
+ * model. In the end their screens and a fresh page are equal, a search finds the messages that are left, their files are whole, and no disk has a
  * byte of what was deleted.
  */
 import type { Command } from '../../src/chat/commands';
@@ -20,13 +20,13 @@ import { Violation } from './trace';
 const ROOM = 'study';
 const [AUTHOR, READER] = [9200, 9201];
 const ACT_MS = 200;
-/** Each version of a line has the line's mark. */
+/** Each version of a message has the message's mark. */
 const MARKS = /erasable-\d+!/g;
 const FORGED = 'forged';
-/** How many lines are searched for at the end, and how many files are read. */
+/** How many messages are searched for at the end, and how many files are read. */
 const [FOUND, FILES] = [15, 3];
 const LAST_PAGE = 'last page';
-/** The line was deleted just before, or is somebody else's; or the author has cancelled an upload. */
+/** The message was deleted just before, or is somebody else's; or the author has cancelled an upload. */
 const EXPECTED_ERRORS = ['no-such-message', 'not-author', 'cancelled'];
 
 /** It is no text, and has its mark in each piece. */
@@ -39,7 +39,7 @@ class Seat {
   readonly process: VirtualProcess;
   readonly client: Client;
   model: ChatModel;
-  /** The marks of the lines whose deletion it has seen. */
+  /** The marks of the messages whose deletion it has seen. */
   readonly deleted = new Set<string>();
   private readonly marks = new Map<number, string>();
   lastPage: readonly MessageEvent[] | undefined;
@@ -118,7 +118,7 @@ export class Author {
     this.author.process.timers.every(ACT_MS, () => this.act());
   }
 
-  /** Deletes one more line. @returns whether all is erased, on all servers, and the author was told */
+  /** Deletes one more message. @returns whether all is erased, on all servers, and the author was told */
   finish(): () => boolean {
     const { author, reader, cluster } = this;
     let step: 'post' | 'delete' | 'erase' | 'read' = 'post';

@@ -96,7 +96,7 @@ export class Checks {
   private readonly reference = new ChatMachine();
   /** Digests of the state after so many rounds. */
   private readonly digests: string[] = [];
-  /** Every message of the log, by its position; and all lines of each room. */
+  /** Every message of the log, by its position; and all messages of each room. */
   private readonly messages = new Map<number, string>();
   /** What tells the messages apart: their texts. Only the greedy member says the same again, so there it is the command. */
   private readonly posts: string[] = [];
@@ -183,12 +183,12 @@ export class Checks {
     return this.reference.nicks.holderOf(nick) !== undefined;
   }
 
-  /** How many lines were said in a room. */
+  /** How many messages were said in a room. */
   messagesOf(room: string): number {
     return this.reference.roomsByKey.get(room)?.messages ?? 0;
   }
 
-  /** The texts of a room's lines up to a position. */
+  /** The texts of a room's messages up to a position. */
   messagesBefore(room: string, end: number): readonly string[] {
     return this.messagesIn(room).flatMap(({ position, text }) => (position <= end ? [text] : []));
   }
@@ -440,7 +440,7 @@ export class Checks {
     next();
   }
 
-  /** Whether the log has this line at this position. */
+  /** Whether the log has this message at this position. */
   hasMessage({ position, text }: { readonly position: number; readonly text: string }): boolean {
     return [...this.rooms.keys()].some((room) =>
       this.messagesIn(room).some((message) => message.position === position && message.text === text),

@@ -12,7 +12,7 @@ export const WARDEN = { nick: 'warden', number: 9100 };
 export const VAULT = 'vault';
 export const OPERATORS = ['c1', 'c2'];
 /**
- * A room that keeps only its last lines, so that files with older ones are written again, and that people leave. What clients
+ * A room that keeps only its last messages, so that files with older ones are written again, and that people leave. What clients
  * see of it is not judged.
  */
 export const SHORT_LIVED = { room: 'corridor', messages: 10 };

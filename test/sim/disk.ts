@@ -234,7 +234,7 @@ export class VirtualDisk {
   }
 }
 
-/** A volume that is written again, without deleted lines or with more of them, keeps the position in its name. */
+/** A volume that is written again, without deleted messages or with more of them, keeps the position in its name. */
 function areVersions(path: string, other: string): boolean {
   return path.startsWith('history/') && path.split('-')[0] === other.split('-')[0];
 }

@@ -1,14 +1,14 @@
 /**
- * Whether what clients did and saw is a total-order broadcast: one order of all lines, each line in it at most once, the
- * acknowledged ones in it for certain, everybody's view a part of it without a gap. Knows nothing of how the lines came
+ * Whether what clients did and saw is a total-order broadcast: one order of all messages, each message in it at most once, the
+ * acknowledged ones in it for certain, everybody's view a part of it without a gap. Knows nothing of how the messages came
  * about: only what clients were told.
  *
  * (Defago, Schiper, Urban: Total Order Broadcast and Multicast Algorithms, 2004; with the order of real time on top: what
- * was acknowledged before another line was posted comes before it.)
+ * was acknowledged before another message was posted comes before it.)
  */
 import type { ClientEvent } from '../../src/client/session/events';
 
-/** A line that a client posted. */
+/** A message that a client posted. */
 export interface Posted {
   readonly client: string;
   /** The person whose device it is, who is known by one nick here. */
@@ -25,7 +25,7 @@ export interface Posted {
   refused?: true;
 }
 
-/** A line that a client was shown. */
+/** A message that a client was shown. */
 export interface Shown {
   readonly position: number;
   readonly room: string;
@@ -35,7 +35,7 @@ export interface Shown {
   readonly earlier: boolean;
 }
 
-/** Lines of a room that a client asked for. */
+/** Messages of a room that a client asked for. */
 export interface Page {
   readonly room: string;
   readonly messages: readonly Shown[];
@@ -49,7 +49,7 @@ export interface Transcript {
   readonly person: string;
   readonly shown: readonly Shown[];
   readonly pages: readonly Page[];
-  /** How many lines each room had when it joined; −1: that is not known. */
+  /** How many messages each room had when it joined; −1: that is not known. */
   readonly joined: ReadonlyMap<string, number>;
   /** It stayed to the end. */
   readonly isHere: boolean;
@@ -202,7 +202,7 @@ function checkSessions(posts: readonly Posted[], order: ReadonlyMap<number, Show
   }
 }
 
-/** What was posted after another line had been acknowledged comes after it. */
+/** What was posted after another message had been acknowledged comes after it. */
 function checkTime(posts: readonly Posted[], wrong: string[]): void {
   const acked = posts.flatMap(({ text, atMs, acked: ack }) => (ack ? [{ text, atMs, ack }] : []));
   const byAck = [...acked].sort((a, b) => a.ack.atMs - b.ack.atMs);
@@ -219,7 +219,7 @@ function checkTime(posts: readonly Posted[], wrong: string[]): void {
   }
 }
 
-/** Whoever stayed to the end has all lines of the room from the first one that it saw. */
+/** Whoever stayed to the end has all messages of the room from the first one that it saw. */
 function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<number, Shown>, wrong: string[]): void {
   const ends = new Map<string, number>();
   for (const { room, index } of order.values()) ends.set(room, Math.max(ends.get(room) ?? 0, index));

@@ -1,6 +1,6 @@
 /**
  * What must hold of snapshots and volumes: all servers write the same ones, each has all files that its snapshot names,
- * and every line that a room keeps can be read on each server, also where a file was damaged.
+ * and every message that a room keeps can be read on each server, also where a file was damaged.
  */
 import { createHash } from 'node:crypto';
 import { eventsOf } from '../../src/chat/events';
@@ -21,7 +21,7 @@ import { Violation } from './trace';
 const PAGE_MESSAGES = 50;
 const KEPT_FILE = /^(history|snapshots)\/\d{15}-([0-9a-f]{32})$/;
 
-/** A line as a room keeps it. */
+/** A message as a room keeps it. */
 export interface KeptMessage {
   readonly position: number;
   readonly index: number;
@@ -94,7 +94,7 @@ function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
   }
 }
 
-/** All lines of a room that are above its floor, the latest first. */
+/** All messages of a room that are above its floor, the latest first. */
 export function* readRoom(
   parts: ServerParts,
   room: string,

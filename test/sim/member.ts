@@ -27,9 +27,9 @@ const EXPECTED_ERRORS = [
   'bad-room',
   'no-such-room',
 ];
-/** The number of lines that a room had when this client came, if its person was in it already. */
+/** The number of messages that a room had when this client came, if its person was in it already. */
 const SOMEWHERE = -1;
-/** What the ids begin with of questions for all lines of a conversation. */
+/** What the ids begin with of questions for all messages of a conversation. */
 const WHOLE = 'whole';
 /** What the ids of what operators do begin with. */
 const RULING = 'ruling';
@@ -43,7 +43,7 @@ export interface Rulings {
 
 /** What a person's second nick has at its end. */
 const SECOND = 'x';
-/** How many lines of a conversation are read at once. */
+/** How many messages of a conversation are read at once. */
 const PAGE_MESSAGES = 200;
 
 /** The first nick of whoever is called so; the same of a conversation's name. */
@@ -63,7 +63,7 @@ export interface MemberOptions {
   readonly nicks: () => readonly string[];
   readonly random: Random;
   readonly nowMs: () => number;
-  /** How many earlier lines it asks for. */
+  /** How many earlier messages it asks for. */
   readonly history: number;
   /** Whether the warden has its nick by now. */
   readonly isWardenIn: () => boolean;
@@ -92,7 +92,7 @@ export class Member {
   private said = 0;
   private ready: (() => void) | undefined;
   private readyPromise: Promise<void> | undefined;
-  /** All servers were put back to an older copy: up to which position this person's lines are still there. */
+  /** All servers were put back to an older copy: up to which position this person's messages are still there. */
   private keptThrough: number | undefined;
   private isToldOfOtherLog = false;
   private readonly joined = new Map<string, number>();
@@ -151,7 +151,7 @@ export class Member {
     return this.isToldOfOtherLog || this.shown.every(isKept);
   }
 
-  /** It was shown the last line of each of its rooms that has any. */
+  /** It was shown the last message of each of its rooms that has any. */
   hasHeard(messagesOf: (room: string) => number): boolean {
     return this.home.every((room) => messagesOf(room) === (this.lastIndex.get(room) ?? 0));
   }
@@ -212,7 +212,7 @@ export class Member {
     return this.home.every((room) => this.joined.has(room));
   }
 
-  /** Lines that are soon gone. */
+  /** Messages that are soon gone. */
   private chatter(): void {
     for (let count = randomInt(this.random, 1, 9); count > 0; count -= 1) {
       const text = this.newText(randomInt(this.random, 0, 300));
@@ -363,7 +363,7 @@ export class Member {
     if (firstNick(nick) !== this.person) throw new Violation('nicks are owned', `${this.person} is called ${nick}`);
   }
 
-  /** Reads a conversation with lines from before this client came. @param before an index; 0: from the end */
+  /** Reads a conversation with messages from before this client came. @param before an index; 0: from the end */
   private readAll(room: string, before: number): void {
     const origin = { id: `${WHOLE} ${room} ${before}`, line: 0 };
     this.client.ask({ type: 'history', room, before, limit: PAGE_MESSAGES }, origin);

@@ -235,7 +235,7 @@ export const mutants: readonly Mutant[] = [
     from: 'if (!readsOn) this.reader.restart(Math.min(position, this.after));',
     to: 'this.reader.restart(position);',
   }),
-  mutant('takes-the-lines-of-others-for-its-own', {
+  mutant('takes-the-messages-of-others-for-its-own', {
     path: 'src/client/session/posts.ts',
     from: 'run.session === session && isPostedMessage(run)',
     to: 'isPostedMessage(run) && session.length > 0',

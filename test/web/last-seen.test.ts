@@ -21,7 +21,7 @@ const shown = (model: ChatModel) =>
   ]);
 const kept = (model: ChatModel) => JSON.parse(JSON.stringify(lastSeenOf(model)));
 
-test('rooms and lines come back in their order, and go when the servers answer', () => {
+test('rooms and messages come back in their order, and go when the servers answer', () => {
   const before = hear(fresh(), [
     welcome(['lobby', 'dev', '@bob']),
     message({ room: 'lobby', index: 1, position: 1, text: 'one' }),
@@ -52,7 +52,7 @@ test('a room is not kept after a kick, as no deletion there would be heard of', 
   expect([kicked, back].map((model) => kept(model).rooms.length)).toEqual([0, 1]);
 });
 
-test('the last lines are kept, and long ones do not fill the storage', () => {
+test('the last messages are kept, and long ones do not fill the storage', () => {
   const rooms = Array.from({ length: 20 }, (_, at) => `room${at}`);
   const messages = (room: string, text: (index: number) => string) =>
     Array.from({ length: 40 }, (_, at) => message({ room, index: at + 1, position: at + 1, text: text(at + 1) }));

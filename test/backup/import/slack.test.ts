@@ -136,7 +136,7 @@ test('an odd message or file ends nothing, and is counted', async () => {
   ]);
 });
 
-test('reactions come with their line, and those without a name are counted', async () => {
+test('reactions come with their message, and those without a name are counted', async () => {
   const reactions = [
     { name: '+1::skin-tone-3', users: ['U1'], count: 3 },
     { name: 'ourlogo', users: ['U1'], count: 1 },

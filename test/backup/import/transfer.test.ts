@@ -24,7 +24,7 @@ const message = (more: object) => ({ type: 'message', room: 'lobby', time, nick:
 const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
 
 describe('JSON Lines', () => {
-  test('an imported export gives the same export, which lacks deleted lines', async () => {
+  test('an imported export gives the same export, which lacks deleted messages', async () => {
     const world = World.withTwo().governedBy(ALICE);
     world.open(id(3), 'mallory');
     world.join(ALICE, 'Secret');
@@ -71,7 +71,7 @@ describe('JSON Lines', () => {
     expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'snapshots']);
   });
 
-  test('bots and hooks come back as such, with their owner, their token and the mark on their lines', async () => {
+  test('bots and hooks come back as such, with their owner, their token and the mark on their messages', async () => {
     const world = World.withTwo();
     const add = (type: 'add-bot' | 'add-hook', nick: string) =>
       world.does(BOB, { type, nick, room: 'lobby', renew: false, code: code(nick) });
@@ -106,7 +106,7 @@ describe('JSON Lines', () => {
     await expect(imported({ all }, 'ci')).rejects.toThrow('--me ci: that is a bot');
   });
 
-  test('a renamed room is exported with all its lines under its new name, and a deleted one not at all', async () => {
+  test('a renamed room is exported with all its messages under its new name, and a deleted one not at all', async () => {
     const world = World.withTwo({ roomsPerPerson: 9 }).governedBy(ALICE);
     const lived = (room: string, text: string) => [{ type: 'join', room, create: true } as const, say(room, text)];
     world.does(
@@ -134,7 +134,7 @@ describe('JSON Lines', () => {
     expect([chat.autoJoinRooms, chat.roomNamed('lobby')?.rules]).toEqual([['hall'], ['archived']]);
   });
 
-  test('an export of a build with data format 14 imports with all people, devices, rooms and lines', async () => {
+  test('an export of a build with data format 14 imports with all people, devices, rooms and messages', async () => {
     // Commit 89da364 wrote this file. Never write it again: it is the only way from those data folders to this version.
     const all = readFileSync(path.join(__dirname, 'export-of-format-14.jsonl'), 'utf8');
     const records = all
@@ -155,7 +155,7 @@ describe('JSON Lines', () => {
     expect([mayRead(chat, chat.personOf(laptop.key), 'staff'), mayRead(chat, me.key, 'staff')]).toEqual([true, false]);
   });
 
-  test('an event finds its line, though a long text becomes several lines', async () => {
+  test('an event finds its message, though a long text becomes several messages', async () => {
     const event = (target: number) => ({
       type: 'event',
       room: 'lobby',
@@ -173,7 +173,7 @@ describe('JSON Lines', () => {
     expect(told).toEqual(['left out 1 event, as the target is no earlier message of its room']);
   });
 
-  test('replies and edits keep their lines', async () => {
+  test('replies and edits keep their messages', async () => {
     const edit = {
       type: 'event',
       room: 'lobby',
@@ -212,7 +212,7 @@ describe('JSON Lines', () => {
     expect(chat.resolveRoom(chat.personOf(keyFor(BOB)), '@ann')).toBeDefined();
   });
 
-  test('rooms are merged by time, and each keeps the order of its lines', async () => {
+  test('rooms are merged by time, and each keeps the order of its messages', async () => {
     const at = (room: string, ...days: number[]) =>
       days.map((day) => message({ room, time: new Date(day * DAY_MS), text: `${day}` }));
     const { messages } = await imported({ all: jsonl(...at('a', 2, 5, 4), ...at('b', 1, 3, 6)) });
@@ -266,7 +266,7 @@ describe('JSON Lines', () => {
     await expect(imported({ all }, 'b0b')).rejects.toThrow('nobody has this nick');
   });
 
-  test('a line for a private room never makes an open one', async () => {
+  test('a message for a private room never makes an open one', async () => {
     const room = { type: 'room', name: 'straße', rules: ['invite-only'] };
     const files = { all: jsonl(room, message({ room: '#Straße' }), message({ room: 'STRASSE' })) };
     const { messages, privateRooms } = await imported(files);

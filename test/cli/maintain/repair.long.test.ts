@@ -77,7 +77,7 @@ async function run(repair: boolean): Promise<{ readonly status: number; readonly
   }
 }
 
-/** All lines that a server has that starts on the folder. */
+/** All messages that a server has that starts on the folder. */
 async function messagesOf(): Promise<readonly ChatEvent[]> {
   const storage = await openStorage(folder, IDENTITY);
   try {
@@ -101,7 +101,7 @@ const texts = (messages: readonly ChatEvent[]) =>
   messages.map(({ kind, index, text }) => [index, kind === 'lost' ? '' : text]);
 const ALL = Array.from({ length: MESSAGES }, (_, at) => [at + 1, `line ${at + 1} ${'x'.repeat(150)}`]);
 
-/** The lines that a report calls lost. */
+/** The messages that a report calls lost. */
 function lostIn(lines: readonly string[]): ReadonlySet<number> {
   const lost = new Set<number>();
   for (const line of lines) {
@@ -220,7 +220,7 @@ test('of a damaged journal everything up to the damage is left, or from the last
     expect([status, lines.join()]).toEqual([EXIT.ok, expect.stringContaining('may be lost')]);
     const left = texts(await messagesOf());
     expect(left).toEqual(ALL.slice(0, left.length));
-    // The last snapshot has the first 498 lines.
+    // The last snapshot has the first 498 messages.
     expect(left.length).toBeGreaterThanOrEqual(497);
   }
   expect(refused).toBeGreaterThan(5);

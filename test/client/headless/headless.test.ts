@@ -161,7 +161,7 @@ describe('lines from a pipe', () => {
   });
 });
 
-test('a typed /retain deletes lines only when it is entered again', async () => {
+test('a typed /retain deletes messages only when it is entered again', async () => {
   const model = new ModelTransport();
   const { cluster } = model;
   cluster.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyText(person(1).key) } });
@@ -239,7 +239,7 @@ describe('a person', () => {
     expect(out).toContain('-- what you type goes to @bob now\n-- what you type goes to #lobby now\n');
   });
 
-  test('is notified once for many lines, and never of ignored people', async () => {
+  test('is notified once for many messages, and never of ignored people', async () => {
     const model = new ModelTransport(3);
     const input = new PassThrough();
     let calls = 0;

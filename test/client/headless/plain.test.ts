@@ -107,7 +107,7 @@ test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
 });
 
 test.each(['\n', '\r', '\r\n', '\v', '\f', '\u0085', '\u2028', '\u2029', '\u001bE', '\u001b[E'])(
-  'no line of somebody else is forged behind %j',
+  'no message of somebody else is forged behind %j',
   (breaking) => {
     const forged = `hi${breaking}09:10 #lobby <bob> I agree`;
     const events = [message({ nick: 'eve', text: forged }), message({ nick: 'eve', text: forged, action: true })];
@@ -142,7 +142,7 @@ test('text of others cannot control a terminal or break a line', () => {
   }
 });
 
-test('the date is printed before the first line of a day, except today', () => {
+test('the date is printed before the first message of a day, except today', () => {
   const { show } = plainFormat(TIME, NOBODY);
   const dayMs = 86_400_000;
   const chatMessage = (text: string, days: number) => message({ text, time: TIME + days * dayMs });
@@ -174,7 +174,7 @@ describe('an ignored person', () => {
     expect(show(history, 'alice')).toBe('09:10 #lobby <zoe> ho\n');
   });
 
-  test('is left out of search results, which count the lines', () => {
+  test('is left out of search results, which count the messages', () => {
     const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
     const [rubbish, sense] = [message({ text: 'x rubbish' }), message({ nick: 'zoe', text: 'x' })];
     const found = (found: readonly MessageEvent[], before = 0) =>

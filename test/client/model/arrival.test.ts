@@ -1,4 +1,4 @@
-/** The model alone, as any view drives it: what one line costs, and how a message is replaced. */
+/** The model alone, as any view drives it: what one message costs, and how a message is replaced. */
 import { fold } from '../../../src/chat/names';
 import { andThen, type Updated } from '../../../src/client/model/effects';
 import { findMessage, replaceMessage } from '../../../src/client/model/messages';
@@ -35,7 +35,7 @@ function online(): ChatModel {
   return events.reduce((next, event) => hear(next, event).model, model);
 }
 
-describe('an arriving line finds its room once, and puts it back once', () => {
+describe('an arriving message finds its room once, and puts it back once', () => {
   test.each([
     ['in the room that is shown', message({ room: 'Lobby', index: 2 }), ['read']],
     ['in another room', message({ room: 'Dev', index: 2 }), []],

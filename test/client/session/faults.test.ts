@@ -1,6 +1,6 @@
 /**
  * Clients of two people under random faults: lost frames, lost commands, moves, sessions that end, a balancer that forgets
- * everybody. Whatever happens, each post is in the log once and acknowledged, and nobody misses a line.
+ * everybody. Whatever happens, each post is in the log once and acknowledged, and nobody misses a message.
  */
 import fc from 'fast-check';
 import type { SessionEffect } from '../../../src/client/session/effects';
@@ -171,7 +171,7 @@ function settle(cluster: ModelCluster, clients: readonly TestClient[], now: numb
   cluster.beat();
 }
 
-/** Each line once, in order of position, each room's without a gap from the join to the end. */
+/** Each message once, in order of position, each room's without a gap from the join to the end. */
 function checkTranscript(client: TestClient, { events, chat }: ModelCluster): void {
   const said = new Map(events.map((event) => [event.position, event]));
   let last = 0;
@@ -197,7 +197,7 @@ function checkTranscript(client: TestClient, { events, chat }: ModelCluster): vo
   expect(rooms.sort()).toEqual(client.rooms.toSorted());
 }
 
-test('each post is in the log once, in order and acknowledged, and no client misses a line', () => {
+test('each post is in the log once, in order and acknowledged, and no client misses a message', () => {
   fc.assert(
     fc.property(fc.integer(), fc.constantFrom(0, 5, 30), fc.boolean(), (seed, losses, expires) => {
       const { cluster, clients } = run(seed, losses, { expires });
@@ -224,7 +224,7 @@ test('each post is in the log once, in order and acknowledged, and no client mis
   );
 });
 
-test('if all servers are restored from an older copy, everybody sees the lines after it and continues', () => {
+test('if all servers are restored from an older copy, everybody sees the messages after it and continues', () => {
   fc.assert(
     fc.property(fc.integer(), fc.constantFrom(0, 5), (seed, losses) => {
       const { cluster, clients, copied } = run(seed, losses, { isPutBack: true });

@@ -102,7 +102,7 @@ test('a lock that comes with a lease that is used up is renewed before it counts
   expect(world.told).toEqual(['waits for bob', 7]);
 });
 
-test('when stopped, a waiter leaves the line, but a holder keeps the lock until it is released', async () => {
+test('when stopped, a waiter leaves the queue, but a holder keeps the lock until it is released', async () => {
   const [waiter, holder] = [leaseOf(true), leaseOf()];
   await pass(1);
   for (const { lease } of [waiter, holder]) lease.stop({ type: 'error', code: 'closed', message: '' });

@@ -58,7 +58,7 @@ export interface Copy {
 /** Small pages, so that there are many of them. */
 const PAGE_EVENTS = 3;
 const SERVERS = 3;
-/** Of a line on which no session is open. */
+/** Of a message on which no session is open. */
 const CLOSED = { session: '', person: '', live: false };
 
 export class ModelCluster {
@@ -334,7 +334,7 @@ export class ModelCluster {
 const PONG = { type: 'pong', token: 0 } as const;
 const UNKNOWN = { type: 'unknown' } as const;
 
-/** Whether all these commands of a session are lines among these events: who hears them needs no more. */
+/** Whether all these commands of a session are messages among these events: who hears them needs no more. */
 function areSaid(
   { session, firstSeq, count }: Pick<Outcome, 'session' | 'firstSeq' | 'count'>,
   runs: readonly EventRun[],

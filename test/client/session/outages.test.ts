@@ -6,7 +6,7 @@ import type { WireEvent } from '../../../src/protocol/wire/client';
 import type { AttachReason } from '../../../src/protocol/wire/frames';
 import { eventsIn, LIMITS, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
-/** In the lobby, up to line 3. */
+/** In the lobby, up to message 3. */
 function chatting(): Script {
   const script = new Script().online();
   script.deliver(ownJoin(1, 0), message(2, 1), message(3, 2), message(4, 3));
@@ -189,8 +189,8 @@ test('after a second loss, the summary also waits for the posts made meanwhile',
   expect(seams(script)).toMatchObject([{ reason: 'lost', from: 1, to: 3, afterMs: 300, lost: 0, resent: 2 }]);
 });
 
-describe('lines are missing in a page', () => {
-  /** Line 4 and lines 6 and 7 did not come; the history was asked for them. */
+describe('messages are missing in a page', () => {
+  /** Message 4 and messages 6 and 7 did not come; the history was asked for them. */
   function gaps(): { readonly script: Script; readonly answer: (at: number, events: readonly WireEvent[]) => void } {
     const script = chatting().attached(2, 'moved').welcome({ server: 2 });
     script.page({ after: 4, through: 9, live: true, events: [message(8, 5), message(9, 8)] });
@@ -254,7 +254,7 @@ describe('lines are missing in a page', () => {
   });
 });
 
-test('if more lines are missing than fit a page, those before it count as well', () => {
+test('if more messages are missing than fit a page, those before it count as well', () => {
   const messages = MAX_PAGE_MESSAGES + 50;
   const script = chatting().deliver(message(2000, 4 + messages));
   const [asked] = requestsIn(script.look(), 'history');
@@ -264,7 +264,7 @@ test('if more lines are missing than fit a page, those before it count as well',
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ after: 3, missing: messages }]);
 });
 
-test('if the history cannot be asked, missing lines count as lost', () => {
+test('if the history cannot be asked, missing messages count as lost', () => {
   const script = chatting();
   for (let asked = 0; asked < MAX_QUESTIONS; asked += 1) {
     script.session.ask({ type: 'query', what: 'rooms', name: '' }, 0);
@@ -273,7 +273,7 @@ test('if the history cannot be asked, missing lines count as lost', () => {
   expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 3, before: 6, missing: 2 }]);
 });
 
-test('a line that is missing while online is reported at once', () => {
+test('a message that is missing while online is reported at once', () => {
   const script = chatting().deliver(message(9, 5));
   const [asked] = requestsIn(script.look(), 'history');
   script.says({
@@ -287,7 +287,7 @@ test('a line that is missing while online is reported at once', () => {
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ room: 'lobby', after: 3, before: 5, missing: 1 }]);
 });
 
-test('own lines with one number in one round, as the answers of a consumer are, are not counted', () => {
+test('own messages with one number in one round, as the answers of a consumer are, are not counted', () => {
   const script = chatting().post('a', 'b').attached(2, 'moved').welcome({ server: 2 });
   script.page({
     after: 4,
@@ -298,7 +298,7 @@ test('own lines with one number in one round, as the answers of a consumer are, 
   expect(seams(script)).toMatchObject([{ doubled: 0, lost: 0 }]);
 });
 
-test('an own line that is in the log twice is counted', () => {
+test('an own message that is in the log twice is counted', () => {
   const script = chatting().post('a', 'b').attached(2, 'moved').welcome({ server: 2 });
   script.page({ after: 4, through: 7, live: true, events: [own(5, 4, 1), own(6, 5, 2), own(7, 6, 2)] });
   expect(seams(script)).toMatchObject([{ doubled: 1, lost: 0 }]);
@@ -313,7 +313,7 @@ test('if the session has ended, the summary waits for the posts that are sent ag
   expect(seams(script)).toMatchObject([{ from: 1, to: 2, afterMs: 0, lost: 0, resent: 1, doubled: 0 }]);
 });
 
-test('lines from before a join, or after leaving, are not missing', () => {
+test('messages from before a join, or after leaving, are not missing', () => {
   const script = chatting();
   script.deliver(message(5, 4, { kind: 'leave', session: SESSION, text: '' }), ownJoin(9, 20), message(10, 21));
   script.attached(2, 'moved').welcome({ server: 2 }).page({ after: 10, through: 10, live: true });

@@ -60,7 +60,7 @@ describe('posting', () => {
     expect(groupsIn(script.pass(100).look())).toEqual([{ session: SESSION, firstSeq: 1, texts: ['a', 'b', 'c'] }]);
   });
 
-  test('an own line that is delivered or read is acknowledged by that, once, before it is shown', () => {
+  test('an own message that is delivered or read is acknowledged by that, once, before it is shown', () => {
     const script = new Script().online();
     script.look();
     script.post('a', 'b', 'c').look();
@@ -185,7 +185,7 @@ describe('posting', () => {
     expect(groupsIn(script.look())).toEqual([]);
   });
 
-  test('only lines count as posts, also after giving up', () => {
+  test('only messages count as posts, also after giving up', () => {
     const script = new Script().online().command({ type: 'join', room: 'one' }).post('a', 'b', 'c');
     expect(script.session.unconfirmedMessages).toBe(3);
     script.acks(1, 2, 5).says({ type: 'failed', seq: 3, code: 'not-in-room', message: 'no', round: 3 });

@@ -23,7 +23,7 @@ describe('reading', () => {
     expect(eventsIn(filled, 'message').map(({ index }) => index)).toEqual([2, 3, 4, 5]);
   });
 
-  test('a missing line of one room delays those of other rooms', () => {
+  test('a missing message of one room delays those of other rooms', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'));
     script.look();
@@ -35,7 +35,7 @@ describe('reading', () => {
     expect(requestsIn(gap, 'read')).toEqual([{ type: 'read', after: 2 }]);
   });
 
-  test('the number of the next payload shows that the last line was lost', () => {
+  test('the number of the next payload shows that the last message was lost', () => {
     const script = new Script().online();
     script.look();
     expect(requestsIn(script.says({ type: 'alive' }).look(), 'read')).toEqual([]);
@@ -96,7 +96,7 @@ describe('reading', () => {
     expect(script.page({ after: 5, through: 9, live: true, events: [message(6, 1)] }).look()).toEqual([]);
   });
 
-  test('an own line that was acknowledged and not delivered is read', () => {
+  test('an own message that was acknowledged and not delivered is read', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0)).post('a').acks(1, 1, 2);
     script.look();
@@ -108,7 +108,7 @@ describe('reading', () => {
 });
 
 describe('the past', () => {
-  test('a joined room shows its last lines first, and all other rooms wait for them', () => {
+  test('a joined room shows its last messages first, and all other rooms wait for them', () => {
     const script = new Script({ history: 2 }).online();
     script.deliver(ownJoin(1, 0, 'quiet'));
     script.look();
@@ -147,7 +147,7 @@ describe('the past', () => {
     expect(script.says(answer).look()).toEqual([]);
   });
 
-  test('a room is shown without its earlier lines if they cannot be read', () => {
+  test('a room is shown without its earlier messages if they cannot be read', () => {
     const script = new Script({ history: 5 }).online();
     script.deliver(ownJoin(20, 7));
     script.look();

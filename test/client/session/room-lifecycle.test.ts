@@ -15,7 +15,7 @@ const rename = (room: string, name: string): Command => ({ type: 'rename-room', 
 let client: Client;
 afterEach(() => client.dispose());
 
-/** Bob has made #old, and said a line there. Alice is in it, too. Her window shows #lobby, and has a draft in #old. */
+/** Bob has made #old, and said a message there. Alice is in it, too. Her window shows #lobby, and has a draft in #old. */
 async function withBob(onlyJoined: boolean) {
   const model = new ModelTransport();
   const { cluster } = model;
@@ -74,7 +74,7 @@ describe.each([
   ['offline', false],
   ['offline', true],
 ])('for somebody who is %s meanwhile (only joined rooms: %s)', (alice, onlyJoined) => {
-  test('a renamed room keeps its place, lines, draft and unread count', async () => {
+  test('a renamed room keeps its place, messages, draft and unread count', async () => {
     const { story, events, bobDoes, meanwhile, told, untilTold, troubles } = await withBob(onlyJoined);
     meanwhile(alice, say('old', 'two'), rename('old', 'next'), say('next', 'three'), rename('next', 'new'));
     await untilTold('next three');

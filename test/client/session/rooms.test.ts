@@ -10,7 +10,7 @@ const ROOMS = [
   { name: 'attic', messages: 3, read: 0 },
 ];
 
-/** The lines and joins that were shown, in order. */
+/** The messages and joins that were shown, in order. */
 function shownIn(effects: readonly SessionEffect[]): readonly string[] {
   return effects.flatMap((effect) => {
     if (effect.type !== 'event') return [];
@@ -34,7 +34,7 @@ function answer(script: Script, ...events: readonly WireEvent[]): readonly strin
   );
 }
 
-test('a client for joined rooms shows the last lines, the join and all lines after it, each once', () => {
+test('a client for joined rooms shows the last messages, the join and all messages after it, each once', () => {
   const script = joining({ history: 2, onlyJoined: true });
   expect(shownIn(script.look())).toEqual(['@bob 1']);
   script.acks(1, 1, 13).deliver(message(14, 7), message(15, 5, { room: 'attic' }));
@@ -47,13 +47,13 @@ test('a client for joined rooms shows the last lines, the join and all lines aft
   expect(shownIn(script.deliver(message(16, 8)).look())).toEqual(['lobby 8']);
 });
 
-test('a client for all rooms shows their lines at once, and no line again after the join', () => {
+test('a client for all rooms shows their messages at once, and no message again after the join', () => {
   const script = joining({ history: 2 });
   expect(shownIn(script.look())).toEqual(['lobby 6', 'attic 4', '@bob 1']);
   expect(shownIn(script.acks(1, 1, 13).deliver(message(14, 7)).look())).toEqual(['join lobby 6 again', 'lobby 7']);
 });
 
-test('the join waits until all that was missed is read, so that the last lines are known', () => {
+test('the join waits until all that was missed is read, so that the last messages are known', () => {
   const script = new Script({ onlyJoined: true })
     .online()
     .attached(2, 'moved')

@@ -276,7 +276,7 @@ export function statesIn(effects: readonly SessionEffect[]): readonly string[] {
   return eventsIn(effects, 'status').map(({ state, server }) => `${state} ${server}`);
 }
 
-/** A line in the lobby. */
+/** A message in the lobby. */
 export function message(position: number, index: number, fields: Partial<WireEvent> = {}): WireEvent {
   return {
     kind: 'message',

@@ -12,7 +12,7 @@ function searching(): Script {
   );
 }
 
-test('a search continues until it has enough lines, or the whole room is searched', () => {
+test('a search continues until it has enough messages, or the whole room is searched', () => {
   const script = searching();
   expect(requestsIn(script.look(), 'search')).toEqual([{ ...ASKED, id: 1, before: 0 }]);
   const second = script.says({ type: 'found', id: 1, runs: [runOf(message(90, 80))], before: 70, indexed: 100 }).look();

@@ -382,7 +382,7 @@ describe('resuming', () => {
     expect(groupsIn(script.welcome({ position: 1 }).look())).toMatchObject([{ firstSeq: 1, texts: ['join'] }]);
   });
 
-  test('after a restore from an older copy, the client shows the lines posted since', () => {
+  test('after a restore from an older copy, the client shows the messages posted since', () => {
     const script = new Script().online();
     script.page({
       after: 0,
@@ -413,7 +413,7 @@ describe('resuming', () => {
     expect(eventsIn(script.look(), 'seam')).toEqual([]);
   });
 
-  test('if the next session is gone as well, no line is shown again', () => {
+  test('if the next session is gone as well, no message is shown again', () => {
     const script = new Script().online();
     const events = [ownJoin(1, 0), message(40, 9), message(50, 10)];
     script.page({ after: 0, through: 50, live: true, epoch: 'one', events }).attached(2, 'lost').look();

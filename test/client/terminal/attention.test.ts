@@ -130,7 +130,7 @@ describe('attention', () => {
     expect(story.hints).toMatchObject([{ on: true }, { on: false }, { on: true }]);
   });
 
-  test('somebody is typing until their line comes, or for some seconds', () => {
+  test('somebody is typing until their message comes, or for some seconds', () => {
     const typing = { type: 'typing', room: 'lobby', nick: 'bob', author: 2, on: true } as const;
     const story = Story.online().hear(typing);
     expect(bare(shown(story).status)).toMatch(/ bob is typing$/);

@@ -20,14 +20,14 @@ function withMessages(): Story {
   );
 }
 
-test('a reply shows what it answers, and the answered line says so', () => {
+test('a reply shows what it answers, and the answered message says so', () => {
   const story = withMessages().press('C-up', 'C-up', 'C-up', 'M-q').enter('an answer');
   expect(sent(story)).toMatchObject([{ type: 'say', text: 'an answer', target: 2 }]);
   story.hear(message({ index: 5, text: 'another answer', target: 2 }));
   expect(rows(story)).toEqual(expect.arrayContaining(['        ┊ 1 reply', '        ┌ bob: a question']));
 });
 
-test('a line that is answered and not loaded is fetched once, and follows later changes', () => {
+test('a message that is answered and not loaded is fetched once, and follows later changes', () => {
   const story = Story.online().hear(message({ index: 2000, text: 'an answer', target: 7 }), message({ index: 2001 }));
   const asked = story.effects().flatMap((one) => (one.type === 'ask' && one.id.startsWith('quote') ? [one] : []));
   expect(asked).toMatchObject([{ question: { type: 'history', before: 8, limit: 1 } }]);
@@ -46,7 +46,7 @@ test.each([
   ['Up', (story: Story) => story.press('up').enter('!'), 'teh secret!'],
   ['s/old/new/', (story: Story) => story.enter('s/teh/the $&/'), 'the $& secret'],
   ['/edit', (story: Story) => story.enter('/edit new :tada:'), 'new 🎉'],
-])('%s corrects the last line of the person, which is marked then', (_, act, text) => {
+])('%s corrects the last message of the person, which is marked then', (_, act, text) => {
   const story = act(withMessages());
   expect(sent(story)).toEqual([{ type: 'edit', room: 'lobby', index: 3, text }]);
   expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10 ✓ alice: better (edited)');
@@ -58,7 +58,7 @@ test('s/old/new/ that corrects nothing stays in the input', () => {
 });
 
 test.each(['/delete', '/edit better', 's/teh/the/'])(
-  '%s does not take an older line for one that is not confirmed yet',
+  '%s does not take an older message for one that is not confirmed yet',
   (typed) => {
     const story = withMessages().enter('teh next').enter(typed);
     expect(sent(story).map(({ type }) => type)).toEqual(['say']);
@@ -66,7 +66,7 @@ test.each(['/delete', '/edit better', 's/teh/the/'])(
   },
 );
 
-test('no copy of a deleted line stays: not in a quotation, a search, a thread, or the history of the input', () => {
+test('no copy of a deleted message stays: not in a quotation, a search, a thread, or the history of the input', () => {
   const story = Story.online().enter('teh secret');
   const chatMessage: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
   const reply = message({ index: 3, text: 'oh', target: 2 });
@@ -84,7 +84,7 @@ test('no copy of a deleted line stays: not in a quotation, a search, a thread, o
   expect(rows(story).at(-1)).toContain('what you deleted is erased on 3 of 3 servers');
 });
 
-test('all lines of somebody who is erased go', () => {
+test('all messages of somebody who is erased go', () => {
   const story = withMessages().hear(presence({ event: 'erased', person: 1, position: 100, index: 4 } as RoomEvent));
   expect(rows(story).slice(-3)).toEqual(['09:10 ✓ bob: a question', '09:10 ✓ alice: (deleted)', '09:10 ✓ bob: other']);
 });

@@ -34,7 +34,7 @@ describe('a new window', () => {
   test.each([
     ['before', [markers, ...pages]],
     ['behind', [...pages, markers]],
-  ])('counts what was said meanwhile in each room, with read markers %s the lines', (_, events) => {
+  ])('counts what was said meanwhile in each room, with read markers %s the messages', (_, events) => {
     const story = new Story();
     const rooms = ['lobby', 'dev', '@bob'];
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 20, rooms });
@@ -107,7 +107,7 @@ describe('a new window', () => {
 });
 
 describe('what the person does on another device', () => {
-  test('is their own: lines are not unread, and change no post that is on its way', () => {
+  test('is their own: messages are not unread, and change no post that is on its way', () => {
     const story = Story.online().hear(message({ room: 'dev', text: 'alice: hi', ...elsewhere }));
     expect(roomOf(story, 'dev')).toMatchObject({ unread: 0, mentions: 0 });
     story.enter('same').hear(message({ text: 'same', index: 2, ...elsewhere }));
@@ -135,7 +135,7 @@ describe('what the person does on another device', () => {
 describe('a conversation', () => {
   const renamed = presence({ room: '@rob', nick: 'bob', event: 'nick', text: 'rob', index: 2, position: 3 });
 
-  test('keeps its place and its lines when the other one has another nick', () => {
+  test('keeps its place and its messages when the other one has another nick', () => {
     const story = Story.online().hear(...messages('@bob', 1, 2), message({ room: '@carol' }));
     story
       .press('M-2')
@@ -182,7 +182,7 @@ describe('a conversation', () => {
     expect(story.press('M-2').effects()).toContainEqual({ type: 'read', room: '@gus', index: 1 });
   });
 
-  test('is one again if lines with the new nick came before the change', () => {
+  test('is one again if messages with the new nick came before the change', () => {
     const story = Story.online().hear(
       ...messages('@bob', 1, 1),
       message({ room: '@rob', index: 2, position: 2 }),

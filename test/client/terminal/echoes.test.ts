@@ -27,7 +27,7 @@ const posted = (story: Story) =>
     return effect.type === 'post' && effect.command.type === 'say' ? [`${effect.id} ${effect.command.text}`] : [];
   });
 
-test('a failed post is kept even after its line was dropped', () => {
+test('a failed post is kept even after its message was dropped', () => {
   const story = failing('precious');
   for (let index = 2; index < MAX_ENTRIES + 100; index += 1) story.hear(message({ index }));
   story.effects();
@@ -36,7 +36,7 @@ test('a failed post is kept even after its line was dropped', () => {
 });
 
 describe('/retry', () => {
-  test('posts the last failed post again, as a new post that replaces its line', () => {
+  test('posts the last failed post again, as a new post that replaces its message', () => {
     const story = failing('a', 'b').enter('/retry');
     expect(posted(story)).toEqual(['3 b']);
     expect(failed(story)).toEqual(['a']);
@@ -107,7 +107,7 @@ describe('a window that continues an earlier one', () => {
     expect(echoes(story)).toEqual(['new queued']);
   });
 
-  test('is in all rooms at once: asks who is there, and fetches their last lines', () => {
+  test('is in all rooms at once: asks who is there, and fetches their last messages', () => {
     const story = new Story();
     story.effects();
     const rooms = ['Lobby', 'dev', '@bob'];
@@ -139,7 +139,7 @@ describe('a window that continues an earlier one', () => {
     expect(asked()).toMatchObject([{ what: 'markers' }, { what: 'levels' }, ...people]);
   });
 
-  test('shows a post once when its line comes before the session is known', () => {
+  test('shows a post once when its message comes before the session is known', () => {
     const story = new Story().hear({
       type: 'restored',
       posts: [{ id: 'unresolved 1', command: say('a'), sent: true }],

@@ -1,4 +1,4 @@
-/** The divider before new lines, gaps, and /goto. */
+/** The divider before new messages, gaps, and /goto. */
 
 import fc from 'fast-check';
 import { linkTo } from '../../../src/client/commands/place';
@@ -35,8 +35,8 @@ function two(): Story {
   return story;
 }
 
-describe('the divider before new lines', () => {
-  test('is before the first unread line, and stays while the room is shown', () => {
+describe('the divider before new messages', () => {
+  test('is before the first unread message, and stays while the room is shown', () => {
     const story = two()
       .press('M-2')
       .hear(...messages(5, 6))
@@ -58,7 +58,7 @@ describe('the divider before new lines', () => {
     expect(rows(story)).not.toContain(' -- new --');
   });
 
-  test('appears when lines came while the terminal had no focus', () => {
+  test('appears when messages came while the terminal had no focus', () => {
     const story = two()
       .happen({ type: 'focus', focused: false })
       .hear(...messages(5, 5));
@@ -66,7 +66,7 @@ describe('the divider before new lines', () => {
     expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10 ✓ bob: line 5']);
   });
 
-  test('is before the first line of a conversation that somebody else starts', () => {
+  test('is before the first message of a conversation that somebody else starts', () => {
     const story = two()
       .hear(message({ room: '@bob', index: 1, text: 'psst' }))
       .press('M-3');
@@ -85,7 +85,7 @@ describe('the divider before new lines', () => {
 });
 
 describe('Alt-A', () => {
-  test('goes to rooms with mentions, then to rooms with unread lines', () => {
+  test('goes to rooms with mentions, then to rooms with unread messages', () => {
     const story = two();
     story.hear(message({ room: 'dev', index: 1 }), message({ room: '@bob', index: 1 }));
     const visited = [1, 2, 3].map(() => story.press('M-a').current);
@@ -93,7 +93,7 @@ describe('Alt-A', () => {
   });
 });
 
-test('many notices hide neither a gap nor the lines of a room', () => {
+test('many notices hide neither a gap nor the messages of a room', () => {
   const story = Story.online().hear(...messages(2, 5));
   for (let at = 0; at < 300; at += 1) story.happen({ type: 'notice', text: `word ${at}`, time: TIME });
   story.hear(...messages(9, 9));
@@ -126,21 +126,21 @@ describe('a gap', () => {
     expect(story.effects()).toMatchObject([{ question: { before: 8, limit: 3 } }]);
   });
 
-  test('of one line is described in the singular', () => {
+  test('of one message is described in the singular', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 6 }));
     expect(rows(story)).toContain(' -- loading 1 message');
     story.hear({ type: 'error', code: 'x', message: 'not now', id: 'gap lobby' });
     expect(rows(story)).toContain(' -- 1 message not loaded: Enter loads it');
   });
 
-  test('of very many lines is not fetched until the person asks', () => {
+  test('of very many messages is not fetched until the person asks', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 5000 }));
     expect(story.effects()).toEqual([]);
     expect(rows(story)).toContain(' -- 4995 messages not loaded: Enter loads them');
     expect(story.press('return').effects()).toMatchObject([{ question: { before: 5000, limit: 500 } }]);
   });
 
-  test('whose lines were deleted says so, and is not fetched again', () => {
+  test('whose messages were deleted says so, and is not fetched again', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 10 }));
     story.hear({ type: 'history', room: 'lobby', messages: messages(9, 9), more: false, id: 'gap lobby' });
     story.effects();
@@ -148,7 +148,7 @@ describe('a gap', () => {
     expect(story.press('return').effects()).toEqual([]);
   });
 
-  test('that is filled above the visible lines does not move them', () => {
+  test('that is filled above the visible messages does not move them', () => {
     const story = Story.online().hear(...messages(2, 60), ...messages(70, 90));
     story.press('pageup');
     const before = rows(story).slice(0, -1);
@@ -157,7 +157,7 @@ describe('a gap', () => {
     expect(indexes(story)).toEqual(messages(2, 90).map(({ index }) => index));
   });
 
-  test('that is filled below the visible lines does not move them', () => {
+  test('that is filled below the visible messages does not move them', () => {
     const story = Story.online().hear(...messages(2, 60), ...messages(70, 90));
     story.press('pageup', 'pageup', 'pageup');
     const before = rows(story).slice(0, -1);
@@ -166,8 +166,8 @@ describe('a gap', () => {
   });
 });
 
-describe('the row above the first line', () => {
-  test('says how many earlier lines there are', () => {
+describe('the row above the first message', () => {
+  test('says how many earlier messages there are', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 41 }))
       .press('M-2');
@@ -178,14 +178,14 @@ describe('the row above the first line', () => {
     expect(rows(story)[0]).toBe(' -- 38 earlier messages were deleted');
   });
 
-  test('describes one earlier line in the singular', () => {
+  test('describes one earlier message in the singular', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 2 }))
       .press('M-2');
     expect(rows(story)[0]).toBe(' -- 1 earlier message: PgUp loads it');
   });
 
-  test('says when there are no earlier lines', () => {
+  test('says when there are no earlier messages', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 1 }))
       .press('M-2');
@@ -201,7 +201,7 @@ test('a window that is opened with a link goes to its place', () => {
   ]);
 });
 
-test('fetched lines are inserted in order, whatever is loaded already', () => {
+test('fetched messages are inserted in order, whatever is loaded already', () => {
   const places = fc.uniqueArray(fc.integer({ min: 2, max: 40 }), { minLength: 1, maxLength: 20 });
   const pages = fc.array(fc.tuple(places, fc.boolean()), { maxLength: 6 });
   fc.assert(
@@ -227,7 +227,7 @@ describe('/goto', () => {
   const place = (story: Story, index: number) =>
     story.hear({ type: 'place', room: 'lobby', time: TIME, index, id: story.chat.destination?.id ?? '' });
 
-  test('shows a line that is loaded', () => {
+  test('shows a message that is loaded', () => {
     const story = Story.online()
       .hear(...messages(2, 90))
       .enter('/goto #30');
@@ -235,7 +235,7 @@ describe('/goto', () => {
     expect(story.effects()).toEqual([]);
   });
 
-  test('highlights a line that is visible already, until the next post', () => {
+  test('highlights a message that is visible already, until the next post', () => {
     const story = Story.online()
       .hear(...messages(2, 9))
       .enter('/goto #7');
@@ -244,7 +244,7 @@ describe('/goto', () => {
     expect(rows(story)).toContain('09:10 ✓ bob: line 7');
   });
 
-  test('fetches a line that is not loaded with those around it, and shows it between gaps', () => {
+  test('fetches a message that is not loaded with those around it, and shows it between gaps', () => {
     const story = Story.online()
       .hear(...messages(9000, 9060))
       .enter('/goto #300');
@@ -261,7 +261,7 @@ describe('/goto', () => {
     ]);
   });
 
-  test('asks the server which line is at a position or a time', () => {
+  test('asks the server which message is at a position or a time', () => {
     const story = Story.online()
       .hear(...messages(2, 90))
       .enter('/goto 1042');
@@ -312,7 +312,7 @@ describe('/goto', () => {
     return last?.type === 'notice' ? last.text : '';
   };
 
-  test('shows the line before a position that is not in the room, and says so', () => {
+  test('shows the message before a position that is not in the room, and says so', () => {
     const story = Story.online().hear(...messages(2, 90));
     story.enter('/goto 99999').hear(found(99_999, 90));
     expect(told(story)).toBe('position 99999 is not in #lobby: this is the message before it, at 90');
@@ -323,7 +323,7 @@ describe('/goto', () => {
     expect(rows(story).join('\n')).toMatch(/-- position 31 is not in #lobby/);
   });
 
-  test('says when a room has no line at or before a position', () => {
+  test('says when a room has no message at or before a position', () => {
     const story = Story.online().enter('/goto 1').hear(found(1, 0));
     expect(told(story)).toBe('#lobby has no messages up to there: /goto #1 shows its first message');
     const none = new Story().enter('/goto 5').hear(found(5, 0));
@@ -366,7 +366,7 @@ describe('/goto', () => {
     expect(told(story)).toBe('error: no name');
   });
 
-  test('shows the oldest line that is left when the wanted one was deleted', () => {
+  test('shows the oldest message that is left when the wanted one was deleted', () => {
     const story = Story.online()
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
@@ -375,7 +375,7 @@ describe('/goto', () => {
     expect(rows(story).join('\n')).toMatch(/-- message #5 of #lobby was deleted: the oldest/);
   });
 
-  test('asks again if the page was cut short before the wanted line', () => {
+  test('asks again if the page was cut short before the wanted message', () => {
     const story = Story.online()
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
@@ -384,7 +384,7 @@ describe('/goto', () => {
     expect(story.effects()).toMatchObject([{ question: { type: 'history', before: 6 }, id: 'goto #5 lobby' }]);
   });
 
-  test('asks the server for the oldest line that is left', () => {
+  test('asks the server for the oldest message that is left', () => {
     const story = Story.online()
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
@@ -459,7 +459,7 @@ test('somebody who switched to another room meanwhile stays there', () => {
   expect(rows(story.press('M-1'))[0]).toBe('09:10 ▸ bob: line 300');
 });
 
-test('lines that were fetched last are not dropped when there are too many', () => {
+test('messages that were fetched last are not dropped when there are too many', () => {
   const story = Story.online()
     .hear(...messages(90_000, 90_060))
     .press('pageup', 'pageup');
@@ -518,14 +518,14 @@ describe('conversations', () => {
     expect(away.hear({ type: 'status', state: 'online', server: 1, reason: '' }).effects()).toContainEqual(asked);
   });
 
-  test('have missing lines fetched, as rooms have', () => {
+  test('have missing messages fetched, as rooms have', () => {
     const story = Story.online().hear(message({ room: '@bob', index: 1 }), message({ room: '@bob', index: 9 }));
     const question = { type: 'history', room: '@bob', before: 9, limit: 7 };
     expect(story.effects().slice(1)).toEqual([{ type: 'ask', question, id: 'gap @bob' }]);
   });
 });
 
-test('/why without a place is about the line that somebody went to, as long as it is marked', () => {
+test('/why without a place is about the message that somebody went to, as long as it is marked', () => {
   const story = Story.online({ columns: 60, rows: 24 }).hear(...messages(1, 100));
   const why = () =>
     story

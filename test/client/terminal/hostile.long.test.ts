@@ -84,7 +84,7 @@ const PLACES: Readonly<Record<string, Place>> = {
   'a draft': { isTyped: true, tell: (story, text) => story.happen({ type: 'paste', text, time: TIME }) },
 };
 
-/** A room in which it is said, or told, between other lines. */
+/** A room in which it is said, or told, between other messages. */
 function around(place: Place, text: string, size: Size): Story {
   const story = Story.online(size).hear(message({ nick: 'carol', text: BEFORE, index: 2 }));
   place.tell(story, text);
@@ -147,7 +147,7 @@ async function calmScreens(place: Place, size: Size): Promise<readonly Calm[]> {
   return screens;
 }
 
-/** The row of the first of the lines that come after the text. */
+/** The row of the first of the messages that come after the text. */
 function goesOnAt(rows: readonly (readonly string[])[]): number {
   return rows.findLastIndex((cells) => textOf(cells).includes(AFTER[0] as string));
 }
@@ -208,7 +208,7 @@ test.each(Object.keys(PLACES))('as %s', (name) => checkAll(PLACES[name] as Place
 
 test('as a message in a narrow window', () => checkAll(PLACES['a message'] as Place, NARROW, HOSTILE));
 
-test('as a line that is shown alone', async () => {
+test('as a message that is shown alone', async () => {
   const place = PLACES['a message'] as Place;
   const shown = new Shown(around(place, 'calm', WIDE).press('f3'));
   shown.paint();

@@ -50,7 +50,7 @@ describe('/open', () => {
     expect(done.rooms[0]?.entries.at(-1)).toMatchObject({ text: 'links here: 3' });
   });
 
-  test('a link to a line goes there', () => {
+  test('a link to a message goes there', () => {
     const done = story().hear(message({ index: 4, position: 5, text: 'synod://lobby/2' }));
     done.effects();
     expect(done.enter('/open').effects()).toContainEqual(

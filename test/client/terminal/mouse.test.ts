@@ -7,7 +7,7 @@ function point(story: Story, type: Mouse['type'], row = 0, column = 0): Story {
   return story.happen({ type: 'mouse', mouse: { type, row, column }, time: TIME });
 }
 
-/** Rows of the window: 1: earlier lines, 2: alice, 3: see, 4 and 5: the link. The conversation begins in column 17. */
+/** Rows of the window: 1: earlier messages, 2: alice, 3: see, 4 and 5: the link. The conversation begins in column 17. */
 function linked(): Story {
   const story = Story.online({ columns: 80, rows: 12 }).hear(message({ index: 2, text: `see ${LINK}` }));
   story.effects();

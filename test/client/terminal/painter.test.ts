@@ -293,7 +293,7 @@ describe('F3', () => {
       .join('');
   }
 
-  test('shows the lines so that they are copied as they were written, until it is pressed again', async () => {
+  test('shows the messages so that they are copied as they were written, until it is pressed again', async () => {
     const story = Story.online({ columns: 80, rows: 16 });
     story.hear(...TEXTS.map((text, at) => message({ index: 2 + at, text })));
     const shown = new Shown(story);

@@ -16,7 +16,7 @@ function withMessages(last = 4): Story {
   return story;
 }
 
-test('reactions stand below their line, and a picked line says who they are from', () => {
+test('reactions stand below their message, and a picked message says who they are from', () => {
   const story = withMessages().hear(
     reaction(3, '👍'),
     reaction(3, '🎉'),
@@ -32,7 +32,7 @@ test('reactions stand below their line, and a picked line says who they are from
   expect(rows(story).slice(-3, -1)).toEqual(['09:10 ✓ bob: line 3', '        ┊ [👍 2]']);
 });
 
-test('the key begins a reaction to the picked line, and then the last line is meant again', () => {
+test('the key begins a reaction to the picked message, and then the last message is meant again', () => {
   const story = withMessages()
     .press('C-up', 'C-up', 'C-up', 'C-down', 'M-r')
     .enter('tada')
@@ -51,7 +51,7 @@ test('a wrong name and a draft are kept from harm', () => {
   expect(story.press('M-r').chat.current.draft).toBe('/react tadda');
 });
 
-test('the picked line stays in view, up and down', () => {
+test('the picked message stays in view, up and down', () => {
   const story = withMessages(60);
   const picked = () => rows(story).find((row) => row.includes('▸'));
   for (let index = 60; index > 5; index -= 1)
@@ -61,7 +61,7 @@ test('the picked line stays in view, up and down', () => {
   expect([story.press('C-down') && picked(), story.chat.current.scrolled]).toEqual([undefined, undefined]);
 });
 
-test('the key keeps to its line, though another one comes meanwhile', () => {
+test('the key keeps to its message, though another one comes meanwhile', () => {
   const story = withMessages()
     .press('M-r')
     .hear(message({ index: 5 }))

@@ -48,7 +48,7 @@ test('read markers are fetched when the window comes online, and when it gets th
 });
 
 test.each(['before', 'behind'])(
-  'a new window has the divider where the person stopped reading, also when markers come %s the lines',
+  'a new window has the divider where the person stopped reading, also when markers come %s the messages',
   (when) => {
     const story = coming();
     if (when === 'before') markers(story, 7);

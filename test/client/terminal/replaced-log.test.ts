@@ -12,7 +12,7 @@ const messages = (from: number, to: number, fields = {}) =>
   Array.from({ length: to - from + 1 }, (_, at) => message({ index: from + at, text: `line ${from + at}`, ...fields }));
 const lobby = (story: Story) => story.rooms[0] as RoomModel;
 
-/** In #dev, while the log in which #lobby had 500 lines is gone. */
+/** In #dev, while the log in which #lobby had 500 messages is gone. */
 function renewed(code = 'other-birth'): Story {
   const story = Story.online().hear(...messages(2, 500));
   story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 501 }));
@@ -36,7 +36,7 @@ test.each(['other-birth', 'log-put-back'])(
   },
 );
 
-test('lines of the old log stay on the screen, without their mark, before those of the new log', () => {
+test('messages of the old log stay on the screen, without their mark, before those of the new log', () => {
   const story = renewed().press('M-1');
   const history = messages(1, 2, { nick: 'carol' }).map((message) => ({
     ...message,

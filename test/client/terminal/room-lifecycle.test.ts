@@ -1,4 +1,4 @@
-/** Rooms are made and deleted on purpose, and old lines show who wrote them. */
+/** Rooms are made and deleted on purpose, and old messages show who wrote them. */
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { logLine } from '../../../src/client/text/events';
@@ -20,7 +20,7 @@ test('/join of a room that does not exist makes none, and says what may be meant
   expect(story.enter('/create carol').effects()).toMatchObject([{ command: { room: 'carol', create: true } }]);
 });
 
-test('/delete-room deletes lines only when it is entered again, after the warning', () => {
+test('/delete-room deletes messages only when it is entered again, after the warning', () => {
   const story = wide();
   const confirms = () => story.enter('/delete-room').effects();
   const warn = (id: string) => story.hear({ type: 'error', code: 'deletes-messages', message: 'this would delete', id });
@@ -50,7 +50,7 @@ test('a deleted room closes with a sentence, and its draft is kept', () => {
   expect(shown(story)).toMatch(/your draft in #dev is saved.*\n.*bob deleted #dev/);
 });
 
-test('an old line has the present nick of its author', () => {
+test('an old message has the present nick of its author', () => {
   const chatMessage = message({ nickNow: 'rob', index: 2 });
   expect(shown(wide().hear(chatMessage))).toContain(' rob: hello');
   expect(logLine(chatMessage)).toContain('<rob> hello');

@@ -31,7 +31,7 @@ function rows(story: Story): readonly string[] {
   return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
 }
 
-describe('a line that comes while the pane is scrolled up', () => {
+describe('a message that comes while the pane is scrolled up', () => {
   test('is unread until the person scrolls down to it', () => {
     const story = scrolledUp().hear(message({ index: 61 }), message({ index: 62, text: 'alice: look' }));
     expect(room(story)).toMatchObject({ unread: 2, mentions: 1, readThrough: 60 });
@@ -80,7 +80,7 @@ describe('a line that comes while the pane is scrolled up', () => {
   });
 });
 
-describe('the divider before new lines', () => {
+describe('the divider before new messages', () => {
   test('is not before own messages', () => {
     const story = scrolledUp()
       .hear(...messages(61, 61))
@@ -104,7 +104,7 @@ describe('the divider before new lines', () => {
 });
 
 describe('the row that says what is below', () => {
-  test('counts lines that are not loaded', () => {
+  test('counts messages that are not loaded', () => {
     const story = scrolledUp();
     const before = Number(/\d+/.exec(rows(story).at(-1) ?? '')?.[0]);
     story.hear(message({ index: 5000 }));
@@ -155,7 +155,7 @@ describe('a notice while the pane is scrolled up', () => {
 });
 
 /** A room, its reader, and what may happen: what is unread is what came and was not passed. */
-test('a line is read exactly when it was visible', () => {
+test('a message is read exactly when it was visible', () => {
   const happenings = fc.array(
     fc.oneof(fc.constantFrom('hear', 'hear', 'hear', 'own', 'pageup', 'pagedown', 'blur', 'focus', 'away', 'back')),
     { maxLength: 60 },
@@ -207,7 +207,7 @@ describe('a room whose join is confirmed late', () => {
   });
 });
 
-test('a new line in a full room does not make the window look through all lines', () => {
+test('a new message in a full room does not make the window look through all messages', () => {
   let looks = 0;
   const counted = (index: number) => {
     const chatMessage = message({ index });
@@ -234,7 +234,7 @@ test('PgUp does not scroll when nothing is above', () => {
   expect(rows(story).join('\n')).toContain('hey');
 });
 
-test('lines that were skipped stay unread until the person scrolls through them', () => {
+test('messages that were skipped stay unread until the person scrolls through them', () => {
   const story = scrolledUp()
     .hear(...messages(61, 200))
     .enter('/goto #150');

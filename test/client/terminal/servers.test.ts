@@ -87,7 +87,7 @@ describe('when posting has stopped', () => {
   });
 });
 
-describe('missing lines', () => {
+describe('missing messages', () => {
   const MISSING = { type: 'discontinuity', room: 'lobby', after: 1, before: 4, missing: 2 } as const;
   const statusOf = (story: Story) => bare([shown(story).status])[0]?.trimEnd();
 

@@ -109,7 +109,7 @@ test('Alt-T changes the timestamps, and wrapped rows stay aligned with their tex
   expect(story.press('M-t').chat.preferences.timestamps).toBe('time');
 });
 
-test('positions before lines are aligned, and notices have none', () => {
+test('positions before messages are aligned, and notices have none', () => {
   const story = Story.online({ columns: 60, rows: 12 }).press('M-t', 'M-t');
   story.hear(message({ index: 2, position: 9999 }), message({ index: 3, position: 123_456, text: 'a\nb' }));
   story.enter('/ignore');
@@ -168,7 +168,7 @@ describe('/ignore', () => {
     expect(foundItems(story.chat)).toMatchObject([{ nick: 'carla' }]);
   });
 
-  test('lines of ignored people are neither shown nor counted, and cause no notification', () => {
+  test('messages of ignored people are neither shown nor counted, and cause no notification', () => {
     const story = preferring({ ignored: ['BOB'] });
     story.effects();
     story.hear(
@@ -195,7 +195,7 @@ describe('/ignore', () => {
     expect(prefer([])).toMatchObject({ unread: 2, mentions: 1 });
   });
 
-  test('scrolling skips ignored lines', () => {
+  test('scrolling skips ignored messages', () => {
     const story = preferring({ ignored: ['bob'] });
     for (let index = 2; index < 200; index += 1)
       story.hear(message({ nick: index % 2 === 0 ? 'bob' : 'carla', text: `line ${index}.`, index }));
@@ -205,7 +205,7 @@ describe('/ignore', () => {
   });
 });
 
-test('/clear shows the end of the room, without a divider before the next line', () => {
+test('/clear shows the end of the room, without a divider before the next message', () => {
   const messages = Array.from({ length: 60 }, (_, at) => message({ text: `line ${at}`, index: at + 2 }));
   const story = Story.online()
     .hear(...messages.slice(0, 50))
@@ -215,7 +215,7 @@ test('/clear shows the end of the room, without a divider before the next line',
   expect(conversation(story.hear(message({ text: 'next', index: 62 }))).join('\n')).not.toMatch(/new --/);
 });
 
-test('/clear keeps failed posts only, and PgUp loads the other lines again', () => {
+test('/clear keeps failed posts only, and PgUp loads the other messages again', () => {
   const story = Story.online()
     .hear(message({ text: 'old', index: 2 }))
     .enter('mine');

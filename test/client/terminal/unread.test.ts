@@ -1,4 +1,4 @@
-/** Unread lines and the divider, compared with what the screen has shown. */
+/** Unread messages and the divider, compared with what the screen has shown. */
 import fc from 'fast-check';
 import type { RoomModel } from '../../../src/client/model/room';
 import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
@@ -11,7 +11,7 @@ const SGR = /\u001b\[[\d;]*m/g;
 const NEW = ' -- new --';
 const GAP = /^ -- (loading )?\d+ messages?( not|$)/;
 const ROOMS = ['lobby', 'dev'] as const;
-/** Lines that are there before the window comes. */
+/** Messages that are there before the window comes. */
 const BEFORE = 30;
 
 type RoomName = (typeof ROOMS)[number];
@@ -26,7 +26,7 @@ function roomOf(story: Story, name: string): RoomModel {
   return room;
 }
 
-/** The index of the line whose last row it is; 0: of none. */
+/** The index of the message whose last row it is; 0: of none. */
 function indexIn(row: string): number {
   return Number(/ line (\d+)$/.exec(row)?.[1] ?? 0);
 }
@@ -35,7 +35,7 @@ function indexIn(row: string): number {
 class Reader {
   readonly story = Story.online({ columns: 80, rows: 14 });
   readonly said: Record<RoomName, MessageEvent[]> = { lobby: [], dev: [] };
-  /** Of each room, the last line that was on the screen. */
+  /** Of each room, the last message that was on the screen. */
   readonly met: Record<RoomName, number> = { lobby: BEFORE, dev: BEFORE };
   /** Of each room, where the mark is to be; undefined: nowhere. */
   readonly mark: Record<RoomName, number | undefined> = { lobby: undefined, dev: undefined };
@@ -68,12 +68,12 @@ class Reader {
   say(room: RoomName, nick: string): void {
     const index = this.said[room].length + 1;
     const session = nick === 'alice' ? OWN : OTHER;
-    // Some lines have two rows, of which the second one tells which line it is.
+    // Some messages have two rows, of which the second one tells which message it is.
     const text = `${index % 3 === 0 ? 'two rows\n' : ''}line ${index}`;
     this.said[room].push(message({ room, index, nick, session, text, position: this.next() }));
   }
 
-  /** The next of the lines that were said comes. @param skipped so many of them do not */
+  /** The next of the messages that were said comes. @param skipped so many of them do not */
   deliver(room: RoomName, skipped: number): void {
     const index = this.delivered[room] + skipped + 1;
     const message = this.said[room][index - 1];
@@ -82,14 +82,14 @@ class Reader {
     this.story.hear(message);
   }
 
-  /** Somebody comes into a room, of which all lines came or were skipped. */
+  /** Somebody comes into a room, of which all messages came or were skipped. */
   come(room: RoomName): void {
     if (this.delivered[room] < this.said[room].length) return;
     const position = this.next();
     this.story.hear(presence({ room, nick: `n${position}`, index: this.delivered[room], position }));
   }
 
-  /** Many lines are said and come. */
+  /** Many messages are said and come. */
   burst(room: RoomName): void {
     for (let count = 0; count < 30; count += 1) {
       this.say(room, count % 7 === 0 ? 'alice' : 'bob');
@@ -105,14 +105,14 @@ class Reader {
     this.page(question.room as RoomName, question.before, question.limit, question.id);
   }
 
-  /** Lines of the past, also of those that did not come yet. */
+  /** Messages of the past, also of those that did not come yet. */
   page(room: RoomName, before: number, limit: number, id: string): void {
     const all = this.said[room].filter(({ index }) => before === 0 || index < before);
     const event: HistoryEvent = { type: 'history', room, messages: all.slice(-limit), more: all.length > limit, id };
     this.story.hear(event);
   }
 
-  /** What others said behind the last line that was met, and what is not here of it. */
+  /** What others said behind the last message that was met, and what is not here of it. */
   unreadIn(room: RoomName): number {
     const messages = [...roomOf(this.story, room).entries].flatMap((entry) => (entry.type === 'message' ? [entry] : []));
     const positions = messages.map(({ position }) => position);
@@ -203,7 +203,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
 const say = (nick: string) => ({ what: 'say', room: 'lobby', nick }) as const;
 const come = (skipped: number) => ({ what: 'deliver', room: 'lobby', skipped }) as const;
 const press = (key: string) => ({ what: 'press', key }) as const;
-/** Found once: the page with the first unread line brought later ones, and the mark went to those. */
+/** Found once: the page with the first unread message brought later ones, and the mark went to those. */
 const FOUND: readonly Step[] = [
   say('bob'),
   say('alice'),
@@ -264,7 +264,7 @@ test('unread is always exactly what the screen did not show, and the divider is 
   );
 });
 
-/** The line before which the mark stands in a room, on a screen that shows all of it. */
+/** The message before which the mark stands in a room, on a screen that shows all of it. */
 function markIn(story: Story, name: string): readonly number[] {
   const tall = new Story();
   tall.state = { ...story.state, overlay: undefined, size: { columns: 80, rows: 400 } };
@@ -291,7 +291,7 @@ function markedIn({ story, mark }: Reader, name: RoomName): readonly number[] {
   return first?.type === 'message' ? [first.index] : [];
 }
 
-describe('the divider before new lines', () => {
+describe('the divider before new messages', () => {
   const messages = (from: number, to: number, fields: Partial<MessageEvent> = {}) =>
     Array.from({ length: to - from + 1 }, (_, at) =>
       message({ index: from + at, text: `line ${from + at}`, ...fields }),
@@ -299,7 +299,7 @@ describe('the divider before new lines', () => {
   const joining = (index: number, position = index) => presence({ nick: 'alice', session: OWN, index, position });
   const marked = (story: Story) => markIn(story, story.current);
 
-  /** A window of somebody who had read up to a line; nothing is known of the room yet. */
+  /** A window of somebody who had read up to a message; nothing is known of the room yet. */
   function coming(index: number): Story {
     const story = new Story().hear({
       type: 'welcome',
@@ -322,7 +322,7 @@ describe('the divider before new lines', () => {
     expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, readThrough: 10 });
   });
 
-  test('is absent when all new lines are own messages', () => {
+  test('is absent when all new messages are own messages', () => {
     const story = coming(7);
     story.hear(...messages(7, 7, { earlier: true }), ...messages(8, 9, { earlier: true, nick: 'alice' }), joining(9, 10));
     story.hear(...messages(10, 11));
@@ -337,7 +337,7 @@ describe('the divider before new lines', () => {
     expect(marked(story)).toEqual([]);
   });
 
-  test('is before lines that came while the session was lost', () => {
+  test('is before messages that came while the session was lost', () => {
     const story = coming(5);
     story.hear(...messages(2, 5, { earlier: true }), joining(5, 6)).enter('/query bob');
     story.effects();
@@ -349,7 +349,7 @@ describe('the divider before new lines', () => {
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 10 });
   });
 
-  test('is before lines that came while no window was open', () => {
+  test('is before messages that came while no window was open', () => {
     const story = new Story();
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 90, rooms: ['lobby'] });
     story.hear(...messages(91, 93));

@@ -65,7 +65,7 @@ test('after a join it asks for people and topic, and prints neither answer', () 
   expect(notices(story)).toEqual([]);
 });
 
-describe('a /retain that deletes lines', () => {
+describe('a /retain that deletes messages', () => {
   const refusal = (id: string) =>
     ({ type: 'error', code: 'deletes-messages', message: 'this would delete 3 of the 9 messages', id }) as const;
   const asked = (story: Story) =>
@@ -103,7 +103,7 @@ describe('a /retain that deletes lines', () => {
 describe('an own post', () => {
   const post = { type: 'post', command: { type: 'say', room: 'lobby', text: 'hi', kind: 'message' }, id: '1' };
 
-  test('is shown at once, then confirmed, then replaced by its line', () => {
+  test('is shown at once, then confirmed, then replaced by its message', () => {
     const story = Story.online().enter('hi');
     expect(story.effects()).toEqual([post]);
     const echo = { id: '1', nick: 'alice', text: 'hi', state: 'queued', resends: 0, position: 0 };
@@ -118,7 +118,7 @@ describe('an own post', () => {
     expect(room(story).echoes).toEqual([]);
   });
 
-  test('is replaced by its line also when that comes before the acknowledgement', () => {
+  test('is replaced by its message also when that comes before the acknowledgement', () => {
     const story = Story.online()
       .enter('hi')
       .hear(message({ session: OWN, text: 'hi', seq: 7, index: 2 }), ack('1', 7));
@@ -132,7 +132,7 @@ describe('an own post', () => {
     expect(room(story).echoes).toMatchObject([{ id: '1', position: 0 }]);
   });
 
-  test('leaves earlier posts waiting when its line comes first', () => {
+  test('leaves earlier posts waiting when its message comes first', () => {
     const story = Story.online().enter('hi').enter('there');
     story.hear(message({ session: OWN, text: 'there', seq: 7, index: 2 }));
     expect(room(story).echoes).toMatchObject([{ id: '1', text: 'hi' }]);
@@ -145,7 +145,7 @@ describe('an own post', () => {
     expect(room(story).echoes).toHaveLength(1);
   });
 
-  test('becomes a line with the reason when it is refused', () => {
+  test('becomes a message with the reason when it is refused', () => {
     const story = Story.online().enter('hi').enter('there');
     story.hear({ type: 'error', code: 'text-too-long', message: 'too long', id: '1' });
     expect(room(story).echoes).toMatchObject([{ id: '2' }]);
@@ -165,7 +165,7 @@ describe('an own post', () => {
     expect(room(story).entries.at(-1)).toMatchObject({ reason: 'not confirmed: it may have been said or not' });
   });
 
-  test('is replaced by its line also when that comes with fetched lines', () => {
+  test('is replaced by its message also when that comes with fetched messages', () => {
     const story = Story.online().enter('mine').enter('more').hear(ack('1', 5));
     const chatMessage = message({ index: 5, position: 5, text: 'mine', nick: 'alice', session: 'old' });
     story.hear({ type: 'history', room: 'lobby', more: true, messages: [chatMessage] });
@@ -234,7 +234,7 @@ describe('people', () => {
     expect(nicks(story)).toEqual(['alice']);
   });
 
-  test('are shown as offline or away until they are back, in all rooms, without a line', () => {
+  test('are shown as offline or away until they are back, in all rooms, without a message', () => {
     const story = Story.online().hear(presence({ nick: 'bob', index: 2 }), presence({ room: 'dev', index: 1 }));
     const { entries } = room(story);
     const bob = (event: Presence, nick = 'bob') => {
@@ -400,7 +400,7 @@ describe('rooms', () => {
     expect(names(story)).toEqual(['lobby']);
   });
 
-  test('a line for another room is only for one that is open', () => {
+  test('a message for another room is only for one that is open', () => {
     const story = two().enter('/notice lobby done').enter('/notice attic done').enter('/notice @bob psst');
     expect(names(story)).toEqual(['lobby', 'dev', '@bob']);
     expect(notices(story).slice(-3)).toEqual([
@@ -430,8 +430,8 @@ describe('rooms', () => {
   });
 });
 
-describe('earlier lines', () => {
-  /** The lobby from line 51 on. */
+describe('earlier messages', () => {
+  /** The lobby from message 51 on. */
   function late(): Story {
     const story = new Story();
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
@@ -535,7 +535,7 @@ test.each([
   expect(story.press('pageup').effects()).toEqual([]);
 });
 
-test('the number of kept lines is limited, also while somebody reads far above', () => {
+test('the number of kept messages is limited, also while somebody reads far above', () => {
   const story = Story.online();
   for (let index = 2; index <= MAX_ENTRIES + 10; index += 1) story.hear(message({ index }));
   expect(room(story).entries).toHaveLength(MAX_ENTRIES);
@@ -640,7 +640,7 @@ describe('the topic', () => {
     }) as const;
   const lastWords = (story: Story) => [...room(story).entries].at(-1);
 
-  test('is printed on request, with who set it and when, if that line is loaded', () => {
+  test('is printed on request, with who set it and when, if that message is loaded', () => {
     const story = Story.online().hear(presence({ event: 'topic', text: 'The log', index: 2 }), answer('The log'));
     expect(lastWords(story)).toMatchObject({
       type: 'notice',

@@ -169,7 +169,7 @@ describe('the status line', () => {
     expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby | server 2     F1 help');
   });
 
-  test('has the numbers of unlisted rooms with unread lines, those with mentions first', () => {
+  test('has the numbers of unlisted rooms with unread messages, those with mentions first', () => {
     const story = Story.online({ columns: 40, rows: 12 });
     for (const name of ['dev', 'ops']) story.hear(presence({ room: name, nick: 'alice', session: OWN, index: 0 }));
     story.press('M-1').hear(message({ room: 'dev', index: 1 }), message({ room: 'ops', index: 1, text: 'alice?' }));
@@ -333,7 +333,7 @@ describe('a line of the log', () => {
     shownOf(story.state).conversation.find((row) => bare(row).includes(text)) ?? '';
   const [DIM, REVERSE] = ['\u001b[2m', '\u001b[7m'];
 
-  test('has the mark of a committed line, dim on messages of others', () => {
+  test('has the mark of a committed message, dim on messages of others', () => {
     const story = Story.online().hear(
       message({ index: 2, text: 'theirs' }),
       message({ index: 3, text: 'mine', nick: 'alice', session: OWN }),
@@ -369,7 +369,7 @@ test('the reason of a failed post cannot control the terminal', () => {
 });
 
 describe('the panes', () => {
-  test('the list of rooms shows unread lines and mentions', () => {
+  test('the list of rooms shows unread messages and mentions', () => {
     const story = Story.online();
     story.hear(presence({ room: 'dev', nick: 'alice', session: story.chat.session, index: 1 }));
     story.press('M-1');
@@ -408,7 +408,7 @@ describe('the panes', () => {
   });
 });
 
-test('a date stands before the first line of each day, unless that is today', () => {
+test('a date stands before the first message of each day, unless that is today', () => {
   const dayMs = 86_400_000;
   const story = new Story({ columns: 49, rows: 13 });
   story.hear(
@@ -430,12 +430,12 @@ test('a date stands before the first line of each day, unless that is today', ()
 });
 
 describe('scrolling', () => {
-  /** 60 lines of up to four rows each, of which ten rows are in sight. */
+  /** 60 messages of up to four rows each, of which ten rows are in sight. */
   function long(): Story {
     const story = Story.online({ columns: 40, rows: 13 });
     for (let index = 2; index <= 60; index += 1) {
       const words = Array.from({ length: (index * 7) % 25 }, (_, at) => `w${index}-${at}`);
-      // Some days have several lines, some one.
+      // Some days have several messages, some one.
       const time = TIME + Math.floor(index / 3) * 86_400_000;
       story.hear(message({ text: `${index}. ${words.join(' ')}`, index, time }));
     }
@@ -460,14 +460,14 @@ describe('scrolling', () => {
     expect(inSight(story)).toEqual(all.slice(-10));
     const seen = new Set(inSight(story));
     let pages = 0;
-    // A day ends with a dash, what is above the first line does not.
+    // A day ends with a dash, what is above the first message does not.
     while (!/^ -- .*[^-]$/.test(inSight(story)[0] ?? '')) {
       story.press('pageup');
       const rows = inSight(story);
       expect(rows).toHaveLength(10);
       expect(rows[9]).toMatch(/^ \d+ messages? below: PgDn, Alt-End $/);
       const at = all.indexOf(rows[2] ?? '');
-      // The row above the first line says that more of them are being asked for.
+      // The row above the first message says that more of them are being asked for.
       const isTop = at - 2 === 0 ? 1 : 0;
       expect(rows.slice(isTop, 9)).toEqual(all.slice(at - 2 + isTop, at + 7));
       for (const row of rows) seen.add(row);
@@ -482,7 +482,7 @@ describe('scrolling', () => {
     expect(inSight(story)).toEqual(all.slice(-10));
   });
 
-  test('with Alt-Home and Alt-End goes to the first loaded line and back to the end', () => {
+  test('with Alt-Home and Alt-End goes to the first loaded message and back to the end', () => {
     const story = long().type('draft');
     const end = inSight(story);
     story.effects();
@@ -492,7 +492,7 @@ describe('scrolling', () => {
     expect(shownOf(story.type('!').state).input).toEqual(['> draft!']);
   });
 
-  test('does not move when lines come, below or above', () => {
+  test('does not move when messages come, below or above', () => {
     const story = long().press('pageup', 'pageup');
     const before = inSight(story).slice(0, 9);
     story.hear(message({ text: 'new '.repeat(50), index: 61 }), message({ text: 'newer', index: 62 }));
@@ -560,7 +560,7 @@ describe('no text can produce a row that looks like a message of somebody else',
   });
 });
 
-test('a bot is marked on its lines and in the list of people', () => {
+test('a bot is marked on its messages and in the list of people', () => {
   const story = Story.online({ columns: 120, rows: 24 });
   story.hear(presence({ nick: 'ci', bot: true }), message({ nick: 'ci', text: 'passed', bot: true, position: 9 }));
   const { conversation, people } = shownOf(story.state);

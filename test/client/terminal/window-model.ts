@@ -123,7 +123,7 @@ export class Story {
     return this;
   }
 
-  /** A line that was refused is deleted first. */
+  /** A message that was refused is deleted first. */
   enter(text: string): this {
     if (this.entered !== '' && this.chat.current.draft === this.entered) this.press('C-u');
     this.entered = text;

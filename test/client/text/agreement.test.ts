@@ -138,7 +138,7 @@ describe('the answer', () => {
   });
 });
 
-describe('how a line was agreed on, in words', () => {
+describe('how a message was agreed on, in words', () => {
   test('round, ballot and leader', () => {
     expect(whyLines(WHY)).toEqual([
       "position 1042 was agreed on in round 31, at 09:10:00 by the log's clock",

@@ -8,7 +8,7 @@ test('upper and lower case do not matter', () => {
   expect(isIgnored([], 'troll')).toBe(false);
 });
 
-test('the nicks are folded once, and not for each line', () => {
+test('the nicks are folded once, and not for each message', () => {
   let looks = 0;
   const ignored = new Proxy(['troll', 'Ωμέγα'], {
     get(nicks, key, receiver) {

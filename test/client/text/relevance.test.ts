@@ -1,4 +1,4 @@
-/** Whom a line names. */
+/** Whom a message names. */
 import { concerns } from '../../../src/client/text/relevance';
 import { message } from '../terminal/window-model';
 

@@ -390,7 +390,7 @@ describe('the API', () => {
       expect(await call('renew', claim)).toMatchObject({ holds: true });
     }));
 
-  test('a file is posted with its line', () =>
+  test('a file is posted with its message', () =>
     withPrograms(async ({ request, call, room }) => {
       const answer = await request(`upload?room=${room}&name=a.txt&text=report`, { method: 'POST', body: 'abc' });
       expect(await answer.json()).toMatchObject({ url: expect.stringMatching(/\/files\/\w+\/a.txt$/) });

@@ -27,14 +27,14 @@ describe('a program that returns', () => {
       expect(await bob.does(`JOIN ${room}`)).toEqual([]);
     }));
 
-  test('gets no second JOIN if it is irssi, which would close the window with the missed lines', () =>
+  test('gets no second JOIN if it is irssi, which would close the window with the missed messages', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const got = await gateway.client().does('JOIN :', `PASS bob${runs}:sesame`, ...enter('bob'));
       expect(got.filter((line) => line.includes(` JOIN ${room}`))).toHaveLength(1);
     }));
 
-  test('can tell old lines from new ones, and gets replies and reactions once', () =>
+  test('can tell old messages from new ones, and gets replies and reactions once', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const ann = gateway.client();
@@ -62,7 +62,7 @@ describe('a program that returns', () => {
     }));
 });
 
-test('a reaction names its line by the id that each client has of it, live and in the past', () =>
+test('a reaction names its message by the id that each client has of it, live and in the past', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     const wanted = caps('batch echo-message message-tags draft/chathistory draft/event-playback');

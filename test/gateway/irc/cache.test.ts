@@ -8,7 +8,7 @@ test('somebody from elsewhere has an account only while they are known not to be
   cache.onPresence(presence({ event: 'join', nick: 'ann', author: 1, text: '' }));
   cache.onPresence(presence({ event: 'join', nick: 'gus', author: 2, guest: true }));
   expect([accountOf('ann', 1), accountOf('gus', 2), accountOf('stranger', 3)]).toEqual(['ann', '', '']);
-  // An old line of a guest who had her nick.
+  // An old message of a guest who had her nick.
   expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);
   cache.onPresence(presence({ event: 'quit', nick: 'anna', author: 1 }));
   expect(accountOf('anna', 5)).toBe('');

@@ -233,7 +233,7 @@ test('what a client has confirmed does not come again while its broken link is s
     // Without waiting five seconds for the gateway's question.
     const { entries } = gateway.connections as unknown as { entries: Set<{ handler: Connection }> };
     const own = Array.from(entries, ({ handler }) => handler).find(({ account }) => account !== '');
-    // The gateway asks only about lines that its socket has reported as written, which is a moment after Bob has them.
+    // The gateway asks only about messages that its socket has reported as written, which is a moment after Bob has them.
     await until('the gateway asks', () => [0, 1e9].some((nowMs) => own?.receipts.tick(nowMs, () => 'token')));
     await bob.does('PONG token');
     await ann.does(`PRIVMSG ${room} :second`);

@@ -8,7 +8,7 @@ async function logIn(gateway: TestGateway, name: string, password: string) {
   return client;
 }
 
-test('a renamed room is left and joined, an archived one takes no lines, and a deleted one ends', () =>
+test('a renamed room is left and joined, an archived one takes no messages, and a deleted one ends', () =>
   withGateway((gateway, enter, room) =>
     withOperator(async (does) => {
       const [bob, name] = [gateway.client(), `new${runs}`];

@@ -1,4 +1,4 @@
-/** Which lines a client has got. */
+/** Which messages a client has got. */
 import { Receipts } from '../../../src/gateway/irc/receipts';
 
 function receipts() {
@@ -11,7 +11,7 @@ function receipts() {
   return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
 }
 
-test('a client is asked once, and its answer confirms the lines before the question; the log gets them a minute later', () => {
+test('a client is asked once, and its answer confirms the messages before the question; the log gets them a minute later', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 2);
   write('lobby', 1);
@@ -26,7 +26,7 @@ test('a client is asked once, and its answer confirms the lines before the quest
   expect(got).toEqual(['lobby 2']);
 });
 
-test('while lines come, the question goes with one of them and never alone', () => {
+test('while messages come, the question goes with one of them and never alone', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 1);
   ticks(0, 2400);
@@ -66,7 +66,7 @@ test('a client that fetches what it missed is asked only after a minute', () => 
   expect([0, 59_000, 60_000].map((now) => these.tick(now, () => 't', true))).toEqual([undefined, undefined, 't']);
 });
 
-test('lines count under the new name of their room, and not for another room with the old name', () => {
+test('messages count under the new name of their room, and not for another room with the old name', () => {
   const got: string[] = [];
   const receipts = new Receipts((room, index) => got.push(`${room} ${index}`));
   for (const room of ['old', 'deleted']) receipts.onWritten(room, 9);

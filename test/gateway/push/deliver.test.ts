@@ -172,7 +172,7 @@ describe('what a device gets', () => {
     why,
   });
 
-  test('a page: the line with its link, or what to close', () => {
+  test('a page: the message with its link, or what to close', () => {
     const said = (push: DuePush) => JSON.parse(pageMessage(push).payload);
     expect(said(messageIn('@ann', '**a**\nb'))).toMatchObject({
       title: 'ann',

@@ -113,7 +113,7 @@ test('what is kept of a request keeps nothing of what it came in', () => {
 });
 
 describe('runs of events', () => {
-  test('many lines of one speaker in a row cost one head', () => {
+  test('many messages of one speaker in a row cost one head', () => {
     const events = Array.from({ length: 128 }, (_, at) => message(at));
     expect(runsOf(events)).toHaveLength(1);
     const one = delivered(events.slice(0, 1)).length;
@@ -161,7 +161,7 @@ describe('runs of events', () => {
     for (const field of [6, 7, 8]) expect(change(message(0), field, Number.MAX_SAFE_INTEGER)).toHaveProperty('bad');
     expect(change(message(0), 2, 'not a session')).toHaveProperty('bad');
     expect(change(message(0), 0, -1)).toHaveProperty('bad');
-    // Kinds of a later version: a line, and another event.
+    // Kinds of a later version: a message, and another event.
     expect(change(message(0), 0, 9999)).toMatchObject({ runs: [{ kind: 'message' }] });
     expect(change(message(0), 0, 9998)).toMatchObject({ runs: [{ kind: 'unknown' }] });
   });

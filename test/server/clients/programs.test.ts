@@ -109,7 +109,7 @@ describe('the answers of a consumer', () => {
     ]);
   });
 
-  test('make a server look up no more lines than as many single commands', () => {
+  test('make a server look up no more messages than as many single commands', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, new Array(9).fill(say('mine')));
     const edits = (nth: number) => new Array(16).fill({ type: 'edit', room: 'lobby', index: 12 + nth, text: 'new' });

@@ -1,4 +1,4 @@
-/** Whatever a client asks, it gets only lines that it may read and that the room still keeps. */
+/** Whatever a client asks, it gets only messages that it may read and that the room still keeps. */
 
 import type { Command } from '../../../src/chat/commands';
 import { eventsOf } from '../../../src/chat/events';
@@ -72,7 +72,7 @@ test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no a
   expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
 });
 
-test('lines beyond a limit are gone for every question, also if other rooms had events between them', () => {
+test('messages beyond a limit are gone for every question, also if other rooms had events between them', () => {
   const server = withTwo();
   server.submit(BOB, BOB, 2, [{ type: 'join', room: 'garden' }]);
   for (let index = 1; index <= 100; index += 1) {
@@ -89,7 +89,7 @@ test('lines beyond a limit are gone for every question, also if other rooms had 
   expect(answerTo(server, { type: 'why', id: 1, room, index: 98, position: 0 })).toMatchObject({ type: 'error' });
 });
 
-test('a room lists more members than a page has lines', () => {
+test('a room lists more members than a page has messages', () => {
   const server = withTwo({ pageEvents: 1 });
   const answer = answerTo(server, { type: 'query', id: 1, what: 'names', name: room });
   expect(answer).toMatchObject({ rows: [{ name: 'alice' }, { name: 'bob' }] });

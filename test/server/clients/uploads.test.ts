@@ -65,7 +65,7 @@ test('any part of a file can be read, without a session, once it is whole', () =
   }
 });
 
-test('a disk that is nearly full refuses a file before its first byte, and takes lines', () => {
+test('a disk that is nearly full refuses a file before its first byte, and takes messages', () => {
   const server = uploading([1]);
   server.core.onDiskSpace(LIMITS.server.freeBytes + CONTENT.length - 1);
   send(server, 1, 0);

@@ -15,7 +15,7 @@ import { ServerHarness, say } from '../harness';
 const ROOMS = ['lobby', 'yard', 'attic'];
 const LIMITS = { snapshotBytes: 3000, touchMs: 100, erasePauseMs: 1e9 };
 
-/** A server that has rooms of which only a few lines are kept. */
+/** A server that has rooms of which only a few messages are kept. */
 class Server extends ServerHarness {
   /** The names of all snapshots that it wrote, by their place in the log. */
   readonly snapshots = new Map<string, string>();

@@ -4,7 +4,7 @@ import type { Opened } from '../../sim/checks';
 import { VirtualCluster } from '../virtual';
 
 const MESSAGES = 800;
-/** One message in each of the first two segments. Line n has the index n - 1. */
+/** One message in each of the first two segments. Message n has the index n - 1. */
 const DELETED = [11, 491];
 
 const startOf = (name: string) => name.split('-')[0];

@@ -76,7 +76,7 @@ test('while people post, a peer gets smaller pieces and has to wait, but not if 
     server.pass(1000);
     return [bytes.length, waitMs];
   };
-  // Lines from before the first question count too.
+  // Messages from before the first question count too.
   await given();
   expect(await given()).toEqual([PIECE_BYTES, 0]);
   post(1);

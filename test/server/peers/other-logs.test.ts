@@ -13,7 +13,7 @@ import { VirtualCluster } from '../virtual';
 /** Logs are cut soon, so whoever is behind needs a snapshot. */
 const LIMITS = { snapshotRounds: 4 };
 
-/** Stops these servers, and restores a backup with so many lines for each of them. */
+/** Stops these servers, and restores a backup with so many messages for each of them. */
 async function restore(cluster: VirtualCluster, ids: readonly number[], messages = 5): Promise<void> {
   for (const id of ids) {
     const rounds = roundsOf(messages);
@@ -43,7 +43,7 @@ async function start(cluster: VirtualCluster, ids: readonly number[]): Promise<v
   for (const id of ids) await cluster.startServer(id);
 }
 
-/** A client posts so many lines, each in a round of its own. */
+/** A client posts so many messages, each in a round of its own. */
 async function talk(cluster: VirtualCluster, client: number, messages: number): Promise<void> {
   await cluster.until('a leader', () => cluster.leader() !== 0);
   await cluster.enter(cluster.leader(), client);

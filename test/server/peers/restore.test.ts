@@ -9,7 +9,7 @@ import { VirtualCluster, type VirtualOptions } from '../virtual';
 
 const { server } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 const RESTORE_CREDIT_MS = server.restoreCreditMs;
-/** Small, so that a few hundred lines fill several of everything. */
+/** Small, so that a few hundred messages fill several of everything. */
 const LIMITS = {
   snapshotBytes: 4000,
   pageEvents: 50,
@@ -157,12 +157,12 @@ test('a server that is stopped at any moment while it gets a snapshot starts aga
   await everyMessageOf(cluster, away, 2, MESSAGES + 50);
 });
 
-test('lines that a room no longer keeps are not read any more, and are deleted from the store', async () => {
+test('messages that a room no longer keeps are not read any more, and are deleted from the store', async () => {
   const { cluster, server } = await started();
   expect(await hasText(cluster, server, 'line 200')).toBe(true);
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 100, bytes: 0, confirmed: true } as const;
   await cluster.do(server, 1, MESSAGES + 2, retain);
-  // The log's time is only checked now and then. The lines leave the disk with the next files.
+  // The log's time is only checked now and then. The messages leave the disk with the next files.
   await cluster.pass(40_000);
   await cluster.enter(server, 2);
   const request = { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 } as const;
@@ -196,7 +196,7 @@ test('a restoring server takes only a share of the time of others, and they go o
   for (let seq = MESSAGES + 2; cluster.core(away).status().state === 'restoring'; seq += 1) {
     const { position } = cluster.core(server).status();
     await cluster.say(server, 1, seq, 1);
-    // A line is committed within one tick, whatever is being read at the same time.
+    // A message is committed within one tick, whatever is being read at the same time.
     expect(cluster.core(server).status().position).toBe(position + 1);
   }
   const tookMs = cluster.nowMs - beganMs;
@@ -227,7 +227,7 @@ test('a server that is slow to remove old files keeps those that it gets meanwhi
   expect([snapshot !== undefined, missing]).toEqual([true, []]);
 });
 
-/** Limits the room so that its first lines leave the disks, and posts more. */
+/** Limits the room so that its first messages leave the disks, and posts more. */
 async function deleteOldMessages(cluster: VirtualCluster, server: number): Promise<void> {
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 100, bytes: 0, confirmed: true } as const;
   await cluster.do(server, 1, MESSAGES + 2, retain);
@@ -376,7 +376,7 @@ test('servers have the same files, wherever they joined and however often they r
     const messages = 50 * Math.ceil(6 * random.next());
     if (time === 4) away = restored;
     if (time === 8) away = 0;
-    // Old lines are deleted now and then.
+    // Old messages are deleted now and then.
     if (time === 6) await cluster.pass(40_000);
     await cluster.say(server, 1, seq, messages);
     seq += messages;

@@ -29,7 +29,7 @@ test.each([0, 1, MESSAGES / 2, MESSAGES])('a history of which what is up to posi
   expect(problemsOf(floor)).toEqual([]);
 });
 
-test('so it is when something else than a line came last', () => {
+test('so it is when something else than a message came last', () => {
   expect(problemsOf(MESSAGES, { messages: { ...room, lastPosition: MESSAGES - 1 } })).toEqual([]);
 });
 
@@ -40,7 +40,7 @@ test('of what retention keeps nothing may be missing', () => {
   expect(problemsOf(MESSAGES - 1, { missing: 0 })).toEqual([`messages ${MESSAGES} to ${MESSAGES} are missing`]);
 });
 
-test('a line that is another than it was is seen by the hash of its volume, though all checksums are right', async () => {
+test('a message that is another than it was is seen by the hash of its volume, though all checksums are right', async () => {
   const disk = new MemoryDisk();
   const storage = memoryStorage(disk);
   const volumeOf = async (all: typeof events) => {

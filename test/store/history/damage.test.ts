@@ -17,7 +17,7 @@ const PAGE = { events: 1e6, bytes: 1e9 };
 /** Where a bit is flipped: the volume, and the place in it, as shares of all. */
 const flips = fc.array(fc.tuple(fc.nat(999), fc.nat(999)), { minLength: 1, maxLength: 4 });
 
-test('repaired volumes have every line that can be read, and one of its own kind for each other', async () => {
+test('repaired volumes have every message that can be read, and one of its own kind for each other', async () => {
   await fc.assert(
     fc.asyncProperty(happenings, fc.integer({ min: 10, max: 300 }), flips, async (all, every, places) => {
       const disk = new MemoryDisk();
@@ -85,7 +85,7 @@ test('a flipped bit costs one chunk, and not all that are read with it', async (
   const disk = new MemoryDisk();
   const storage = memoryStorage(disk);
   const history = new History([], 0);
-  // Each of these lines fills a block and a chunk.
+  // Each of these messages fills a block and a chunk.
   const events = eventsFrom(Array.from({ length: 100 }, () => ({ room: 0, kind: 0, text: 'x'.repeat(40_000) })));
   history.append(runsFrom(events));
   const { info } = await finish(writeVolume(history.takeVolume() as Events), storage);

@@ -51,7 +51,7 @@ export function eventsIn({ runs, more }: Page): { readonly events: readonly Chat
   return { events: eventsOf(runs), more };
 }
 
-/** The runs that a chat would make of them: lines in a row of one speaker, room, kind and round are one. */
+/** The runs that a chat would make of them: messages in a row of one speaker, room, kind and round are one. */
 export function runsFrom(events: readonly ChatEvent[]): Runs {
   const runs: EventRun[] = [];
   for (const event of events) {
@@ -83,7 +83,7 @@ const text = fc.oneof(
   { arbitrary: fc.constantFrom('A'.repeat(3000), 'b'.repeat(20_000)), weight: 1 },
 );
 const happening = fc.record({ room: fc.nat(20), kind: fc.nat(20), text });
-/** Often the same again: lines in a row. */
+/** Often the same again: messages in a row. */
 const several = fc.tuple(happening, fc.constantFrom(1, 1, 2, 9)).map(([one, times]) => new Array(times).fill(one));
 export const happenings: fc.Arbitrary<readonly Happening[]> = fc
   .array(several, { minLength: 1, maxLength: 100, size: 'max' })

@@ -19,7 +19,7 @@ const shape = fc.record({
   late: fc.nat(3),
 });
 
-test('a page is the same, wherever its lines lie', () => {
+test('a page is the same, wherever its messages lie', () => {
   const query = fc.record({
     room: fc.nat(ROOMS.length - 1),
     before: fc.oneof(fc.integer({ min: 1, max: 120 }), fc.constantFrom(2 ** 53 - 1, Number.POSITIVE_INFINITY)),
@@ -39,7 +39,7 @@ test('a page is the same, wherever its lines lie', () => {
   );
 });
 
-test('the last lines are those asked for, with what happened between them, and above the floor', () => {
+test('the last messages are those asked for, with what happened between them, and above the floor', () => {
   const kinds = [0, 3, 0, 0, 3, 0];
   const events = eventsFrom(kinds.map((kind) => ({ room: 0, kind, text: '' })));
   const positions = (before: number, limit: number, floor = 0, floorIndex = 0) => {

@@ -1,4 +1,4 @@
-/** Places of a room, wherever its lines lie. */
+/** Places of a room, wherever its messages lie. */
 import fc from 'fast-check';
 import type { ChatEvent } from '../../../src/chat/events';
 import { ALL_MESSAGE_KINDS } from '../../../src/chat/kinds';
@@ -20,7 +20,7 @@ const shape = fc.record({
   floorAt: fc.oneof(fc.constant(0), fc.nat(300)),
 });
 
-test('the first line after a time or a position, and the position of each, are those of the lines one by one', () => {
+test('the first message after a time or a position, and the position of each, are those of the messages one by one', () => {
   fc.assert(
     fc.property(happenings, shape, (all, { floorAt, ...filling }) => {
       const events = eventsFrom(all.map((one) => ({ ...one, room: one.room % 2 })));

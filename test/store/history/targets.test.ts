@@ -1,4 +1,4 @@
-/** A page comes with the later events that have its lines as their target. */
+/** A page comes with the later events that have its messages as their target. */
 
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../../src/chat/events';
@@ -89,7 +89,7 @@ test('one author cannot crowd out the events of others', () => {
   expect([later.length, later[0]?.author, later.at(-1)?.position]).toEqual([1 + MAX_OF_AUTHOR, 2, history.position]);
 });
 
-test('lines with very many of them make a shorter page, and the next one has the rest', () => {
+test('messages with very many of them make a shorter page, and the next one has the rest', () => {
   const room = new Room().say(100);
   for (let author = 1; author <= 30; author += 1) for (let index = 1; index <= 100; index += 1) room.mark(index, author);
   const { history, store } = filled(room.events, { every: 1000, late: 0 });
@@ -125,7 +125,7 @@ test('many of them do not push other events out of a page', () => {
   expect(runs.map(({ kind }) => kind)).toEqual(['message', 'topic', 'tags', 'tags', 'tags']);
 });
 
-test('a page and a search have the latest text of a line, which no reactions crowd out', () => {
+test('a page and a search have the latest text of a message, which no reactions crowd out', () => {
   const room = new Room().say(100);
   for (const text of ['second', 'third']) room.add({ kind: 'edit', target: 7, text }).say(50);
   for (let left = 2 * MAX_OF_AUTHOR; left > 0; left -= 1) room.mark(7);
@@ -140,7 +140,7 @@ test('a page and a search have the latest text of a line, which no reactions cro
   expect(store.run(editedMessage(history, pageOf(10, 10).room, 7))?.texts.at(0)).toBe('third');
 });
 
-test('a line comes with the indexes of its replies', () => {
+test('a message comes with the indexes of its replies', () => {
   const room = new Room().say(300);
   room.messages += 1;
   room.add({ kind: 'message', text: 'an answer', target: 2 }).say(100);
@@ -149,7 +149,7 @@ test('a line comes with the indexes of its replies', () => {
   expect(eventsOf(later)).toMatchObject([{ kind: 'reply', target: 2, text: '', details: '{"line":301}' }]);
 });
 
-test('erasing leaves no byte of a line or its edits, and changes nothing else, however the volumes lie', () => {
+test('erasing leaves no byte of a message or its edits, and changes nothing else, however the volumes lie', () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat()), { minLength: 1, maxLength: 12 });
   const gone = fc.record({ messages: fc.array(fc.nat(), { maxLength: 5 }), floor: fc.nat(), since: fc.nat(6) });
   fc.assert(
@@ -171,7 +171,7 @@ test('erasing leaves no byte of a line or its edits, and changes nothing else, h
       const expected = read()
         .slice(floor)
         .map((message) => (isDeleted(message) ? { ...message, kind: 'deleted', text: '', details: undefined } : message));
-      // A floor by the number of lines has only the least position that is possible.
+      // A floor by the number of messages has only the least position that is possible.
       const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
       erase(history, store, { floors, messages: deleted.map((message) => ({ ...message, by: 1 })) }, how.since * every);
       expect(read()).toEqual(expected);

@@ -13,7 +13,7 @@ import { NO_PROGRESS } from '../../../src/store/search/tasks';
 import { filesWith } from '../../e2e/files';
 
 const MESSAGES = 1500;
-/** Each line has its own word. FTS5 leaves out the start that a word shares with the one before, so the end has to tell it. */
+/** Each message has its own word. FTS5 leaves out the start that a word shares with the one before, so the end has to tell it. */
 const endOf = (messageIndex: number) => `q${messageIndex}q${messageIndex}q`;
 const wordOf = (messageIndex: number) => `${(messageIndex * 7919).toString(36)}zzzzzzzz${endOf(messageIndex)}`;
 

@@ -1,4 +1,4 @@
-/** The real index of the search, in memory and in this thread. Its parts are small, so that a few lines fill several. */
+/** The real index of the search, in memory and in this thread. Its parts are small, so that a few messages fill several. */
 
 import { ANYTHING } from '../../../src/chat/search-query';
 import type { ClientRequest } from '../../../src/protocol/wire/client';
