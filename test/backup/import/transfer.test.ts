@@ -147,6 +147,7 @@ describe('JSON Lines', () => {
     const removed = { removed: true, devices: [], removedDevices: [key] };
     const expected = records
       .filter(({ type }) => type !== 'ruling')
+      .map((one) => (one.type === 'line' ? { ...one, type: 'message' } : one))
       .map(({ closed: _, pauseMs: __, ...one }) => (one.key === key ? { ...one, ...removed } : one));
     expect(await exported(folder)).toMatchObject(expected);
     expect(told).toEqual([]);

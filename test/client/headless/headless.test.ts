@@ -96,7 +96,7 @@ describe('a refused line', () => {
     ['/parley', 'line 2: there is no command /parley; /help lists all, and a second / in front posts it'],
     [
       '/theme dark',
-      'line 2: there is no /set here: messages have no colours; config.json has nick, room, history, ignored and notify',
+      'line 2: there is no /set here: lines have no colours; config.json has nick, room, history, ignored and notify',
     ],
     ['/RETRY all', 'line 2: there is no /retry here: post again what an error names'],
     ['/leave attic', 'line 2: you are not in attic; /join it first'],
@@ -140,7 +140,7 @@ describe('lines from a pipe', () => {
       const model = new ModelTransport();
       const { status, complaints } = await run(`/etc\n${lines.join('\n')}\n`, { commands: false, format }, model);
       expect([status, said(model)]).toEqual([0, ['lobby: /etc', ...text]]);
-      const note = 'line 2 was posted as text; to run such messages as commands, use --commands';
+      const note = 'line 2 was posted as text; to run such lines as commands, use --commands';
       expect(complaints).toEqual([note]);
     }
   });

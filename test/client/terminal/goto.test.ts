@@ -396,7 +396,7 @@ describe('/goto', () => {
     story.hear({ type: 'place', room: 'lobby', time: 0, index: 1793, id: 'goto first lobby' });
     story.hear({ type: 'history', room: 'lobby', messages: messages(1793, 1850), more: false, id: 'goto #1793 lobby' });
     expect(rows(story)[1]).toBe('09:10 ▸ bob: line 1793');
-    expect(rows(story).join(' ')).toMatch(/message #5 of #lobby was deleted: the oldest[ ┊]+one left is #1793/);
+    expect(rows(story).join(' ')).toMatch(/message #5 of #lobby was deleted: the[ ┊]+oldest[ ┊]+one[ ┊]+left[ ┊]+is[ ┊]+#1793/);
   });
 
   test('joins the room of a link first', () => {

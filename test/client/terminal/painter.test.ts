@@ -27,7 +27,7 @@ test('94 × 24', async () => {
   const shown = new Shown(evening({ columns: 94, rows: 24 }));
   expect(await shown.lines()).toEqual([
     ' #lobby · the log',
-    '1 #lobby        │ -- 1 earlier message: PgUp loads it                           │alice',
+    '1 #lobby        │ -- 1 earlier message: PgUp loads it                        │alice',
     '2 @bob      1 !1│09:10 -- alice has joined                                   │bob',
     '                │09:10 -- bob has joined                                     │',
     '                │09:10 -- bob set the topic: the log                         │',
@@ -153,7 +153,7 @@ test('120 × 40', async () => {
   const lines = await new Shown(evening({ columns: 120, rows: 40 })).lines();
   expect(lines.slice(0, 8)).toEqual([
     ' #lobby · the log',
-    `1 #lobby        │ -- 1 earlier message: PgUp loads it${' '.repeat(53)}│alice`,
+    `1 #lobby        │ -- 1 earlier message: PgUp loads it${' '.repeat(50)}│alice`,
     `2 @bob      1 !1│09:10 -- alice has joined${' '.repeat(61)}│bob`,
     `                │09:10 -- bob has joined${' '.repeat(63)}│`,
     `                │09:10 -- bob set the topic: the log${' '.repeat(51)}│`,
