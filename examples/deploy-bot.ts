@@ -1,4 +1,4 @@
-// Runs a command for "!deploy staging" once a second member has put 👍 on that line, and holds the lock "staging" meanwhile.
+// Runs a command for "!deploy staging" once a second member has put 👍 on that message, and holds the lock "staging" meanwhile.
 // It stores nothing: the chat has the request and the 👍, and the bot's own ✅ or ❌ says that it is done.
 // If it is killed during a deploy, it runs that one again. SYNOD_FENCE lets the target refuse what is left of the first run.
 //
@@ -28,7 +28,7 @@ for await (const event of chat.consume('deploys')) {
   }
 }
 
-/** Where a line asks to deploy. One that was edited may not be what was approved. */
+/** Where a message asks to deploy. One that was edited may not be what was approved. */
 function placeOf({ text, room, isNotice, isFromBot, edited }: Message): string | undefined {
   if (isNotice || isFromBot || edited || room.startsWith('@')) return undefined;
   return /^!deploy (staging|production)$/.exec(text)?.[1];
@@ -36,13 +36,13 @@ function placeOf({ text, room, isNotice, isFromBot, edited }: Message): string |
 
 /** The request that this 👍 approves, as the chat has it now; undefined: it is done, was changed, or is no longer approved. */
 async function approvedBy({ room, target = 0, author: approver }: ChatEvent): Promise<Message | undefined> {
-  const [line] = await chat.history(room, { before: target + 1, limit: 1 });
-  if (line?.index !== target || !placeOf(line) || line.author === approver) return undefined;
-  const marks = (line.reactions ?? []).flatMap(({ emoji, by }) => by.map((who) => ({ emoji, ...who })));
+  const [message] = await chat.history(room, { before: target + 1, limit: 1 });
+  if (message?.index !== target || !placeOf(message) || message.author === approver) return undefined;
+  const marks = (message.reactions ?? []).flatMap(({ emoji, by }) => by.map((who) => ({ emoji, ...who })));
   if (marks.some(({ emoji, nick }) => nick === chat.nick && (emoji === DONE || emoji === FAILED))) return undefined;
   if (!marks.some(({ emoji, author }) => author === approver && emoji.startsWith('👍'))) return undefined;
   const members = (await chat.query('names', room)).filter(({ bot, anonymous }) => !bot && !anonymous);
-  return [line.author, approver].every((one) => members.some(({ person }) => person === one)) ? line : undefined;
+  return [message.author, approver].every((one) => members.some(({ person }) => person === one)) ? message : undefined;
 }
 
 async function onApproval(approval: ChatEvent): Promise<void> {

@@ -30,7 +30,7 @@ const PROCESS_CHARS = 8;
 
 const ROLLED_BACK: Refusal = {
   code: 'log-rolled-back',
-  message: 'the servers were rolled back to an older copy of the log; later lines are lost',
+  message: 'the servers were rolled back to an older copy of the log; later messages are lost',
 };
 
 /** The refusal for commands from a read-only session, which has no person. */

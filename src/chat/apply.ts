@@ -18,11 +18,11 @@ import {
   type PlainCommand,
   type Touch,
 } from './commands';
-import type { CheckedLine, Outcome } from './events';
+import type { CheckedMessage, Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import type { CommandDescription, Result } from './feature';
 import { applyExpire } from './features/locks';
-import { applyLines } from './features/messages';
+import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyChunk } from './features/uploads';
@@ -44,7 +44,7 @@ import { clipped, Texts } from './text';
 /** The maximum length of a refusal message, in UTF-16 units. It is bounded because sessions store refusals with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;
 const ONLY_POSTS: Refusal = { code: 'not-allowed', message: 'a webhook only posts into its room' };
-const NO_LINES: readonly CheckedLine[] = [];
+const NO_MESSAGES: readonly CheckedMessage[] = [];
 
 /** @see ChatMachine.apply */
 export function applyBatch(application: Application, batch: Batch): void {
@@ -70,11 +70,11 @@ function applyEntry(application: Application, entry: Entry): void {
   if (!hasLogId(state.logId) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
-      return applyGroup(application, entry, NO_LINES);
+      return applyGroup(application, entry, NO_MESSAGES);
     case 'checked':
       return isStale(state, entry)
         ? skipStale(application, entry.group)
-        : applyGroup(application, entry.group, entry.lines);
+        : applyGroup(application, entry.group, entry.messages);
     case 'chunk':
       return applyChunk(application, entry);
     case 'expire':
@@ -116,7 +116,7 @@ function applyEntry(application: Application, entry: Entry): void {
  * Outcomes are dropped once the client has acknowledged them, or when there are too many; a duplicate then gets none. Commands
  * that exceed the round's work budget are deferred.
  */
-function applyGroup(application: Application, group: Group, checked: readonly CheckedLine[]): void {
+function applyGroup(application: Application, group: Group, checked: readonly CheckedMessage[]): void {
   const { session: id, firstSeq, settled, commands } = group;
   const { state, outcomes, work, deferred, round, monotonicTime } = application;
   const known = state.sessions.get(id);
@@ -215,7 +215,7 @@ function applyNewCommand(
   command: GroupCommand,
   repeated: number,
   outcomes: Outcome[],
-  checked: readonly CheckedLine[],
+  checked: readonly CheckedMessage[],
 ): void {
   const { state, runs, work, round } = application;
   const { id } = session;
@@ -237,11 +237,11 @@ function applyNewCommand(
     if (isEnd) application.end(session);
   } else if (session.person === HOST_ADMIN && !HOST_ADMIN_COMMANDS.has(command.type)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, NOT_A_MEMBER);
-  } else if (command.type === 'lines') {
+  } else if (command.type === 'messages') {
     const { type, room, texts, kind, tags, target } = command;
     // Copying field by field is much faster than spreading.
-    const lines = { type, room, texts: texts.slice(repeated, texts.count), kind, tags, target };
-    for (const { count, refusal } of applyLines(application, session, lines)) {
+    const messages = { type, room, texts: texts.slice(repeated, texts.count), kind, tags, target };
+    for (const { count, refusal } of applyMessages(application, session, messages)) {
       addOutcome(count, refusal ? position : position + 1, refusal);
       if (!refusal) position += count;
     }
@@ -265,8 +265,8 @@ const FEATURE_COMMANDS = new Map<string, unknown>(GroupCommand.members.map((one)
 function applyCommand(
   application: Application,
   session: EditableSession,
-  command: Exclude<GroupCommand, { readonly type: 'lines' }>,
-  checked: readonly CheckedLine[],
+  command: Exclude<GroupCommand, { readonly type: 'messages' }>,
+  checked: readonly CheckedMessage[],
 ): Result | number {
   const { state } = application;
   const person = state.editPerson(session.person);
@@ -276,7 +276,7 @@ function applyCommand(
   const request = { application, state, person, author, checked, emit };
   const run = (one: PlainCommand): Result => {
     if (one.type === 'say')
-      return applyLines(application, session, { ...one, type: 'lines', texts: Texts.of([one.text]) })[0]?.refusal;
+      return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
     if (person.role === 'webhook' && !isForWebhooks(state, one)) return ONLY_POSTS;
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
   };

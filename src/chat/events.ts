@@ -74,7 +74,7 @@ export const Outcome = record({
 export type Outcome = Of<typeof Outcome>;
 
 /** A message as looked up in the history. `room`: the room's key. `author`: 0 for nobody. `isText`: a message, action or notice. */
-export const CheckedLine = record({
+export const CheckedMessage = record({
   room: text,
   index: count,
   position: count,
@@ -82,7 +82,7 @@ export const CheckedLine = record({
   isText: flag,
   isDeleted: flag,
 });
-export type CheckedLine = Of<typeof CheckedLine>;
+export type CheckedMessage = Of<typeof CheckedMessage>;
 
 /** A group that overtook earlier commands: none of it was applied. The session continues with `expectedSeq`. */
 export interface Gap {
@@ -173,7 +173,7 @@ export function sliceRun<Run extends EventRun>(run: Run, from: number, to: numbe
  * @param changeOf returns the changes to the message with this index, or undefined for none
  * @returns a list with just the original run if nothing changes
  */
-export function changeLines(
+export function changeMessages(
   run: EventRun,
   changeOf: (index: number) => Partial<EventRun> | undefined,
 ): readonly EventRun[] {

@@ -45,7 +45,7 @@ export interface CommandDescription<Type extends string, Described extends Field
   /** Whether programs may send this command directly, through `--json` or the library. */
   readonly isPublic: IsPublic;
   /** Whether the server looks up the message named by the command's `room` and `index` before proposing the command. */
-  readonly isAboutLine?: true;
+  readonly isAboutMessage?: true;
   /** The protocol version that introduced the command. */
   readonly since?: number;
   apply(request: Request, command: ValuesOf<Described>): Result;
@@ -68,10 +68,10 @@ export function internal<Type extends string, Described extends Fields>(
 }
 
 /** Marks a command that needs a message's author. The state machine cannot read the history, so `Request.checked` supplies it. */
-export function aboutLine<Type extends string, Described extends Fields>(
+export function aboutMessage<Type extends string, Described extends Fields>(
   described: CommandDescription<Type, Described, true>,
 ): CommandDescription<Type, Described, true> {
-  return { ...described, isAboutLine: true };
+  return { ...described, isAboutMessage: true };
 }
 
 /** Marks a command that older servers cannot decode. It is not proposed until the log has enabled this version (ADR 26). */
@@ -101,19 +101,19 @@ export interface EventDescription<Kind extends string, Details extends Fields, M
   /** The extra fields of this kind of event: scalars or `nested` values. They are sent as JSON, so clients skip unknown ones. */
   readonly details: Details;
   /** Set for messages, which get their own index. A `posted` one is the only event of its command, and acknowledges the command. */
-  readonly line?: 'posted' | 'written';
+  readonly asMessage?: 'posted' | 'written';
   /** Whether the payload is arbitrary bytes instead of text. */
   readonly isBinary?: true;
   /** Formats the event as one sentence, for displays that have no special rendering for this kind. */
   format(event: Happened & ValuesOf<Details>): string;
   /** Returns the changes that the event makes to its target message. Such an event is shown on that message, not separately. */
-  onTarget?(line: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
+  onTarget?(message: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
   /** Whether the event is kept when its target message is erased. If so, it must contain no user-written text. */
   readonly outlivesTarget?: true;
   /** Whether erasing the author removes only the event's text, and keeps the event itself. */
   readonly isTextErased?: true;
   /** The badges, such as reaction counts, that clients show below a message changed by events of this kind. */
-  badges?(line: Partial<Marks>, reader: BadgeReader): readonly Badge[];
+  badges?(message: Partial<Marks>, reader: BadgeReader): readonly Badge[];
 }
 
 /** The person who views a message. */
@@ -136,7 +136,7 @@ export interface Badge {
 /** Declares a kind of room event that is not a message, such as a join or a topic change. */
 export function event<const Kind extends string, const Details extends Fields = None, Marks extends object = None>(
   kind: Kind,
-  description: Omit<EventDescription<Kind, Details, Marks>, 'kind' | 'details' | 'line'> & {
+  description: Omit<EventDescription<Kind, Details, Marks>, 'kind' | 'details' | 'asMessage'> & {
     readonly details?: Details;
   },
 ): NoInfer<EventDescription<Kind, Details, Marks>> {
@@ -144,12 +144,12 @@ export function event<const Kind extends string, const Details extends Fields = 
 }
 
 /** Declares a kind of message. A client that does not know the kind shows it as plain text. */
-export function line<const Kind extends string, const Details extends Fields>(
+export function messageKind<const Kind extends string, const Details extends Fields>(
   kind: Kind,
   how: 'posted' | 'written',
   details: Details,
-): EventDescription<Kind, Details, None> & { readonly line: typeof how } {
-  return { kind, details, line: how, format: ({ text }: Happened) => text };
+): EventDescription<Kind, Details, None> & { readonly asMessage: typeof how } {
+  return { kind, details, asMessage: how, format: ({ text }: Happened) => text };
 }
 
 // ---- Queries ------------------------------------------------------------------------------------------------------

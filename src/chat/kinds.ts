@@ -1,4 +1,5 @@
 /** The event kinds of all features: their wire numbers, their details, and their effect on the message that they refer to. */
+import { STORED_DETAIL_KEYS } from '../lib/legacy-names';
 import { count, type Fields, fromJson, type Schema, SchemaError, type ValuesOf } from '../lib/schema';
 import { type Badge, type BadgeReader, type EventDescription, type Happened, numbered } from './feature';
 import { FEATURES } from './features';
@@ -13,9 +14,9 @@ export type EventKind = Described['kind'] | 'unknown';
 /** An event kind together with its detail fields. */
 export type Detailed = WithDetails<Described>;
 /** Like `Detailed`, but only the kinds that are not messages. */
-export type DetailedOther = WithDetails<Exclude<Described, { readonly line: string }>>;
+export type DetailedOther = WithDetails<Exclude<Described, { readonly asMessage: string }>>;
 /** The fields that later events, such as edits and reactions, may add to a message. */
-export type LineMarks = MarksOf<Described> extends (marks: infer All) => void ? Partial<All> : never;
+export type MessageMarks = MarksOf<Described> extends (marks: infer All) => void ? Partial<All> : never;
 
 declare module './events' {
   interface DeclaredEvents {
@@ -28,7 +29,7 @@ type Description = EventDescription<EventKind, Fields, object>;
 /** Message kinds have odd wire numbers, so that a client can count messages correctly even if it does not know their kind. */
 const BY_NUMBER = new Map(
   Array.from(numbered(FEATURES.map(({ events }) => events as readonly unknown[] as Description[])), ([place, one]) => {
-    return [2 * place + (one.line ? 1 : 0), one];
+    return [2 * place + (one.asMessage ? 1 : 0), one];
   }),
 );
 const NUMBERS = new Map(Array.from(BY_NUMBER, ([number, { kind }]) => [kind, number]));
@@ -38,19 +39,19 @@ export const KINDS: ReadonlyMap<EventKind, Description> = new Map(
 );
 
 /** The kinds that count as messages of a room: they have an index and can be paged through. */
-export const LINES = kindsThat(({ line }) => line !== undefined);
+export const ALL_MESSAGE_KINDS = kindsThat(({ asMessage }) => asMessage !== undefined);
 /** The kinds with a text that a search can find. */
-export const SEARCHED: typeof LINES = new Set([...LINES, 'edit']);
+export const SEARCHED: typeof ALL_MESSAGE_KINDS = new Set([...ALL_MESSAGE_KINDS, 'edit']);
 export const BINARY = kindsThat(({ isBinary }) => isBinary === true);
 export const WITH_ERASED_TEXT = kindsThat(({ isTextErased }) => isTextErased === true);
-const POSTED = kindsThat(({ line }) => line === 'posted');
+const POSTED = kindsThat(({ asMessage }) => asMessage === 'posted');
 
 function kindsThat(is: (one: Description) => boolean): ReadonlySet<EventKind> {
   return new Set([...KINDS.values()].filter(is).map(({ kind }) => kind));
 }
 
 /** Whether this is a message posted by a person. Its author receives it too, which acknowledges the command. */
-export function isPostedLine({ kind }: { readonly kind: EventKind }): boolean {
+export function isPostedMessage({ kind }: { readonly kind: EventKind }): boolean {
   return POSTED.has(kind);
 }
 
@@ -113,14 +114,14 @@ export function outlivesTarget(kind: string): boolean {
 }
 
 /** Applies an event, such as an edit or a reaction, to its target message. @param event with its details decoded */
-export function amended<Line extends Happened & LineMarks>(line: Line, kind: string, event: Happened): Line {
-  if (line.deleted && !outlivesTarget(kind)) return line;
-  return { ...line, ...KINDS.get(kind as EventKind)?.onTarget?.(line, event as never) };
+export function amended<Message extends Happened & MessageMarks>(message: Message, kind: string, event: Happened): Message {
+  if (message.deleted && !outlivesTarget(kind)) return message;
+  return { ...message, ...KINDS.get(kind as EventKind)?.onTarget?.(message, event as never) };
 }
 
 /** The badges shown below a message, such as reactions and the reply count. */
-export function badgesOf(line: LineMarks, reader: BadgeReader): readonly Badge[] {
-  return WITH_BADGES.flatMap((one) => one.badges?.(line, reader) ?? []);
+export function badgesOf(message: MessageMarks, reader: BadgeReader): readonly Badge[] {
+  return WITH_BADGES.flatMap((one) => one.badges?.(message, reader) ?? []);
 }
 
 const WITH_BADGES = [...KINDS.values()].filter(({ badges }) => badges);

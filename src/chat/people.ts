@@ -66,7 +66,7 @@ const facts = {
   /** A numeric ID that identifies the person in events, and is never reused. 0 until `ChatState.addPerson` assigns it. */
   number: count,
   /** How many messages the person posted in sessions that have ended. */
-  lines: count,
+  messages: count,
 };
 
 /** The fields of a person that are not lists. */
@@ -130,7 +130,7 @@ export function newPerson(key: PersonKey, nick: string): Person {
     codeBy: '',
     inviter: '',
     number: 0,
-    lines: 0,
+    messages: 0,
   };
   return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...nothing, ...lists, consumers: [] };
 }
@@ -142,7 +142,7 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
   return {
     key,
     number,
-    lines: person.lines,
+    messages: person.messages,
     nick,
     role,
     state,

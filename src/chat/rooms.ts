@@ -45,7 +45,7 @@ const facts = {
   name: text,
   topic: text,
   /** The number of messages so far, which is the index of the last one. */
-  lines: count,
+  messages: count,
   /** The position of the last event; 0: there was none. */
   lastPosition: count,
   /** The time of the last event, on the log's monotonic clock. */
@@ -116,7 +116,7 @@ export function newRoom(key: string, name: string, log: { readonly position: num
     founder: founder ? shareOf(founder, key) : '',
     since: log.position,
     topic: '',
-    lines: 0,
+    messages: 0,
     lastPosition: 0,
     lastTime: 0,
     bytes: 0,
@@ -143,7 +143,7 @@ export function shareOf({ key, role }: Person, room: string): string {
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
 export function editableRoom(room: Room, edition: number): EditableRoom {
-  const { key, name, topic, lines, lastPosition, lastTime, bytes, members, retention, floor } = room;
+  const { key, name, topic, messages, lastPosition, lastTime, bytes, members, retention, floor } = room;
   const { marks, pauseMs, recentPosts, moderators, quiet, options, speakers, invited, founder, since } = room;
   return {
     key,
@@ -151,7 +151,7 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
     founder,
     since,
     topic,
-    lines,
+    messages,
     lastPosition,
     lastTime,
     bytes,
@@ -178,8 +178,8 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
  * (forgetting.ts).
  * @param steady now, on the log's monotonic clock
  */
-export function isAbandoned({ lines, members, options, lastTime }: Room, monotonicTime: number): boolean {
-  return lines === 0 && members.length === 0 && !options.includes('auto-join') && lastTime < monotonicTime - ABANDONED_MS;
+export function isAbandoned({ messages, members, options, lastTime }: Room, monotonicTime: number): boolean {
+  return messages === 0 && members.length === 0 && !options.includes('auto-join') && lastTime < monotonicTime - ABANDONED_MS;
 }
 
 /** The case-folded names, current and former, that resolve to a room. */

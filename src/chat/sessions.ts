@@ -28,7 +28,7 @@ const facts = {
   /** The time of the session's last command, connect or disconnect, on the log's monotonic clock. */
   lastActive: count,
   /** How many messages the session has posted. They are added to the person's count when the session ends. */
-  lines: count,
+  messages: count,
 };
 
 /** The fields of a session that are not lists. */
@@ -50,7 +50,7 @@ export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
 ): Session {
   // The spread comes last, or each session would get a hidden class of its own (findings/node-spread-classes.sh).
-  return { server: 0, assignment: '', online: false, lastSeq: 0, lines: 0, outcomes: new OutcomeList(), ...opened };
+  return { server: 0, assignment: '', online: false, lastSeq: 0, messages: 0, outcomes: new OutcomeList(), ...opened };
 }
 
 /** A copy that can be changed without changing the original. */
@@ -68,7 +68,7 @@ export function editableSession(session: Session, edition: number): EditableSess
     online,
     lastSeq,
     lastActive,
-    lines: session.lines,
+    messages: session.messages,
     outcomes: new OutcomeList(outcomes, outcomes.droppedThrough),
     edition,
   };

@@ -30,7 +30,7 @@ export interface Table<Row = unknown> {
   onPersonForgotten?(person: PersonKey): void;
   /** Everything written by the person with this number was deleted. */
   onPersonErased?(author: number): void;
-  onLineDeleted?(room: string, index: number): void;
+  onMessageDeleted?(room: string, index: number): void;
   /** All events of the room up to the floor were deleted. */
   onFloorMoved?(room: string, floor: Mark): void;
   /** A user deleted the room. It stays in the state; all its events were deleted before this call. */
@@ -60,7 +60,7 @@ export interface TableFormat<Row = unknown> {
 export interface SnapshotCheck {
   isPerson(key: PersonKey): boolean;
   /** How many messages a room has; 0 if it does not exist. */
-  linesOf(room: string): number;
+  messagesOf(room: string): number;
   /** Checks uniqueness. @param what completes `the snapshot has a … twice` @throws SchemaError on a second call with the same arguments */
   once(what: string, key: string): void;
 }

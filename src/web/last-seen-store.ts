@@ -1,11 +1,12 @@
 /** Stores the offline copy of recent messages (last-seen.ts) in the browser, and shows it until the first connection is up. */
 import type { ClientEvent } from '../client/session/events';
+import { LEGACY_LAST_SEEN } from '../lib/legacy-names';
 import type { Chat } from './chat';
 import { type LastSeen, lastSeenOf, withLastSeen, withoutLastSeen } from './last-seen';
 import { load, save } from './storage';
 
 /** The storage key. Increment its number when `LastSeen` changes, because a new version may find data saved by an old one. */
-const NAME = 'last seen 1';
+const NAME = 'last seen 2';
 /** The offline copy is shown only if connecting takes longer than this. Milliseconds. */
 const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
@@ -25,6 +26,8 @@ export class LastSeenStore {
   private saving: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly chat: Pick<Chat, 'model' | 'act'>) {
+    // An old copy would keep messages that are deleted later.
+    save(LEGACY_LAST_SEEN, undefined);
     for (const type of ['visibilitychange', 'pagehide']) addEventListener(type, () => this.saving && this.save());
   }
 

@@ -128,10 +128,10 @@ async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSub
 }
 
 /** Notifies of a message via the service worker, which deduplicates across tabs and pushes. Not in Safari, which shows the push too. */
-export async function showLine(chat: Chat, line: MessageEvent): Promise<void> {
+export async function showMessage(chat: Chat, message: MessageEvent): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
   if (state === 'on' && isOfSafari(endpoint)) return;
-  (await navigator.serviceWorker.ready).active?.postMessage(noteOf(line, chat.model.nick));
+  (await navigator.serviceWorker.ready).active?.postMessage(noteOf(message, chat.model.nick));
 }
 
 /** Closes the notification of a deleted message. Closes all if the event has no target, as when a person's messages are erased. */

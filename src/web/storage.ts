@@ -5,7 +5,7 @@ import { fromRow, toRow } from '../lib/schema';
 
 const OUTBOX = 'outbox ';
 const NOT_SAVED =
-  'the storage of this browser is full or turned off: keep this page open until the clocks beside your lines are gone';
+  'the storage of this browser is full or turned off: keep this page open until the clocks beside your messages are gone';
 
 /** This browser's key, created on first use. Scripts can sign with it, but not export it. @throws Error with advice for the user */
 export async function deviceKey(): Promise<DeviceKey> {

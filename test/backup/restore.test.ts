@@ -23,7 +23,7 @@ function talked(): World {
   const world = World.withTwo();
   world.join(ALICE, 'short');
   world.does(ALICE, { type: 'retain', room: 'short', ageMs: 0, count: 2, bytes: 0, confirmed: true });
-  for (let line = 0; line < 6; line += 1) for (const room of ['lobby', 'short']) world.say(ALICE, room, `${line}`);
+  for (let index = 0; index < 6; index += 1) for (const room of ['lobby', 'short']) world.say(ALICE, room, `${index}`);
   world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
   const tickets = [{ id: 9, disk: id(1), process: id(2) }];
   world.apply({ type: 'version', version: 14 }, { type: 'members', change: { generation: 1, tickets } });
@@ -44,7 +44,7 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   expect([world.state.cluster.used, snapshot?.chat.cluster.used]).toEqual([[9], []]);
   expect(snapshot?.chat.sessions.size).toBe(0);
   expect(snapshot?.segments).toEqual((await load(backup)).segments);
-  // The devices were last used when their sessions ended, and the lines of these count for their people.
+  // The devices were last used when their sessions ended, and the messages of these count for their people.
   for (const who of [ALICE, BOB]) world.does(who, { type: 'close' });
   for (const list of ['people', 'roomsByKey'] as const) {
     const facts = (all: Iterable<object> = []) => [...all].map((one) => ({ ...one, edition: 0 }));

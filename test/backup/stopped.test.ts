@@ -7,7 +7,7 @@ import { type Events, writeSegment } from '../../src/store/history/segment';
 import { finish } from '../../src/store/journal/work';
 import { BALLOT, played, roundsOf, STATE } from '../server/rounds';
 import { storageOn } from '../server/storage';
-import { linesIn, newFolder } from './folders';
+import { messagesIn, newFolder } from './folders';
 
 /** Round r has the text `line r-1`. */
 const rounds = roundsOf(30);
@@ -43,7 +43,7 @@ test.each([
 ])('with the rounds before %s, a backup has those that the server accepted, up to %i', async (before, end) => {
   const folder = newFolder();
   expect((await copy(folder, before)).round).toBe(end);
-  expect((await linesIn(folder)).map(({ text }) => text)).toEqual(
+  expect((await messagesIn(folder)).map(({ text }) => text)).toEqual(
     Array.from({ length: end - 3 }, (_, at) => `line ${at + 2}`),
   );
 });
@@ -55,7 +55,7 @@ test('rounds that are cut off cannot be left out, and a backup that has more is 
   await expect(copy(folder, 24)).rejects.toThrow('has more than the cluster');
 });
 
-test('a backup with lines that the cluster has lost is not replaced, though the cluster has more rounds by now', async () => {
+test('a backup with messages that the cluster has lost is not replaced, though the cluster has more rounds by now', async () => {
   const folder = newFolder();
   const { chat: earlier } = await copy(folder);
   const { chat } = played(rounds.slice(0, 20));

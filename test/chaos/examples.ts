@@ -3,8 +3,8 @@ import type { History, HistoryEvent } from './history';
 import type { LockRequest } from './lockers';
 
 /**
- * @param steps `a1` posts, and `a1!` acknowledges, a line of person a; `b:a1`: b sees it. Each step takes 10 ms
- * @param kept the lines of the room. Whoever sees nothing in the steps sees these at the end
+ * @param steps `a1` posts, and `a1!` acknowledges, a message of person a; `b:a1`: b sees it. Each step takes 10 ms
+ * @param kept the messages of the room. Whoever sees nothing in the steps sees these at the end
  */
 export function historyOf(steps: string, kept: string): History {
   const events = steps.split(' ').map((step): Omit<HistoryEvent, 'atMs'> => {
@@ -36,7 +36,7 @@ export const NOT_LINEARIZABLE = [
   ['real time', 'a1 b1 b1! a1! c1 c1!', 'a1 c1 b1'],
 ] as const;
 
-/** More posts than in an hour, two at a time. @param swapped this line and the next change places in the room */
+/** More posts than in an hour, two at a time. @param swapped this message and the next change places in the room */
 export function longHistory(swapped?: number): History {
   const numbers = Array.from({ length: 30_000 }, (_, at) => at);
   const kept = numbers.flatMap((n) => [`a${n}`, `b${n}`]);
@@ -68,7 +68,7 @@ export const RIGHT_LOCKS = [
   ['a lock that is handed on before the answer', 'a lock 0-1 7, b lock 2-9 8, a unlock 3-4 ok'],
   ['a lease that runs out', 'a lock 0-1 7, b lock 990-1001 8, a renew 1002-1003 refused'],
   ['a late renewal that comes in time', 'a lock 0-1 7, a renew 5000-5001 7, b lock 5002-5003 waits'],
-  ['a place in line that runs out', 'a lock 0-1 7, b lock 2-3 waits, a renew 900-901 7, b renew 1100-1101 refused'],
+  ['a place in the queue that runs out', 'a lock 0-1 7, b lock 2-3 waits, a renew 900-901 7, b renew 1100-1101 refused'],
   ['a renewal that finds the lock handed on', 'a lock 0-1 7, b lock 2-3 waits, b renew 4-9 8, a unlock 5-6 ok'],
   ['tries', 'a try 0-1 7, b try 2-3 refused, a unlock 4-5 ok, c try 6-7 8'],
   ['a late copy of a try', 'a lock 0-1 7, b try 2-3 resent, a unlock 4-5 ok, c lock 6-7 waits'],
@@ -79,7 +79,7 @@ export const WRONG_LOCKS = [
   ['a wait for a free lock', 'a lock 0-1 waits'],
   ['a fencing number that comes again', 'a lock 0-1 7, a unlock 2-3 ok, b lock 4-5 7'],
   ['a fencing number that changes', 'a lock 0-1 7, a lock 2-3 8'],
-  ['a jump of the line', 'a lock 0-1 7, b lock 2-3 waits, c lock 4-5 waits, a unlock 6-7 ok, c lock 8-9 8'],
+  ['a jump of the queue', 'a lock 0-1 7, b lock 2-3 waits, c lock 4-5 waits, a unlock 6-7 ok, c lock 8-9 8'],
   ['a lease that ends early', 'a lock 0-1 7, b lock 998-999 8'],
   ['a renewal that does not count', 'a lock 0-1 7, a renew 500-501 7, b lock 1400-1401 8'],
   ['a renewal after the lock was handed on', 'a lock 0-1 7, b lock 1100-1101 8, a renew 1102-1103 7'],
@@ -88,5 +88,5 @@ export const WRONG_LOCKS = [
   ['a second holder by a renewal', 'a lock 0-1 7, b lock 2-3 waits, b renew 4-5 8'],
   ['a try that takes a lock that is held', 'a lock 0-1 7, b try 2-3 8'],
   ['a try that is refused a free lock', 'a try 0-1 refused'],
-  ['a refused try that got in line', 'a lock 0-1 7, b try 2-3 refused, a unlock 4-5 ok, c lock 6-7 waits'],
+  ['a refused try that got into the queue', 'a lock 0-1 7, b try 2-3 refused, a unlock 4-5 ok, c lock 6-7 waits'],
 ] as const;

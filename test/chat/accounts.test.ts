@@ -2,7 +2,7 @@
 
 import type { Command, Entry } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
-import { auditedLines } from '../../src/chat/features/people';
+import { auditedMessages } from '../../src/chat/features/people';
 import { MAX_DEVICES_EVER, newPerson } from '../../src/chat/people';
 import { keyFor } from '../people';
 import { runQuery, listMembers } from './queries';
@@ -42,7 +42,7 @@ describe('somebody who is removed', () => {
     expect(world.knock(NEW, 'robert')).toBe('not-invited');
   });
 
-  test('keeps their lines and their name, and cannot be reached', () => {
+  test('keeps their messages and their name, and cannot be reached', () => {
     const world = team();
     world.does(ALICE, remove('bob'));
     world.sweep(1e11);
@@ -58,10 +58,10 @@ describe('somebody who is removed', () => {
       ...['nick-in-use', 'nick-in-use', 'no-such-nick'],
       ...Array(3).fill('no-such-person'),
     ]);
-    expect(runQuery(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', lines: 1 }]);
+    expect(runQuery(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', messages: 1 }]);
   });
 
-  test('while they post has the lines from before that, and none from after', () => {
+  test('while they post has the messages from before that, and none from after', () => {
     const world = team();
     const done = world.apply(
       world.group(BOB, say('lobby', 'before')),
@@ -179,7 +179,7 @@ describe('the key of a server', () => {
   const rescue = ({ state }: World, nick: string): Entry => ({
     type: 'rescue',
     rescue: { nick, ...LINK },
-    audited: auditedLines(state),
+    audited: auditedMessages(state),
   });
 
   test.each([
@@ -208,7 +208,7 @@ describe('the key of a server', () => {
 
   test("makes a first admin only until one has come in, and takes nobody's account for that", () => {
     const first = (world: World, nick: string, link = LINK) =>
-      world.apply({ type: 'rescue', rescue: { nick, ...link, isFirst: true }, audited: auditedLines(world.state) });
+      world.apply({ type: 'rescue', rescue: { nick, ...link, isFirst: true }, audited: auditedMessages(world.state) });
     const world = new World();
     world.open(BOB, 'bob');
     expect(first(world, 'bob')).toMatchObject({ events: [], closed: [] });

@@ -8,7 +8,7 @@ import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
 import { ANONYMOUS_MS } from '../../src/chat/people';
 import { missedRanges } from '../../src/chat/visibility';
-import { backupOf, linesIn } from '../backup/folders';
+import { backupOf, messagesIn } from '../backup/folders';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, code, id, say, verdicts, World } from './world';
@@ -55,7 +55,7 @@ test.each([true, false])('whoever comes with the same key and nick inherits noth
   expect([state.conversations(now), missedRanges(state, now, 0)]).toEqual([[], []]);
   expect(verdicts(world.join(ANONYMOUS, room))).toEqual(['invite-only']);
   // Bob can still read what was written to him.
-  expect(runQuery(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, lines: 1 }]);
+  expect(runQuery(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, messages: 1 }]);
   expect(verdicts(world.does(BOB, direct(state.nickOf(before))))).toEqual(['no-such-nick']);
 });
 
@@ -112,12 +112,12 @@ test('anonymous users who come, talk and go do not make the state grow', () => {
   expect(ChatMachine.restore(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
 });
 
-test('a backup with lines of a conversation that has ended is whole, and does not export them', async () => {
+test('a backup with messages of a conversation that has ended is whole, and does not export them', async () => {
   const world = withAnonymousUsers();
   enter(world, ANONYMOUS, 'gus');
-  for (let line = 0; line < 8; line += 1) world.does(ANONYMOUS, direct('gus'));
+  for (let index = 0; index < 8; index += 1) world.does(ANONYMOUS, direct('gus'));
   world.does(ANONYMOUS, DEPART);
-  expect((await linesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
+  expect((await messagesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
 });
 
 test('a sweep forgets at most 2,000 anonymous users, and the next ones the others', () => {

@@ -5,7 +5,7 @@ import { ACCESS_MODES } from '../../src/chat/access';
 import { idOfSecret } from '../../src/chat/attachments';
 import type { AnswerCommand, Command, Entry, Open } from '../../src/chat/commands';
 import { Locks } from '../../src/chat/features/locks';
-import { auditedLines } from '../../src/chat/features/people';
+import { auditedMessages } from '../../src/chat/features/people';
 import { Pushes } from '../../src/chat/features/push';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { LEVELS } from '../../src/chat/levels';
@@ -227,7 +227,7 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   return { ...command, from: position + command.from, to: position + command.to };
 }
 
-/** What whoever runs the servers does. Here `audited` says by how many lines a rescue is late, and `round` the same of an `expire`: see `timed`. */
+/** What whoever runs the servers does. Here `audited` says by how many messages a rescue is late, and `round` the same of an `expire`: see `timed`. */
 export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Entry> {
   const rescue = fc.record({ nick, code: hash });
   const rules = fc.record({
@@ -260,5 +260,5 @@ export function timed(state: ChatState, entry: Entry): Entry {
       ? { ...entry, person: lease.person, claim: lease.id, round: Math.max(0, lease.round - entry.round) }
       : entry;
   }
-  return entry.type === 'rescue' ? { ...entry, audited: Math.max(0, auditedLines(state) - entry.audited) } : entry;
+  return entry.type === 'rescue' ? { ...entry, audited: Math.max(0, auditedMessages(state) - entry.audited) } : entry;
 }

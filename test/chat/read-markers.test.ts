@@ -16,7 +16,7 @@ const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst',
 const known = (state: ChatMachine, session = ALICE) =>
   runQuery(state, state.sessions.get(session)?.person ?? '', 'markers')?.map(({ room, index }) => [room, index]);
 
-/** Alice with a second client, three lines in the lobby, one in a conversation with Bob. */
+/** Alice with a second client, three messages in the lobby, one in a conversation with Bob. */
 function talked(): World {
   const world = World.withTwo();
   world.open(LAPTOP, '', { key: keyFor(ALICE) });
@@ -60,7 +60,7 @@ test('a marker never moves back', () => {
   expect(known(world.state)).toEqual([['lobby', 3]]);
 });
 
-test('a marker beyond the last line, or in a room that one is not in, is refused', () => {
+test('a marker beyond the last message, or in a room that one is not in, is refused', () => {
   const world = talked();
   world.join(BOB, 'attic');
   const done = world.does(
@@ -71,7 +71,7 @@ test('a marker beyond the last line, or in a room that one is not in, is refused
     read('nowhere', 1),
     read('@me', 1),
   );
-  expect(verdicts(done)).toEqual(['no-such-line', 'not-in-room', 'not-in-room', 'not-in-room', 'not-in-room']);
+  expect(verdicts(done)).toEqual(['no-such-message', 'not-in-room', 'not-in-room', 'not-in-room', 'not-in-room']);
   // The internal key of a conversation does not work either.
   const key = conversationKey(keyFor(ALICE), keyFor(BOB));
   expect(verdicts(world.does(LAPTOP, read(key, 1)))).toEqual(['not-in-room']);

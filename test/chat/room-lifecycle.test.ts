@@ -40,7 +40,7 @@ test.each([
 });
 
 describe('a renamed room', () => {
-  test('keeps its lines and people, and its old name leads to it', () => {
+  test('keeps its messages and people, and its old name leads to it', () => {
     const world = World.withTwo();
     world.does(ALICE, say('lobby', 'one'), rename('lobby', '#Hall'));
     expect(world.does(BOB, say('hall', 'two'), say('lobby', 'three')).events).toMatchObject([
@@ -81,7 +81,7 @@ describe('a renamed room', () => {
     expect(world.say(ALICE, 'lobby', 'new').events).toMatchObject([
       { room: expect.not.stringMatching(/^lobby$/), index: 1 },
     ]);
-    expect(world.state.roomNamed('hall')?.lines).toBe(1);
+    expect(world.state.roomNamed('hall')?.messages).toBe(1);
   });
 
   test('holds only its last few names', () => {
@@ -110,7 +110,7 @@ test('an archived room can be read and joined, is listed apart, and takes no pos
   expect([lists(), verdicts(world.say(BOB, 'lobby', 'x'))]).toEqual([[['lobby'], []], ['ok']]);
 });
 
-test('in a room without moderators, nobody makes themselves one, or deletes its lines', () => {
+test('in a room without moderators, nobody makes themselves one, or deletes its messages', () => {
   const world = World.withTwo();
   world.does(ALICE, say('lobby', 'hi'), { type: 'set-moderator', room: 'lobby', who: 'alice', on: false });
   const retain: Command = { type: 'retain', room: 'lobby', ageMs: 1, count: 0, bytes: 0, confirmed: true };
@@ -126,14 +126,14 @@ describe('a deleted room', () => {
     expect(verdicts(done)).toEqual(['no-such-room', 'no-such-room', 'ok', 'ok']);
   });
 
-  test('needs a confirmation if it has lines, and then leaves only the news of it', () => {
+  test('needs a confirmation if it has messages, and then leaves only the news of it', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'topic', room: 'lobby', text: 'secret' }, say('lobby', 'secret'));
     const requested = world.does(ALICE, erase('lobby', false)).outcomes[0]?.refusal;
-    expect(requested).toEqual({ code: 'deletes-lines', message: 'this would delete #lobby with 1 line for everybody' });
+    expect(requested).toEqual({ code: 'deletes-messages', message: 'this would delete #lobby with 1 message for everybody' });
     const { audiences } = world.does(ALICE, erase('lobby'));
     const { state } = world;
-    expect([audiences[0], audited(world)]).toEqual([[ALICE, BOB].map(keyFor), ['alice deleted #lobby with 1 line']]);
+    expect([audiences[0], audited(world)]).toEqual([[ALICE, BOB].map(keyFor), ['alice deleted #lobby with 1 message']]);
     const left = world.history.filter((event) => event.room === 'lobby' && state.keeps(event));
     expect(left.map(({ kind }) => kind)).toEqual(['room-deleted']);
     expect(missedRanges(state, keyFor(BOB), 0)).toEqual([
@@ -149,7 +149,7 @@ describe('a deleted room', () => {
     world.does(ALICE, say('lobby', 'secret'), rename('lobby', 'hall'), erase('hall'));
     expect(verdicts(world.does(BOB, join('lobby', true), join('hall', true)))).toEqual(['ok', 'ok']);
     expect(world.state.roomNamed('lobby')).toMatchObject({
-      lines: 0,
+      messages: 0,
       members: [keyFor(BOB)],
       moderators: [keyFor(BOB)],
     });

@@ -20,7 +20,7 @@ describe('a room', () => {
     ]);
   });
 
-  test('numbers its lines without a gap, and no other events', () => {
+  test('numbers its messages without a gap, and no other events', () => {
     const world = World.withTwo();
     world.join(ALICE, 'garden');
     world.does(
@@ -31,8 +31,8 @@ describe('a room', () => {
       topic('lobby', 't'),
       say('lobby', 'c'),
     );
-    const lines = world.history.filter(({ room }) => room === 'lobby').map(({ kind, index }) => [kind, index]);
-    expect(lines).toEqual([
+    const messages = world.history.filter(({ room }) => room === 'lobby').map(({ kind, index }) => [kind, index]);
+    expect(messages).toEqual([
       ['join', 0],
       ['join', 0],
       ['message', 1],
@@ -48,7 +48,7 @@ describe('a room', () => {
     expect([verdicts(again), again.events]).toEqual([['ok'], []]);
   });
 
-  test('keeps its lines and its topic when it is empty', () => {
+  test('keeps its messages and its topic when it is empty', () => {
     const world = World.withTwo();
     world.does(ALICE, topic('lobby', 'tea'), say('lobby', 'a'), leave('lobby'));
     world.does(BOB, leave('lobby', 'bye'));
@@ -62,7 +62,7 @@ describe('a room', () => {
   });
 
   test.each([
-    ['a line from outside', say('garden', 'x'), 'not-in-room'],
+    ['a message from outside', say('garden', 'x'), 'not-in-room'],
     ['a topic from outside', topic('garden', 'x'), 'not-in-room'],
     ['leaving from outside', leave('garden'), 'not-in-room'],
     ['an invalid room name', { type: 'join', room: '@bob' }, 'bad-room'],

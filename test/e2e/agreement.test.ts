@@ -1,4 +1,4 @@
-/** Proof of agreement, with real processes: who led the round of a line, before and after a leader was killed. */
+/** Proof of agreement, with real processes: who led the round of a message, before and after a leader was killed. */
 import { Cluster } from './cluster';
 import type { ClientEvent, JsonClient } from './json-client';
 
@@ -27,7 +27,7 @@ async function why(client: JsonClient, position: number, id: string): Promise<Wh
   return (await client.until((event) => event.type === 'why' && event.id === id, `why ${position}`)) as Why;
 }
 
-test('lines before and after the leader was killed name each their leader and ballot', async () => {
+test('messages before and after the leader was killed name each their leader and ballot', async () => {
   const { leader: first, servers } = await cluster.untilServing();
   const alice = cluster.client('alice');
   await alice.joined();
@@ -43,7 +43,7 @@ test('lines before and after the leader was killed name each their leader and ba
   expect(after).toMatchObject({ position: late, leader: report.leader });
   expect(after.ballot).toBe(report.servers.find(({ id }) => id === report.leader)?.ballot);
 
-  // Whichever server serves her now saw the early line too.
+  // Whichever server serves her now saw the early message too.
   const again = await why(alice, early, 'w3');
   expect(again).toMatchObject({ position: early, leader: first, ballot: before.ballot, round: before.round });
 });
@@ -67,16 +67,16 @@ test('of a room that one is not in nothing is told that its history would not te
   const dave = cluster.client('dave');
   await Promise.all([carol.joined(), dave.joined()]);
   carol.write(JSON.stringify({ type: 'post', room: '@dave', text: 'between us' }));
-  const line = await dave.until((event) => event.text === 'between us', 'the direct message');
+  const message = await dave.until((event) => event.text === 'between us', 'the direct message');
   const eve = cluster.client('eve');
   await eve.joined();
-  eve.write(JSON.stringify({ type: 'why', room: '@dave', position: line.position, id: 'mine' }));
-  eve.write(JSON.stringify({ type: 'why', position: line.position, id: 'here' }));
+  eve.write(JSON.stringify({ type: 'why', room: '@dave', position: message.position, id: 'mine' }));
+  eve.write(JSON.stringify({ type: 'why', position: message.position, id: 'here' }));
   const refused = (id: string) =>
     eve.until((event) => event.type === 'error' && event.id === id, `the refusal of ${id}`);
   expect(await refused('mine')).toMatchObject({ code: 'no-such-room' });
   expect(await refused('here')).toMatchObject({ code: 'not-found' });
   dave.write(JSON.stringify({ type: 'why', room: '@carol', id: 'ours' }));
   const own = await dave.until((event) => event.type === 'why' && event.id === 'ours', 'the answer');
-  expect(own.position).toBe(line.position);
+  expect(own.position).toBe(message.position);
 });

@@ -1,9 +1,9 @@
-/** `synod history`: a room of a running cluster, read from its store, line for line. */
+/** `synod history`: a room of a running cluster, read from its store, message for message. */
 import { Cluster, synod } from './cluster';
 
 jest.setTimeout(240_000);
 
-const LINES = 1300;
+const MESSAGES = 1300;
 
 let cluster: Cluster | undefined;
 afterEach(async () => {
@@ -18,13 +18,13 @@ function textsOf(output: string): readonly string[] {
     .map((line) => (JSON.parse(line) as { text: string }).text);
 }
 
-test('prints all lines of a room, a part of them, or those that a search finds', async () => {
+test('prints all messages of a room, a part of them, or those that a search finds', async () => {
   cluster = await Cluster.create();
   cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
   cluster.startAll();
   await cluster.untilServing();
   const alice = cluster.client('alice', '--room', 'dev');
-  const texts = Array.from({ length: LINES }, (_, at) => `Line ${at + 1} ${'x'.repeat(100)}`);
+  const texts = Array.from({ length: MESSAGES }, (_, at) => `Line ${at + 1} ${'x'.repeat(100)}`);
   for (const text of texts) alice.post(text, text, 'dev');
   await alice.allAcked();
   const { config } = cluster;

@@ -66,7 +66,7 @@ export class JsonClient {
     return this.child.exitCode !== null || this.child.signalCode !== null;
   }
 
-  /** The lines of a room, in the order in which they came. */
+  /** The messages of a room, in the order in which they came. */
   transcript(room = 'lobby'): MessageEvent[] {
     return this.events.filter((event): event is MessageEvent => event.type === 'message' && event.room === room);
   }
@@ -152,7 +152,7 @@ export class JsonClient {
     await this.next((event) => {
       if (event.type === 'message' && event.room === room) missing.delete(String(event.text));
       return missing.size === 0;
-    }, `${missing.size} lines in ${room}`);
+    }, `${missing.size} messages in ${room}`);
   }
 
   /** Ends standard input: the client leaves once everything is confirmed. */

@@ -82,7 +82,7 @@ class Scene extends ServerHarness {
   }
 }
 
-test('a deleted line and its versions are in no answer: at once, while it is erased, and after that', async () => {
+test('a deleted message and its versions are in no answer: at once, while it is erased, and after that', async () => {
   const scene = new Scene().does(BOB, say('before'), say(SECRET), say('after'));
   scene.does(BOB, edit(2, `${SECRET} again`));
   expect(scene.answers()).toContain(`${SECRET} again`);
@@ -130,26 +130,26 @@ test('each gets a clear sentence', async () => {
   scene.does(
     BOB,
     edit(3, 'later'),
-    { ...say('to a deleted line'), target: 2 } as Command,
+    { ...say('to a deleted message'), target: 2 } as Command,
     { ...say('x'), target: 9 } as Command,
   );
   await scene.settle();
   expect([...scene.refusals(BOB), ...scene.refusals(ANN)]).toEqual([
-    'you can only edit what you wrote, and line 1 is not that',
-    "only moderators of #lobby (ann) may delete other people's lines",
-    'lobby has 3 lines so far; there is no line 9',
-    'name the line by its index, from 1 on',
+    'you can only edit what you wrote, and message 1 is not that',
+    "only moderators of #lobby (ann) may delete other people's messages",
+    'lobby has 3 messages so far; there is no message 9',
+    'name the message by its index, from 1 on',
     'the message is empty',
-    'line 2 of lobby was deleted',
-    'line 2 of lobby was deleted',
-    'line 3 of lobby was deleted',
-    'lobby has 4 lines so far; there is no line 9',
-    'you can only edit what you wrote, and line 3 is not that',
+    'message 2 of lobby was deleted',
+    'message 2 of lobby was deleted',
+    'message 3 of lobby was deleted',
+    'lobby has 4 messages so far; there is no message 9',
+    'you can only edit what you wrote, and message 3 is not that',
   ]);
-  expect(await scene.page()).toEqual(['of ann', '-', '-', 'to a deleted line']);
+  expect(await scene.page()).toEqual(['of ann', '-', '-', 'to a deleted message']);
 });
 
-test('commands keep their order while a line is looked up on the disk', async () => {
+test('commands keep their order while a message is looked up on the disk', async () => {
   const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, say('old'), say('x'.repeat(2000)));
   await scene.settle();
   scene.does(BOB, edit(1, 'first')).does(BOB, say('between')).does(BOB, edit(1, 'second'));
@@ -162,7 +162,7 @@ test('an admin cannot delete the notice that they have recovered an account', ()
   const scene = new Scene()
     .does(ANN, { type: 'recover', nick: 'bob', code: 'a'.repeat(32) })
     .does(ANN, remove(1, '@bob'));
-  expect(scene.refusals(ANN)).toEqual(['you can only delete what you wrote, and line 1 is not that']);
+  expect(scene.refusals(ANN)).toEqual(['you can only delete what you wrote, and message 1 is not that']);
 });
 
 test('erasures come at most once in a pause, and leave no small segments behind', async () => {
@@ -194,13 +194,13 @@ test('one person cannot use up the room for deletions', async () => {
   scene.does(ANN, remove(MAX_UNERASED_OF_ONE + 1));
   expect([scene.refusals(BOB).length, scene.refusals(BOB)[0], scene.refusals(ANN)]).toEqual([
     128,
-    'too many deleted lines wait to be erased; try again in a minute',
+    'too many deleted messages wait to be erased; try again in a minute',
     [],
   ]);
 });
 
 test.each<[string, Command]>([
-  ['a limit on lines', { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true }],
+  ['a limit on messages', { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true }],
   ['the end of the room', { type: 'delete-room', room: 'lobby', confirmed: true }],
   ['erasing its author', { type: 'erase-person', who: 'bob', confirmed: true }],
 ])('a text and its edits are erased after %s', async (_, command) => {
@@ -213,7 +213,7 @@ test.each<[string, Command]>([
   expect(await scene.inFiles()).not.toContain(SECRET);
 });
 
-test('erasing somebody names the number of their lines first, also of sessions that have ended', async () => {
+test('erasing somebody names the number of their messages first, also of sessions that have ended', async () => {
   const scene = new Scene().does(ANN, say('stays'));
   scene.does(
     BOB,
@@ -224,7 +224,7 @@ test('erasing somebody names the number of their lines first, also of sessions t
   );
   scene.does(ANN, { type: 'erase-person', who: 'bob', confirmed: false });
   expect(scene.refusals(ANN)).toEqual([
-    'bob has written 3 lines; this would remove bob, and erase all of them for everybody',
+    'bob has written 3 messages; this would remove bob, and erase all of them for everybody',
   ]);
   expect(await scene.page()).toEqual(['stays', 'one', 'two']);
   scene.does(ANN, { type: 'erase-person', who: 'bob', confirmed: true });

@@ -59,10 +59,10 @@ class Story {
     for (;;) {
       const { notifications, pushes } = this.sendQuery();
       for (const notification of notifications) this.does(GATEWAY, { type: 'add-notification', ...notification });
-      for (const { subscription, line, ended } of pushes) {
-        told.push(...line.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
+      for (const { subscription, message, ended } of pushes) {
+        told.push(...message.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
         told.push(...ended.flatMap(({ why, index }) => (why === 'quietly' ? [] : `${why} ${index}`)));
-        const positions = { shown: line[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
+        const positions = { shown: message[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
         this.does(GATEWAY, { type: 'pushed', subscription, result, ...positions });
       }
       if (notifications.length + pushes.length === 0) return told;
@@ -77,22 +77,22 @@ class Story {
 const direct = (text: string): Command => ({ type: 'direct', nick: 'bob', text, kind: 'message' });
 const level = (to: CommandOf<'level'>['level'], room = 'lobby'): Command => ({ type: 'level', room, level: to });
 const read = (index: number): Command => ({ type: 'read', room: 'lobby', index });
-const LINES = [say('hello'), say('Bob: look'), say('bobby `bob`'), direct('psst')];
+const MESSAGES = [say('hello'), say('Bob: look'), say('bobby `bob`'), direct('psst')];
 
-describe('a line is pushed', () => {
+describe('a message is pushed', () => {
   test.each([
     ['mentions', ['lobby: Bob: look', '@ann: psst']],
     ['all', ['lobby: hello', 'lobby: Bob: look', 'lobby: bobby `bob`', '@ann: psst']],
     ['muted', ['@ann: psst']],
   ] as const)('by the level %s, once', (to, pushed) => {
-    const story = new Story().does(BOB, level(to), say('I am bob')).does(ANN, ...LINES);
+    const story = new Story().does(BOB, level(to), say('I am bob')).does(ANN, ...MESSAGES);
     expect([story.pushes(), story.pushes()]).toEqual([pushed, []]);
   });
 
   test('not in a muted conversation, of somebody who is ignored, or from before the subscription', () => {
     const muted = new Story().does(ANN, direct('one')).does(BOB, level('muted', '@ann')).does(ANN, direct('bob!'));
-    const ignoring = new Story({ ignored: ['ann'] }).does(ANN, ...LINES);
-    const late = new Story('none').does(ANN, ...LINES).does(BOB, subscribing('phone'));
+    const ignoring = new Story({ ignored: ['ann'] }).does(ANN, ...MESSAGES);
+    const late = new Story('none').does(ANN, ...MESSAGES).does(BOB, subscribing('phone'));
     expect([muted.pushes(), ignoring.pushes(), late.pushes()]).toEqual([[], [], []]);
   });
 
@@ -129,7 +129,7 @@ describe('who may read', () => {
   const withBob = (story: Story) =>
     story.does(ANN, { type: 'invite-to-room', room: 'den', nick: 'bob' }).does(BOB, { type: 'join', room: 'den' });
 
-  test('a private room notifies only those who are in it, and were when the line was written', () => {
+  test('a private room notifies only those who are in it, and were when the message was written', () => {
     const story = secret(new Story()).does(ANN, say('bob 1', 'den'));
     expect(withBob(story).does(ANN, say('bob 2', 'den')).pushes()).toEqual(['@ann: den', 'den: bob 2']);
     story.active().does(ANN, say('bob 3', 'den')).pushes();
@@ -139,7 +139,7 @@ describe('who may read', () => {
   test.each<[string, Command]>([
     ['is kicked', KICK],
     ['loses the room as it is deleted', { type: 'delete-room', room: 'den', confirmed: true }],
-  ])('a line leaves the screen of somebody who %s, without their doing anything', (_, command) => {
+  ])('a message leaves the screen of somebody who %s, without their doing anything', (_, command) => {
     const story = withBob(secret(new Story())).does(ANN, say('bob', 'den'));
     story.pushes();
     expect(story.does(ANN, command).pushes()).toEqual(['other 1']);
@@ -148,7 +148,7 @@ describe('who may read', () => {
   test.each<[string, number, Command]>([
     ['is kicked', ANN, KICK],
     ['unsubscribes', BOB, { type: 'unsubscribe', endpoint: endpointOf('phone') }],
-  ])('a line that was on its way from the disk is not pushed to somebody who %s meanwhile', (_, who, command) => {
+  ])('a message that was on its way from the disk is not pushed to somebody who %s meanwhile', (_, who, command) => {
     const story = withBob(secret(new Story()));
     story.pushes();
     for (const notification of story.does(ANN, say('bob', 'den')).sendQuery().notifications)
@@ -161,7 +161,7 @@ describe('who may read', () => {
     expect(calls.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
   });
 
-  test('a notification that a gateway makes up gets it no line', () => {
+  test('a notification that a gateway makes up gets it no message', () => {
     const story = secret(new Story()).does(ANN, say('bob'), say('for nobody', 'den'));
     const { notifications } = story.sendQuery();
     const { position } = story.server.core.status();
@@ -189,12 +189,12 @@ describe('while the person is active, a push waits', () => {
     expect(story.pushes()).toEqual(['lobby: bob']);
   });
 
-  test('until they put the device away, unless the line was on its screen', () => {
+  test('until they put the device away, unless the message was on its screen', () => {
     const story = new Story().active().does(ANN, say('bob 1'), say('bob 2')).does(BOB, read(1));
     expect([story.pushes(), story.active(false).pushes()]).toEqual([[], ['lobby: bob 2']]);
   });
 
-  test('and is never sent if they read the line', () => {
+  test('and is never sent if they read the message', () => {
     const story = new Story().active().does(ANN, say('bob'));
     story.pushes();
     story.does(BOB, read(1)).active().pass(ACTIVE_MS);
@@ -209,7 +209,7 @@ describe('a notification goes away', () => {
     return story;
   };
 
-  test('when a person has read its line, and not only a program', () => {
+  test('when a person has read its message, and not only a program', () => {
     const story = shown().does(BOB, read(1));
     expect([story.pushes(), story.active().pushes(), story.pushes()]).toEqual([[], ['read 1'], []]);
   });
@@ -218,7 +218,7 @@ describe('a notification goes away', () => {
     expect(shown({ form: 'web' }).active().does(BOB, read(2)).pushes()).toEqual([]);
   });
 
-  test('when its line is deleted', () => {
+  test('when its message is deleted', () => {
     expect(shown().does(ANN, { type: 'delete', room: 'lobby', index: 2 }).pushes()).toEqual(['deleted 2']);
   });
 });
@@ -227,7 +227,7 @@ describe('what it costs', () => {
   test('without a subscription: no message to the gateway, and no round for being active', () => {
     const story = new Story('none');
     story.sendQuery();
-    const { rounds } = story.does(ANN, ...LINES);
+    const { rounds } = story.does(ANN, ...MESSAGES);
     expect([story.active().rounds, story.server.toldTo(GATEWAY, 'pushes-due')]).toEqual([rounds, []]);
   });
 

@@ -27,9 +27,9 @@ const EXPECTED_ERRORS = [
   'bad-room',
   'no-such-room',
 ];
-/** The number of lines that a room had when this client came, if its person was in it already. */
+/** The number of messages that a room had when this client came, if its person was in it already. */
 const SOMEWHERE = -1;
-/** What the ids begin with of queries for all lines of a conversation. */
+/** What the ids begin with of queries for all messages of a conversation. */
 const WHOLE = 'whole';
 /** What the ids of what admins do begin with. */
 const RULING = 'ruling';
@@ -43,8 +43,8 @@ export interface Rulings {
 
 /** What a person's second nick has at its end. */
 const SECOND = 'x';
-/** How many lines of a conversation are read at once. */
-const PAGE_LINES = 200;
+/** How many messages of a conversation are read at once. */
+const PAGE_MESSAGES = 200;
 
 /** The first nick of whoever is called so; the same of a conversation's name. */
 export function firstNick(nick: string): string {
@@ -63,7 +63,7 @@ export interface MemberOptions {
   readonly nicks: () => readonly string[];
   readonly random: Random;
   readonly nowMs: () => number;
-  /** How many earlier lines it asks for. */
+  /** How many earlier messages it asks for. */
   readonly history: number;
   /** Whether the warden has its nick by now. */
   readonly isWardenIn: () => boolean;
@@ -92,7 +92,7 @@ export class Member {
   private said = 0;
   private ready: (() => void) | undefined;
   private readyPromise: Promise<void> | undefined;
-  /** All servers were rolled back to an older copy: up to which position this person's lines are still there. */
+  /** All servers were rolled back to an older copy: up to which position this person's messages are still there. */
   private keptThrough: number | undefined;
   private isToldOfOtherLog = false;
   private readonly joined = new Map<string, number>();
@@ -144,16 +144,16 @@ export class Member {
   }
 
   /** Whoever saw more than the log has after it was rolled back is told that it is another one. */
-  knowsOfOtherLog(log: { hasLine(line: { readonly position: number; readonly text: string }): boolean }): boolean {
+  knowsOfOtherLog(log: { hasMessage(message: { readonly position: number; readonly text: string }): boolean }): boolean {
     // The copies may have had votes for more rounds, which were then chosen again.
-    const isKept = (line: (typeof this.shown)[number]) =>
-      line.position <= (this.keptThrough ?? line.position) || (this.keptThrough !== -1 && log.hasLine(line));
+    const isKept = (message: (typeof this.shown)[number]) =>
+      message.position <= (this.keptThrough ?? message.position) || (this.keptThrough !== -1 && log.hasMessage(message));
     return this.isToldOfOtherLog || this.shown.every(isKept);
   }
 
-  /** It was shown the last line of each of its rooms that has any. */
-  hasHeard(linesOf: (room: string) => number): boolean {
-    return this.home.every((room) => linesOf(room) === (this.lastIndex.get(room) ?? 0));
+  /** It was shown the last message of each of its rooms that has any. */
+  hasHeard(messagesOf: (room: string) => number): boolean {
+    return this.home.every((room) => messagesOf(room) === (this.lastIndex.get(room) ?? 0));
   }
 
   hasSeen(text: string): boolean {
@@ -212,7 +212,7 @@ export class Member {
     return this.home.every((room) => this.joined.has(room));
   }
 
-  /** Lines that are soon gone. */
+  /** Messages that are soon gone. */
   private chatter(): void {
     for (let count = randomInt(this.random, 1, 9); count > 0; count -= 1) {
       const text = this.newText(randomInt(this.random, 0, 300));
@@ -306,11 +306,11 @@ export class Member {
         this.onError(event.code, event.message, event.id);
         break;
       case 'history': {
-        const lines = event.lines.flatMap((line) => (line.type === 'message' ? [shownOf(line)] : []));
-        this.pages.push({ room: firstNick(event.room), lines, more: event.more });
-        for (const { text } of lines) this.texts.add(text);
-        if (event.id?.startsWith(WHOLE) && event.more && lines[0]) this.readAll(event.room, lines[0].index);
-        this.options.note(`gets ${lines.length} lines of ${event.room}, from ${lines[0]?.index ?? 'nowhere'} on`);
+        const messages = event.messages.flatMap((message) => (message.type === 'message' ? [shownOf(message)] : []));
+        this.pages.push({ room: firstNick(event.room), messages, more: event.more });
+        for (const { text } of messages) this.texts.add(text);
+        if (event.id?.startsWith(WHOLE) && event.more && messages[0]) this.readAll(event.room, messages[0].index);
+        this.options.note(`gets ${messages.length} messages of ${event.room}, from ${messages[0]?.index ?? 'nowhere'} on`);
         break;
       }
       case 'ended':
@@ -341,7 +341,7 @@ export class Member {
       case 'discontinuity':
         throw new Violation(
           'nothing is left out',
-          `${this.name}: ${event.missing} lines of ${event.room} did not come`,
+          `${this.name}: ${event.missing} messages of ${event.room} did not come`,
         );
       default:
         unreachable(event);
@@ -363,10 +363,10 @@ export class Member {
     if (firstNick(nick) !== this.person) throw new Violation('nicks are owned', `${this.person} is called ${nick}`);
   }
 
-  /** Reads a conversation with lines from before this client came. @param before an index; 0: from the end */
+  /** Reads a conversation with messages from before this client came. @param before an index; 0: from the end */
   private readAll(room: string, before: number): void {
     const origin = { id: `${WHOLE} ${room} ${before}`, line: 0 };
-    this.client.sendQuery({ type: 'history', room, before, limit: PAGE_LINES }, origin);
+    this.client.sendQuery({ type: 'history', room, before, limit: PAGE_MESSAGES }, origin);
   }
 
   /** What was said before it came is not for it. */

@@ -15,13 +15,13 @@ const welcome = (rooms: readonly string[]) =>
 const hear = (model: ChatModel, events: readonly ClientEvent[]) =>
   events.reduce((next, event) => onEvent(next, event).model, model);
 const shown = (model: ChatModel) =>
-  roomsOf(model).map(({ name, lines }) => [
+  roomsOf(model).map(({ name, entries }) => [
     name,
-    ...[...lines].flatMap((line) => (line.type === 'past' ? line.text : [])),
+    ...[...entries].flatMap((entry) => (entry.type === 'past' ? entry.text : [])),
   ]);
 const kept = (model: ChatModel) => JSON.parse(JSON.stringify(lastSeenOf(model)));
 
-test('rooms and lines come back in their order, and go when the servers answer', () => {
+test('rooms and messages come back in their order, and go when the servers answer', () => {
   const before = hear(fresh(), [
     welcome(['lobby', 'dev', '@bob']),
     message({ room: 'lobby', index: 1, position: 1, text: 'one' }),
@@ -52,12 +52,12 @@ test('a room is not kept after a kick, as no deletion there would be heard of', 
   expect([kicked, back].map((model) => kept(model).rooms.length)).toEqual([0, 1]);
 });
 
-test('the last lines are kept, and long ones do not fill the storage', () => {
+test('the last messages are kept, and long ones do not fill the storage', () => {
   const rooms = Array.from({ length: 20 }, (_, at) => `room${at}`);
-  const lines = (room: string, text: (index: number) => string) =>
+  const messages = (room: string, text: (index: number) => string) =>
     Array.from({ length: 40 }, (_, at) => message({ room, index: at + 1, position: at + 1, text: text(at + 1) }));
-  const long = rooms.flatMap((room) => lines(room, () => 'x'.repeat(9000)));
-  const seen = kept(hear(fresh(), [welcome(['dev', ...rooms]), ...lines('dev', String), ...long]));
+  const long = rooms.flatMap((room) => messages(room, () => 'x'.repeat(9000)));
+  const seen = kept(hear(fresh(), [welcome(['dev', ...rooms]), ...messages('dev', String), ...long]));
   expect(shown(withLastSeen(fresh(), seen))[0]).toEqual([
     'dev',
     ...Array.from({ length: 30 }, (_, at) => `${at + 11}`),

@@ -14,7 +14,7 @@ import { PERSON_KEY } from '../../lib/signer';
 import { translatePersonOrRoom } from '../../lib/legacy-names';
 
 export const VERSION = 1;
-export const LINE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
+export const EXPORTED_MESSAGE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
 
 /** Whether a non-message event is exported: only those that add to a message. Deleted messages are omitted, so deletions are too. */
 export function isExported(kind: string): boolean {
@@ -96,11 +96,11 @@ export const ChatRecord = z.discriminatedUnion('type', [
     time,
   }),
   z.strictObject({
-    type: z.literal('line'),
+    type: z.literal('message'),
     ...happened,
     id: count.optional(),
     target: count.optional(),
-    kind: z.enum(LINE_KINDS).default('message'),
+    kind: z.enum(EXPORTED_MESSAGE_KINDS).default('message'),
     text: z.string(),
     bot: z.boolean().optional(),
     file: z.strictObject({ id: fileId, name, width: pixels, height: pixels }).optional(),

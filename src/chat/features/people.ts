@@ -1,5 +1,6 @@
 /** Admin commands and queries for accounts: set a role, recover an account, remove or erase a person, and list people (ADR 36). */
 
+import { auditMessageNoun } from '../../lib/legacy-names';
 import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
 import {
@@ -246,16 +247,16 @@ const erasePerson = adminCommand(
     const found = findPerson(state, who) ?? unknown(who);
     if (!('key' in found)) return found;
     const { key, nick, number } = found;
-    const lines = counted(
-      state.sessionsOf(key).reduce((sum, session) => sum + session.lines, found.lines),
-      'line',
+    const written = counted(
+      state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages),
+      auditMessageNoun(state),
     );
     if (key === request.person.key) return { code: 'last-device', message: 'ask another admin to erase you' };
     if (!confirmed) {
-      const message = `${nick} has written ${lines}; this would remove ${nick}, and erase all of them for everybody`;
+      const message = `${nick} has written ${written}; this would remove ${nick}, and erase all of them for everybody`;
       const bots = state.isLegacy ? [] : workingBotsOf(state, key).map((bot) => bot.nick);
       return {
-        code: 'deletes-lines',
+        code: 'deletes-messages',
         message: bots.length > 0 ? `${message}; these webhooks and bots would stop: ${formatNames(bots)}` : message,
       };
     }
@@ -265,14 +266,14 @@ const erasePerson = adminCommand(
       if (!room.isDeleted) application.addAbout(room, found, { kind: 'erased', person: number }, request.author.number);
     }
     if (found.state !== 'removed') remove(request, state.editPerson(key), '');
-    if (state.people.has(key)) state.editPerson(key).lines = 0;
+    if (state.people.has(key)) state.editPerson(key).messages = 0;
     state.unerased.addAuthor(number, state.position);
     for (const table of state.tables) table.onPersonErased?.(number);
-    return `erased ${nick} with ${lines}`;
+    return `erased ${nick} with ${written}`;
   },
 );
 
-const erased = event('erased', { details: { person: count }, format: ({ nick }) => `all lines of ${nick} were erased` });
+const erased = event('erased', { details: { person: count }, format: ({ nick }) => `all messages of ${nick} were erased` });
 
 /** A request authorized by a server's key: make `nick` an admin with a new one-time code, or issue a host admin token (host-admin.ts). */
 export const Rescue = record({
@@ -294,14 +295,14 @@ export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue):
 }
 
 /** How many messages the audit room has. */
-export function auditedLines({ roomsByKey }: ChatState): number {
-  return roomsByKey.get(AUDIT_ROOM)?.lines ?? 0;
+export function auditedMessages({ roomsByKey }: ChatState): number {
+  return roomsByKey.get(AUDIT_ROOM)?.messages ?? 0;
 }
 
 /** Recovers an account like `recover`, and makes the person an admin. If nobody has the nick, the person is created first. */
 export function applyRescue(application: Application, rescue: Rescue, audited: number): void {
   const { state, round, monotonicTime } = application;
-  if (audited !== auditedLines(state) || refuseRescue(state, rescue)) return;
+  if (audited !== auditedMessages(state) || refuseRescue(state, rescue)) return;
   if (rescue.nick === HOST_ADMIN_NICK) return addHostToken(application, rescue.code);
   const author = withoutCommand('server-key');
   const found = findPerson(state, rescue.nick);

@@ -48,9 +48,9 @@ export const DESTINATION = {
 export const Ignored = listOf(textTo(MAX_IGNORED_UNITS), MAX_IGNORED);
 
 /** Identifies a message that notifies somebody. `room`: the room's key. */
-export const NOTIFIED_LINE = { room: textTo(1024), index: count, position: count, time: count };
+export const NOTIFIED_MESSAGE = { room: textTo(1024), index: count, position: count, time: count };
 /** A notification to add, or with `isDeleted` to withdraw because its message was deleted. `to`: the numbers of the subscriptions. */
-export const NEW_NOTIFICATION = { ...NOTIFIED_LINE, isDeleted: flag, to: listOf(count, MAX_NOTIFIED) };
+export const NEW_NOTIFICATION = { ...NOTIFIED_MESSAGE, isDeleted: flag, to: listOf(count, MAX_NOTIFIED) };
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
@@ -72,7 +72,7 @@ const ENDPOINT = /^https:\/\/[!-~]+$/;
 const P256DH = /^B[\w-]{86}$/;
 const AUTH = /^[\w-]{22}$/;
 
-const PushNotification = record({ ...NOTIFIED_LINE, isShown: flag, isDeleted: flag });
+const PushNotification = record({ ...NOTIFIED_MESSAGE, isShown: flag, isDeleted: flag });
 export type PushNotification = Of<typeof PushNotification>;
 
 const Subscription = record({

@@ -22,7 +22,7 @@ import {
   requireOwner,
   roomOf,
 } from '../checks';
-import { command, event, feature, line, listed, query, type Result } from '../feature';
+import { command, event, feature, messageKind, listed, query, type Result } from '../feature';
 import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
@@ -211,7 +211,7 @@ const settings = query(
     /** Clients of 0.2.0 require this field (legacy-slow-mode.ts). */
     pauseMs: count,
     retention: Retention,
-    lines: count,
+    messages: count,
     muted: listOf(text),
     mayModerate: flag,
     maySetModerator: flag,
@@ -226,7 +226,7 @@ const settings = query(
         state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
       return [
         {
-          ...{ name, options, pauseMs, retention, lines: room.lines - room.floor.index },
+          ...{ name, options, pauseMs, retention, messages: room.messages - room.floor.index },
           muted: room.quiet.flatMap((key) => state.people.get(key)?.nick ?? []),
           ...{ mayModerate: may(requireModerator), maySetModerator: may(requireOwner), mayDelete: may(requireKeeper) },
         },
@@ -268,7 +268,7 @@ export const roomOptions = feature({
     event('option', { details: { option: RoomOption }, format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][0]}` }),
     event('no-option', { details: { option: RoomOption }, format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][1]}` }),
     // The text of an `invitation` is the name of the room.
-    line('invitation', 'posted', {}),
+    messageKind('invitation', 'posted', {}),
   ],
   queries: [options, invited, settings],
 });

@@ -1,7 +1,7 @@
 /** The actions that user input is parsed into, and helpers that construct them. */
 
 import type { Command } from '../../chat/commands';
-import type { LineKind } from '../../chat/features/messages';
+import type { MessageKind } from '../../chat/features/messages';
 import { isConversation } from '../../chat/names';
 import type { Invitation } from '../session/invitations';
 import type { Query } from '../session/queries';
@@ -49,7 +49,7 @@ export type WindowCommand =
 export const JOIN_FIRST = 'join a room first: /join NAME';
 
 /** Posts to a room, or to `@nick` or `@bob,carol`. @param target the index of the message to reply to; 0: the selected or last one */
-export function say(room: string, text: string, kind: LineKind, target?: number): Action {
+export function say(room: string, text: string, kind: MessageKind, target?: number): Action {
   const said = { text, kind, ...(target !== undefined && { target }) };
   if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...said });
   return inRoom(room, (name) => post({ type: 'say', room: name, ...said }));

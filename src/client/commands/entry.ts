@@ -24,17 +24,17 @@ export interface CommandEntry {
   action(first: string, second: string, room: string): Action;
   /** The command's `--json` form. Omitted if the form is derived from the schema of a log command. */
   readonly json?: JsonForm;
-  readonly onLine?: LineAction;
+  readonly onMessage?: MessageAction;
 }
 
 /** How the interactive clients offer a command as an action on a message. The index 0 stands for the selected message. */
-export interface LineAction {
+export interface MessageAction {
   /** The label of the action's button. */
   readonly title: string;
   /** The letter of the shortcut, pressed together with Alt. */
   readonly key: string;
   /** Returns the text with which to prefill the draft. If undefined, the command needs no input and runs immediately. */
-  readonly start?: (line: MessageEvent) => string;
+  readonly start?: (message: MessageEvent) => string;
   /** With `own`, the action defaults to the user's own last message if none is selected. */
   readonly of?: 'own';
 }

@@ -10,10 +10,10 @@ import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
 import { reviewBefore } from '../commands/people';
-import { type LinesAtHand, withLineMeant } from '../commands/target-message';
+import { type MessagesAtHand, withMessageMeant } from '../commands/target-message';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
-import { RecentLines } from '../text/recent';
+import { RecentMessages } from '../text/recent';
 import { NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 import type { LineFormat } from './formats';
@@ -56,7 +56,7 @@ const CLOSE_MS = 1000;
 /** Backpressure: reading the input pauses at this many unconfirmed posts. */
 const MANY_POSTS = 8192;
 /** How many recent messages are cached, for quoting in replies and for commands that default to the latest message. */
-const RECENT_LINES = 1000;
+const RECENT_MESSAGES = 1000;
 
 /** Tags the internal query for the rooms' notification levels, so that its result is not printed. */
 const LEVELS: Origin = { id: 'levels', line: 0 };
@@ -80,7 +80,7 @@ class Headless {
   private readonly output: Output;
   private readonly currentRoom: CurrentRoom;
   private readonly outcome = new Outcome();
-  private readonly recent = new RecentLines(RECENT_LINES);
+  private readonly recent = new RecentMessages(RECENT_MESSAGES);
   /** The user's nick as of the last printed event. */
   private nick: string;
   private hasFoundServer = false;
@@ -177,7 +177,7 @@ class Headless {
     const { room } = this.currentRoom;
     if (commands || !text.startsWith('/')) {
       const { action, id } = format.parse(text, room);
-      return { id, action: withLineMeant(action, commands ? text : '', this.linesIn) };
+      return { id, action: withMessageMeant(action, commands ? text : '', this.messagesIn) };
     }
     if (!this.hasHintedAtCommands && isCommand(text)) {
       this.hasHintedAtCommands = true;
@@ -186,9 +186,9 @@ class Headless {
     return { action: say(room, text, 'message'), id: '' };
   }
 
-  private readonly linesIn = (room: string): LinesAtHand => ({
+  private readonly messagesIn = (room: string): MessagesAtHand => ({
     picked: undefined,
-    isPosting: this.client.unconfirmedLines > 0,
+    isPosting: this.client.unconfirmedMessages > 0,
     last: () => this.recent.last(room)?.index,
     lastOwn: () => this.recent.last(room, this.client.person),
   });
@@ -245,8 +245,8 @@ class Headless {
         this.client.sendQuery({ type: 'history', room, before: 0, limit });
       }
     }
-    const lines = event.type === 'history' ? event.lines : event.type === 'message' ? [event] : [];
-    const last = lines.findLast(({ type, room }) => type === 'message' && isConversation(room));
+    const messages = event.type === 'history' ? event.messages : event.type === 'message' ? [event] : [];
+    const last = messages.findLast(({ type, room }) => type === 'message' && isConversation(room));
     if (last) this.client.markRead(last.room, last.index);
   }
 
@@ -327,7 +327,7 @@ class Headless {
 
   /** Describes the unconfirmed commands or unanswered queries for an error message; '' if there are none. */
   private formatOutstanding(): string {
-    const { unconfirmedLines: posts, unconfirmed: commands, unanswered: queries } = this.client;
+    const { unconfirmedMessages: posts, unconfirmed: commands, unanswered: queries } = this.client;
     if (posts > 0) return `${counted(posts, 'post')} not confirmed`;
     if (commands > 0)
       return this.hasJoined ? `${counted(commands, 'command')} not confirmed` : `could not join #${this.options.room}`;
@@ -349,7 +349,7 @@ class Headless {
     this.closing = true;
     this.client.close();
     this.after(CLOSE_MS, () => {
-      if (this.client.unconfirmedLines > 0) this.complain(this.formatOutstanding());
+      if (this.client.unconfirmedMessages > 0) this.complain(this.formatOutstanding());
       this.client.giveUp();
     });
   }

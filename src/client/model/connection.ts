@@ -5,7 +5,7 @@ import type { DiscontinuityEvent, StatusEvent } from '../session/events';
 import { missingText } from '../text/events';
 import { QUERY_LEVELS } from './attention';
 import { andThen, noEffects, type Updated } from './effects';
-import { fetchLastLines } from './fetch-messages';
+import { fetchLastMessages } from './fetch-messages';
 import { queriesAbout } from './joining';
 import type { ChatModel } from './model';
 import { queryMarkers } from './read-markers';
@@ -62,7 +62,7 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
   };
   if (!isOnline || model.connection.state === 'online') return noEffects(next);
   const updated = andThen(queryMarkers(next), queryOwnRooms);
-  return model.connecting ? andThen(updated, fetchLastLines) : updated;
+  return model.connecting ? andThen(updated, fetchLastMessages) : updated;
 }
 
 /** Refreshes members, topics and notification levels after a reconnect, as changes of presence and levels are not replayed. */

@@ -182,7 +182,7 @@ export class Connection {
 
   /** Reports that the server is rate-limiting this client's posts. */
   emitSlowed(perSecond: number): void {
-    const reason = `each client may post ${perSecond} lines a second; yours are waiting`;
+    const reason = `each client may post ${perSecond} messages a second; yours are waiting`;
     if (this.hasMajority) this.out.emitStatus('slowed', this.serverId, reason);
   }
 

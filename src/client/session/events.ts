@@ -5,7 +5,7 @@
 
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
-import type { DetailedOther, LineMarks } from '../../chat/kinds';
+import type { DetailedOther, MessageMarks } from '../../chat/kinds';
 import type { QueryResult, QueryKind } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
 import type { ServerGlance } from '../../protocol/wire/client';
@@ -39,7 +39,7 @@ export function idOf({ id }: Origin = NO_ORIGIN): { readonly id?: string } {
 }
 
 /** A posted message. In a message from the history, later edits, deletions and reactions are already applied. */
-export interface MessageEvent extends LineMarks {
+export interface MessageEvent extends MessageMarks {
   readonly type: 'message';
   /** The message's position in the log, which orders everything that happens in the cluster. */
   readonly position: number;
@@ -214,7 +214,7 @@ export function isOtherLog(code: string): boolean {
 export interface HistoryEvent {
   readonly type: 'history';
   readonly room: string;
-  readonly lines: readonly (MessageEvent | RoomEvent)[];
+  readonly messages: readonly (MessageEvent | RoomEvent)[];
   /** Whether the room has older messages than these. */
   readonly more: boolean;
   /** The ID of the query. */
@@ -222,7 +222,7 @@ export interface HistoryEvent {
 }
 
 /** A search result. `matches`: the [start, end) ranges of the search terms in its text, in UTF-16 units. */
-export type FoundLine = MessageEvent & { readonly matches: readonly Range[] };
+export type FoundMessage = MessageEvent & { readonly matches: readonly Range[] };
 
 /** The results of a search. */
 export interface FoundEvent {
@@ -232,7 +232,7 @@ export interface FoundEvent {
   /** The search text as typed. */
   readonly text: string;
   /** The matching messages, newest first. */
-  readonly lines: readonly FoundLine[];
+  readonly messages: readonly FoundMessage[];
   /** Messages before this position were not searched; 0 if all were. */
   readonly before: number;
   /** Set only while the server builds its index: the percentage of the log, oldest first, that was searched. */
@@ -259,7 +259,7 @@ export interface UploadEvent {
 export interface ThreadEvent {
   readonly type: 'thread';
   readonly room: string;
-  readonly lines: readonly MessageEvent[];
+  readonly messages: readonly MessageEvent[];
   /** Whether the thread has more messages than these. */
   readonly more: boolean;
   /** The ID of the query. */
@@ -272,7 +272,7 @@ export interface InboxEvent {
   /** Direct conversations with unread messages. */
   readonly conversations: readonly { readonly room: string; readonly unread: number }[];
   /** The latest messages in the user's rooms that mention the user, oldest first. */
-  readonly lines: readonly (MessageEvent & { readonly unread?: true })[];
+  readonly messages: readonly (MessageEvent & { readonly unread?: true })[];
   /** The ID of the query. */
   readonly id?: string;
 }

@@ -2,11 +2,11 @@
  * Checks that messages arrive without gaps or duplicates. On a gap it fetches that range of the history: the room may have
  * deleted those messages, but if they exist, they should have been delivered.
  */
-import { isPostedLine } from '../../chat/kinds';
+import { isPostedMessage } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { DiscontinuityEvent } from './events';
-import { MAX_PAGE_LINES } from './limits';
+import { MAX_PAGE_MESSAGES } from './limits';
 import type { QueryHistory } from './queries';
 
 /** A gap between the indexes of two consecutively delivered messages. */
@@ -21,8 +21,8 @@ export class GapDetector {
   private ownSeq = 0;
   /** The round of that message. A consumer's replies are posted as one command, so a repeat in the same round is no duplicate. */
   private ownRound = 0;
-  private missingLines = 0;
-  private doubledLines = 0;
+  private missingMessages = 0;
+  private doubledMessages = 0;
 
   /** @param forget cancels a query whose answer is no longer needed */
   constructor(
@@ -33,12 +33,12 @@ export class GapDetector {
 
   /** How many messages exist but were not delivered. */
   get missing(): number {
-    return this.missingLines;
+    return this.missingMessages;
   }
 
   /** How many of this session's own messages are in the log twice. */
   get doubled(): number {
-    return this.doubledLines;
+    return this.doubledMessages;
   }
 
   /** How many gaps are still being checked against the server's history. */
@@ -57,9 +57,9 @@ export class GapDetector {
     // Forget the old name, because another room may reuse it.
     if (event.kind === 'renamed' || event.kind === 'room-deleted') this.lastIndexes.delete(event.room);
     if (event.kind === 'renamed') this.lastIndexes.set(event.text, event.index);
-    if (!isOfSession || !isPostedLine(event)) return;
+    if (!isOfSession || !isPostedMessage(event)) return;
     if (event.seq > this.ownSeq) [this.ownSeq, this.ownRound] = [event.seq, event.round];
-    else if (event.seq < this.ownSeq || event.round !== this.ownRound) this.doubledLines += 1;
+    else if (event.seq < this.ownSeq || event.round !== this.ownRound) this.doubledMessages += 1;
   }
 
   /** Resets the detector after the session was replaced by a new one. */
@@ -75,29 +75,29 @@ export class GapDetector {
     const last = this.lastIndexes.get(room);
     // Messages from before the user's join are never delivered, so a join is not a gap.
     const isFirst = last === undefined || (isOwn && event.kind === 'join');
-    if (!isFirst && !isPostedLine(event)) return;
+    if (!isFirst && !isPostedMessage(event)) return;
     if (!isFirst && index > last + 1) this.explain({ room, after: last, before: index });
     this.lastIndexes.set(room, isFirst ? index : Math.max(index, last));
   }
 
   private explain(gap: Gap): void {
     const { room, after, before } = gap;
-    const lines = before - after - 1;
-    const queryId = this.queryHistory({ room, before, limit: Math.min(lines, MAX_PAGE_LINES) }, (events) => {
+    const messages = before - after - 1;
+    const queryId = this.queryHistory({ room, before, limit: Math.min(messages, MAX_PAGE_MESSAGES) }, (events) => {
       this.queryIds.delete(queryId as number);
-      const found = events.filter((event) => isPostedLine(event) && event.index > after);
+      const found = events.filter((event) => isPostedMessage(event) && event.index > after);
       const [first] = found;
       // A full page may not reach the start of the gap. Count the messages between that start and the page as missing too.
-      const isFullPage = found.length === MAX_PAGE_LINES && first;
+      const isFullPage = found.length === MAX_PAGE_MESSAGES && first;
       this.count(gap, isFullPage ? found.length + first.index - after - 1 : found.length);
     });
-    if (queryId === undefined) this.count(gap, lines);
+    if (queryId === undefined) this.count(gap, messages);
     else this.queryIds.add(queryId);
   }
 
   private count(gap: Gap, missing: number): void {
     if (missing === 0) return;
-    this.missingLines += missing;
+    this.missingMessages += missing;
     this.onMissing({ type: 'discontinuity', ...gap, missing });
   }
 }

@@ -31,9 +31,9 @@ export const MAX_QUERIES = 256;
 /** Max events buffered while the history of a just-joined room loads. On overflow the room is shown without its history. */
 export const MAX_DELAYED_EVENTS = 10_000;
 /** Max messages in one page of history. The servers enforce the same limit. */
-export const MAX_PAGE_LINES = 500;
+export const MAX_PAGE_MESSAGES = 500;
 /** Max messages fetched for one thread. */
-export const MAX_THREAD_LINES = 200;
+export const MAX_THREAD_MESSAGES = 200;
 /** Max count and max bytes of pending commands that are saved for the next process to resume. */
 export const MAX_SAVED_COMMANDS = 10_000;
 export const MAX_SAVED_BYTES = 8 * 1024 * 1024;

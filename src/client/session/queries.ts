@@ -28,7 +28,7 @@ import {
   NO_ORIGIN,
   type Origin,
 } from './events';
-import { type ClientLimits, MAX_NAME_UNITS, MAX_QUERIES, MAX_THREAD_LINES } from './limits';
+import { type ClientLimits, MAX_NAME_UNITS, MAX_QUERIES, MAX_THREAD_MESSAGES } from './limits';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
 import type { SearchQuery } from './searches';
@@ -167,17 +167,17 @@ export class Queries {
     const indexes = wanted.values();
     const queryAt = (next: number) => {
       const onAnswer = (answer: QueryReply) => {
-        const line = answer.type === 'history' ? lastLineIn(answer) : undefined;
+        const message = answer.type === 'history' ? lastMessageIn(answer) : undefined;
         // The message may have expired from the room's history; the server then returns a different one or none.
-        if (line && (next === 0 || line.index === next) && !found.some((one) => one.index === line.index)) {
-          found.push(line);
-          for (const linked of [line.target ?? [], line.replies ?? []].flat()) wanted.add(linked);
+        if (message && (next === 0 || message.index === next) && !found.some((one) => one.index === message.index)) {
+          found.push(message);
+          for (const linked of [message.target ?? [], message.replies ?? []].flat()) wanted.add(linked);
         }
         const { done, value } = indexes.next();
-        if (!done && found.length < MAX_THREAD_LINES) return queryAt(value);
-        if (found.length === 0) return this.out.emitError('no-such-line', 'there is no such line', options.origin);
-        const lines = found.sort((a, b) => a.index - b.index);
-        this.out.emit({ type: 'thread', room, lines, more: !done, ...idOf(options.origin) });
+        if (!done && found.length < MAX_THREAD_MESSAGES) return queryAt(value);
+        if (found.length === 0) return this.out.emitError('no-such-message', 'there is no such message', options.origin);
+        const messages = found.sort((a, b) => a.index - b.index);
+        this.out.emit({ type: 'thread', room, messages, more: !done, ...idOf(options.origin) });
       };
       const before = next && Math.min(next + 1, Number.MAX_SAFE_INTEGER);
       this.sendQuery({ type: 'history', room, before, limit: 1 }, { ...options, onAnswer });
@@ -285,11 +285,11 @@ export class Queries {
       case 'history': {
         if (query.type !== 'history') return undefined;
         const later = eventsOf(answer.later);
-        const lines = eventsOf(answer.runs)
+        const messages = eventsOf(answer.runs)
           .filter(this.own.shows)
           .flatMap((event) => eventOf(event) ?? [])
-          .map((line) => (line.type === 'message' ? withLater(line, later) : line));
-        return { type: 'history', room: query.room, lines, more: answer.more };
+          .map((message) => (message.type === 'message' ? withLater(message, later) : message));
+        return { type: 'history', room: query.room, messages, more: answer.more };
       }
       case 'answer': {
         if (query.type !== 'query') return undefined;
@@ -329,11 +329,11 @@ export class Queries {
   }
 }
 
-function lastLineIn({ runs, later }: Extract<QueryReply, { readonly type: 'history' }>): MessageEvent | undefined {
-  const line = eventsOf(runs)
+function lastMessageIn({ runs, later }: Extract<QueryReply, { readonly type: 'history' }>): MessageEvent | undefined {
+  const message = eventsOf(runs)
     .map(eventOf)
     .findLast((event) => event?.type === 'message');
-  return line && withLater(line, eventsOf(later));
+  return message && withLater(message, eventsOf(later));
 }
 
 /** The name of the room or person that a query is about; '' for none. */

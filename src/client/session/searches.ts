@@ -4,7 +4,7 @@ import { eventsOf } from '../../chat/events';
 import { ANYTHING, parseQuery, type ParsedQuery } from '../../chat/search-query';
 import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/search-words';
 import type { EffectQueue } from './effects';
-import { type FoundEvent, type FoundLine, idOf } from './events';
+import { type FoundEvent, type FoundMessage, idOf } from './events';
 import type { QueryReply, QueryOptions, Queries } from './queries';
 import { eventOf } from './rooms';
 
@@ -24,32 +24,32 @@ export function search(queries: Queries, out: EffectQueue, request: SearchQuery,
   const { text, room, before, limit, filters } = request;
   const query = parseQuery(text, { ...ANYTHING, room, ...filters });
   if (typeof query === 'string') return out.emitError('bad-text', query, options.origin);
-  findLines(queries, { ...query, before, limit }, options, (found) =>
+  findMessages(queries, { ...query, before, limit }, options, (found) =>
     out.emit({ type: 'found', room: query.room, text, ...found, ...idOf(options.origin) }),
   );
 }
 
-export function findLines(
+export function findMessages(
   queries: Queries,
   query: ParsedQuery & { readonly before: number; readonly limit: number },
   options: QueryOptions,
-  then: (found: Pick<FoundEvent, 'lines' | 'before' | 'indexed'>) => void,
+  then: (found: Pick<FoundEvent, 'messages' | 'before' | 'indexed'>) => void,
 ): void {
   const terms = termsOf(query.text);
-  const lines: FoundLine[] = [];
+  const messages: FoundMessage[] = [];
   let indexed = 100;
   const onAnswer = (answer: QueryReply) => {
     if (answer.type !== 'found') return;
-    for (const line of eventsOf(answer.runs).map(eventOf)) {
-      if (line?.type === 'message') lines.push({ ...line, matches: apart(placesOf(terms, line.text).flat()) });
+    for (const message of eventsOf(answer.runs).map(eventOf)) {
+      if (message?.type === 'message') messages.push({ ...message, matches: apart(placesOf(terms, message.text).flat()) });
     }
     const { before } = answer;
     indexed = Math.min(indexed, answer.indexed);
-    if (before > 0 && lines.length < query.limit) queryBefore(before);
-    else then({ lines, before, ...(indexed < 100 && { indexed }) });
+    if (before > 0 && messages.length < query.limit) queryBefore(before);
+    else then({ messages, before, ...(indexed < 100 && { indexed }) });
   };
   const queryBefore = (before: number) =>
-    queries.sendQuery({ type: 'search', ...query, before, limit: query.limit - lines.length }, { ...options, onAnswer });
+    queries.sendQuery({ type: 'search', ...query, before, limit: query.limit - messages.length }, { ...options, onAnswer });
   queryBefore(query.before);
 }
 

@@ -31,7 +31,7 @@ import { view } from './view/view';
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
 export interface WindowClient extends SessionOfView {
   /** The number of the user's messages that are neither confirmed nor refused yet. */
-  readonly unconfirmedLines: number;
+  readonly unconfirmedMessages: number;
   /** Milliseconds until the next attempt to reconnect; undefined if none is scheduled. */
   readonly nextTryMs: number | undefined;
   /** The path of the outbox file, which keeps unconfirmed posts for the next run; '' if there is none. */
@@ -167,9 +167,9 @@ class ChatWindow {
     this.restore();
     unlisten();
     for (const timer of this.timers) clearTimeout(timer);
-    const { unconfirmedLines: lines, savedIn } = this.client;
+    const { unconfirmedMessages: messages, savedIn } = this.client;
     this.client.dispose();
-    if (ended === EXIT.unconfirmed || (savedIn !== '' && lines > 0)) complain(formatUnconfirmed(lines, savedIn));
+    if (ended === EXIT.unconfirmed || (savedIn !== '' && messages > 0)) complain(formatUnconfirmed(messages, savedIn));
     for (const { name } of this.unsent) complain(`${name} was not sent`);
     if (ended === EXIT.failure && this.lastError !== '') complain(this.lastError);
     return ended;
@@ -305,7 +305,7 @@ class ChatWindow {
 
   /** Exits without waiting for confirmations. The exit status says whether all posts were committed. */
   private leave(): void {
-    this.finish(this.client.unconfirmedLines > 0 ? EXIT.unconfirmed : EXIT.ok);
+    this.finish(this.client.unconfirmedMessages > 0 ? EXIT.unconfirmed : EXIT.ok);
   }
 
   /** Schedules a draw after `DRAW_MS`, coalescing all changes until then. */
@@ -384,8 +384,8 @@ function statusOf(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
 
-function formatUnconfirmed(lines: number, savedIn: string): string {
-  const posts = `${lines} of your posts ${lines === 1 ? 'was' : 'were'} not confirmed`;
+function formatUnconfirmed(messages: number, savedIn: string): string {
+  const posts = `${messages} of your posts ${messages === 1 ? 'was' : 'were'} not confirmed`;
   return savedIn === '' ? posts : `${posts}. The next window sends them from ${savedIn}`;
 }
 

@@ -40,15 +40,15 @@ export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'
 }
 
 /** @param reader the recipient's nick */
-export function noteOf(line: MessageEvent, reader: string): Note {
-  const { room, index, position, time, nick, text, file, action, invitation } = line;
+export function noteOf(message: MessageEvent, reader: string): Note {
+  const { room, index, position, time, nick, text, file, action, invitation } = message;
   const others = nicksIn(room).filter((one) => one !== nick);
   const place = isGroup(room) ? ` with ${others.join(', ')}` : isConversation(room) ? '' : ` in #${room}`;
   const description = invitation === undefined ? plainOf(clipped(text, 2 * BODY_UNITS)) : `invites you to #${invitation}`;
   const said = clipped(`${action ? `${nick} ` : ''}${description || file?.name || ''}`, BODY_UNITS);
   const link = linkTo(room, position, reader);
   return {
-    tag: tagOf(line),
+    tag: tagOf(message),
     title: clipped(nick + place, TITLE_UNITS),
     body: sanitizeLine(said.replace(/\s+/g, ' ')),
     time,

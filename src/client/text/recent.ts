@@ -8,40 +8,40 @@ import { afterLater, changesText } from '../session/rooms';
 /** Cached texts are truncated to this many UTF-16 units. */
 const KEPT_UNITS = 4096;
 
-export type RecentLine = MessageEvent & { readonly isCut?: true };
+export type RecentMessage = MessageEvent & { readonly isCut?: true };
 
-function kept(line: MessageEvent): RecentLine {
-  return line.text.length > KEPT_UNITS ? { ...line, text: clipped(line.text, KEPT_UNITS), isCut: true } : line;
+function kept(message: MessageEvent): RecentMessage {
+  return message.text.length > KEPT_UNITS ? { ...message, text: clipped(message.text, KEPT_UNITS), isCut: true } : message;
 }
 
-export class RecentLines {
+export class RecentMessages {
   /** The cached messages, oldest first. */
-  private lines: RecentLine[] = [];
+  private messages: RecentMessage[] = [];
 
   /** The cache holds between the given number of messages and twice as many, over all rooms together. */
   constructor(private readonly max: number) {}
 
   add(event: MessageEvent | RoomEvent): void {
     if (event.type === 'message') {
-      if (this.lines.length >= 2 * this.max) this.lines = this.lines.slice(this.max);
-      this.lines.push(kept(event));
+      if (this.messages.length >= 2 * this.max) this.messages = this.messages.slice(this.max);
+      this.messages.push(kept(event));
     } else if (changesText(event)) {
-      this.lines = this.lines.map((line) => (isInSameRoom(line, event) ? kept(afterLater(line, event)) : line));
+      this.messages = this.messages.map((message) => (isInSameRoom(message, event) ? kept(afterLater(message, event)) : message));
     } else if (event.event === 'renamed' || event.event === 'room-deleted') {
       // Drop the room's messages, because another room may reuse the name.
-      this.lines = this.lines.filter((line) => !isInSameRoom(line, event));
+      this.messages = this.messages.filter((message) => !isInSameRoom(message, event));
     }
   }
 
   /** The cached message that a reply, edit or reaction refers to. */
   targetOf(event: MessageEvent | RoomEvent): MessageEvent | undefined {
-    return this.lines.findLast((line) => line.index === event.target && isInSameRoom(line, event));
+    return this.messages.findLast((message) => message.index === event.target && isInSameRoom(message, event));
   }
 
   /** The room's last message that was not deleted. @param author if given, only this person's messages count */
-  last(room: string, author?: number): RecentLine | undefined {
-    const isWanted = (line: MessageEvent) => !line.deleted && (author === undefined || line.author === author);
-    return this.lines.findLast((line) => isWanted(line) && fold(line.room) === fold(room));
+  last(room: string, author?: number): RecentMessage | undefined {
+    const isWanted = (message: MessageEvent) => !message.deleted && (author === undefined || message.author === author);
+    return this.messages.findLast((message) => isWanted(message) && fold(message.room) === fold(room));
   }
 }
 

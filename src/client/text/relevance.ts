@@ -1,7 +1,7 @@
 /** Classifies messages for a user: their own, those that mention them, and those from people whom they ignore. */
 
 import type { Badge } from '../../chat/feature';
-import { badgesOf, type LineMarks } from '../../chat/kinds';
+import { badgesOf, type MessageMarks } from '../../chat/kinds';
 import type { Level } from '../../chat/levels';
 import { hasWord, isForAllHere } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
@@ -24,20 +24,20 @@ export interface Viewer {
 }
 
 /** Whether the viewer posted the message. Messages from their other sessions are recognized by the nick. */
-export function isOwn({ session, nick }: Pick<Viewer, 'session' | 'nick'>, line: MessageEvent): boolean {
-  return line.session === session || line.nick === nick;
+export function isOwn({ session, nick }: Pick<Viewer, 'session' | 'nick'>, message: MessageEvent): boolean {
+  return message.session === session || message.nick === nick;
 }
 
 /** Whether the message is from somebody else whom the viewer does not ignore. */
-export function isOfOthers(viewer: Viewer, line: MessageEvent): boolean {
-  return !isOwn(viewer, line) && !isIgnored(viewer.ignored, line.nick);
+export function isOfOthers(viewer: Viewer, message: MessageEvent): boolean {
+  return !isOwn(viewer, message) && !isIgnored(viewer.ignored, message.nick);
 }
 
 type Mentioned = Pick<Viewer, 'nick' | 'highlights' | 'onlineAfter'>;
 
 /** Whether the message is a direct message or mentions the viewer. */
-export function concerns(line: MessageEvent, viewer: Mentioned): boolean {
-  return isConversation(line.room) || mentions(line, viewer);
+export function concerns(message: MessageEvent, viewer: Mentioned): boolean {
+  return isConversation(message.room) || mentions(message, viewer);
 }
 
 function mentions(
@@ -48,13 +48,13 @@ function mentions(
 }
 
 /** Whether to highlight somebody else's message as a mention. Never for direct messages, which all address the viewer. */
-export function isMention(line: MessageEvent, viewer: Viewer): boolean {
-  return !isConversation(line.room) && isOfOthers(viewer, line) && mentions(line, viewer);
+export function isMention(message: MessageEvent, viewer: Viewer): boolean {
+  return !isConversation(message.room) && isOfOthers(viewer, message) && mentions(message, viewer);
 }
 
 /** Whether somebody else's new message should trigger a notification in a room with this notification level. */
-export function notifies(line: MessageEvent, viewer: Mentioned, level: Level): boolean {
-  return level === 'all' || (level === 'mentions' && mentions(line, viewer));
+export function notifies(message: MessageEvent, viewer: Mentioned, level: Level): boolean {
+  return level === 'all' || (level === 'mentions' && mentions(message, viewer));
 }
 
 // ---- Ignored people ---------------------------------------------------------------------------------------------
@@ -67,11 +67,11 @@ export function isIgnored(ignored: readonly string[], nick: string): boolean {
   return ignored.length > 0 && folded(ignored).has(fold(nick));
 }
 
-export function withoutIgnored<Line extends { readonly nick: string }>(
+export function withoutIgnored<Message extends { readonly nick: string }>(
   ignored: readonly string[],
-  lines: readonly Line[],
-): readonly Line[] {
-  return lines.filter(({ nick }) => !isIgnored(ignored, nick));
+  messages: readonly Message[],
+): readonly Message[] {
+  return messages.filter(({ nick }) => !isIgnored(ignored, nick));
 }
 
 function folded(ignored: readonly string[]): ReadonlySet<string> {
@@ -103,6 +103,6 @@ export function formatIgnored(ignored: readonly string[]): string {
 }
 
 /** The badges, such as reactions, shown below a message. @param person the user's ID, to mark their own; 0 to mark none */
-export function badgesFor(line: LineMarks, ignored: readonly string[], person = 0): readonly Badge[] {
-  return badgesOf(line, { person, ignores: (nick) => isIgnored(ignored, nick) });
+export function badgesFor(message: MessageMarks, ignored: readonly string[], person = 0): readonly Badge[] {
+  return badgesOf(message, { person, ignores: (nick) => isIgnored(ignored, nick) });
 }

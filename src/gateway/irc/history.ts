@@ -4,10 +4,10 @@ import type { ChatSession } from '../../client/session/chat-session';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { tagsOf } from './tag-messages';
 
-export type Line = MessageEvent | RoomEvent;
+export type LoggedEvent = MessageEvent | RoomEvent;
 
 /** The maximum number of messages that a server returns per query. */
-const PAGE_LINES = 500;
+const PAGE_MESSAGES = 500;
 
 /** A range of message indexes, exclusive at both ends. If it has more than `limit` messages, the latest ones are selected. */
 export interface Range {
@@ -22,28 +22,28 @@ export interface Range {
  * Reads the latest messages of a range, with the room events between them, paging backwards.
  * @returns nothing if the person may not read the room. `more`: the range has earlier messages
  */
-export async function readLines(
+export async function readEvents(
   session: ChatSession,
   room: string,
   { after, before = 0, limit }: Range,
-): Promise<{ readonly lines: readonly Line[]; readonly more: boolean }> {
-  let lines: readonly Line[] = [];
+): Promise<{ readonly events: readonly LoggedEvent[]; readonly more: boolean }> {
+  let events: readonly LoggedEvent[] = [];
   let end = before;
   for (;;) {
-    const wanted = Math.min(PAGE_LINES, limit - countOf(lines));
+    const wanted = Math.min(PAGE_MESSAGES, limit - countOf(events));
     const page = await session.sendQuery({ type: 'history', room, before: end, limit: wanted });
-    if (page.type === 'error') return { lines, more: false };
-    const fresh = page.lines.filter(({ index }) => index > after);
-    lines = [...fresh, ...lines];
-    const first = page.lines.find(({ type }) => type === 'message');
+    if (page.type === 'error') return { events, more: false };
+    const fresh = page.messages.filter(({ index }) => index > after);
+    events = [...fresh, ...events];
+    const first = page.messages.find(({ type }) => type === 'message');
     const isRead = !page.more || first === undefined || first.index <= after + 1;
-    if (isRead || countOf(lines) >= limit) return { lines, more: !isRead };
+    if (isRead || countOf(events) >= limit) return { events, more: !isRead };
     end = first.index;
   }
 }
 
-function countOf(lines: readonly Line[]): number {
-  return lines.reduce((count, { type }) => count + (type === 'message' ? 1 : 0), 0);
+function countOf(events: readonly LoggedEvent[]): number {
+  return events.reduce((count, { type }) => count + (type === 'message' ? 1 : 0), 0);
 }
 
 /** The maximum number of missed messages replayed per room. */
@@ -53,22 +53,22 @@ const MAX_MISSED = 2000;
  * Reads a person's unread messages in a room, and new edits, deletions and reactions, for clients without CHATHISTORY.
  * @param tagsGot the log position of the last reaction or edit known to be delivered
  */
-export async function readMissed(session: ChatSession, room: string, tagsGot: number): ReturnType<typeof readLines> {
+export async function readMissed(session: ChatSession, room: string, tagsGot: number): ReturnType<typeof readEvents> {
   const known = await session.query('markers');
   // Joining a room sets a read marker, so without a marker every message is unread.
   const read = known?.find((marker) => marker.room === room)?.index ?? 0;
   // Start one message early, because the events after the last read message share its index.
-  const found = await readLines(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
-  const isMissed = (line: Line) => {
-    if (line.type === 'message') return line.index > read;
+  const found = await readEvents(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
+  const isMissed = (event: LoggedEvent) => {
+    if (event.type === 'message') return event.index > read;
     // Skip edits and deletions of unread messages, which are replayed in their latest state anyway.
-    const isInLine = line.event === 'edit' || line.event === 'delete' ? (line.target ?? 0) > read : false;
-    return !isInLine && isAboutLine(line) && (line.index > read || line.position > tagsGot);
+    const isInMessage = event.event === 'edit' || event.event === 'delete' ? (event.target ?? 0) > read : false;
+    return !isInMessage && isAboutMessage(event) && (event.index > read || event.position > tagsGot);
   };
-  return { ...found, lines: found.lines.filter(isMissed) };
+  return { ...found, events: found.events.filter(isMissed) };
 }
 
 /** Whether this is an edit, a deletion, or a TAGMSG event such as a reaction. */
-export function isAboutLine(line: Line): line is RoomEvent {
-  return line.type === 'room-event' && (line.target !== undefined || tagsOf(line) !== undefined);
+export function isAboutMessage(event: LoggedEvent): event is RoomEvent {
+  return event.type === 'room-event' && (event.target !== undefined || tagsOf(event) !== undefined);
 }

@@ -17,18 +17,18 @@ const MARK_MS = 60_000;
 const MARK_MS_FOR_EACH = 30;
 
 /** The index of the last message, by room. */
-type Lines = Map<string, number>;
+type Indexes = Map<string, number>;
 
 export class Receipts {
   /** Messages that the client has confirmed, but that are not yet marked as read in the log. */
-  private readonly got: Lines = new Map();
+  private readonly got: Indexes = new Map();
   private gotSinceMs: number | undefined;
   /** Messages written to the socket that the client has not confirmed yet. */
-  private readonly written: Lines = new Map();
+  private readonly written: Indexes = new Map();
   private sinceMs: number | undefined;
   /** The token of a PING to send along with the next message. `tick` sets it. */
   private due: string | undefined;
-  private requested: { readonly token: string; readonly lines: Lines } | undefined;
+  private requested: { readonly token: string; readonly indexes: Indexes } | undefined;
 
   /**
    * @param onGot called to mark a room as read up to this index
@@ -55,10 +55,10 @@ export class Receipts {
 
   /** Moves or drops a room's receipts, because another room may reuse its name. @param next the new name; undefined if deleted */
   onNameFreed(room: string, next?: string): void {
-    for (const lines of [this.got, this.written, this.requested?.lines]) {
-      const index = lines?.get(room);
-      lines?.delete(room);
-      if (lines && next !== undefined && index !== undefined) raise(lines, next, index);
+    for (const indexes of [this.got, this.written, this.requested?.indexes]) {
+      const index = indexes?.get(room);
+      indexes?.delete(room);
+      if (indexes && next !== undefined && index !== undefined) raise(indexes, next, index);
     }
   }
 
@@ -79,12 +79,12 @@ export class Receipts {
   private requestReceipt(token: string): string {
     this.sinceMs = undefined;
     this.due = undefined;
-    this.requested = { token, lines: new Map(this.written) };
+    this.requested = { token, indexes: new Map(this.written) };
     return token;
   }
 
   onPong(tokens: readonly string[]): void {
-    if (this.requested && tokens.includes(this.requested.token)) this.confirm(this.requested.lines);
+    if (this.requested && tokens.includes(this.requested.token)) this.confirm(this.requested.indexes);
   }
 
   /** Treats all messages written to the socket as confirmed. */
@@ -99,15 +99,15 @@ export class Receipts {
     this.got.clear();
   }
 
-  private confirm(lines: Lines): void {
+  private confirm(indexes: Indexes): void {
     this.requested = undefined;
-    for (const [room, index] of lines) {
+    for (const [room, index] of indexes) {
       if (this.written.get(room) === index) this.written.delete(room);
       raise(this.got, room, index);
     }
   }
 }
 
-function raise(lines: Lines, room: string, index: number): void {
-  lines.set(room, Math.max(index, lines.get(room) ?? 0));
+function raise(indexes: Indexes, room: string, index: number): void {
+  indexes.set(room, Math.max(index, indexes.get(room) ?? 0));
 }

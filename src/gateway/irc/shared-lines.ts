@@ -17,10 +17,10 @@ interface Shared {
 }
 
 /** Whether a room message yields the same IRC lines for all clients with these capabilities, except its author. */
-export function isAlikeForAll(line: MessageEvent, capabilities: ReadonlySet<string>): boolean {
+export function isAlikeForAll(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
   // A quotation depends on the recent messages of each client.
-  const isQuoting = line.target !== undefined && !capabilities.has('message-tags');
-  return !isQuoting && !isForAllHere(line.text);
+  const isQuoting = message.target !== undefined && !capabilities.has('message-tags');
+  return !isQuoting && !isForAllHere(message.text);
 }
 
 export class SharedLines {

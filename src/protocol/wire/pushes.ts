@@ -1,5 +1,5 @@
 /** The messages between a server and the gateway that sends push notifications, the *sender* (ADR 46). */
-import { NOTIFIED_LINE, DESTINATION, MAX_NOTIFICATIONS, NEW_NOTIFICATION } from '../../chat/features/push';
+import { NOTIFIED_MESSAGE, DESTINATION, MAX_NOTIFICATIONS, NEW_NOTIFICATION } from '../../chat/features/push';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 
@@ -30,7 +30,7 @@ export function unpackBusy(packed: Uint8Array): Busy {
 
 /** A notification that no longer applies. `room` is the name that the person sees. 'quietly' needs no push to the device. */
 const EndedNotification = record({
-  ...NOTIFIED_LINE,
+  ...NOTIFIED_MESSAGE,
   room: text,
   conversation: optional(count),
   why: oneOf(['read', 'deleted', 'other', 'quietly']),
@@ -43,7 +43,7 @@ const DuePush = record({
   ...DESTINATION,
   person: count,
   nick: text,
-  line: WireRuns,
+  message: WireRuns,
   ended: listOf(EndedNotification, MAX_NOTIFICATIONS),
 });
 export type DuePush = Of<typeof DuePush>;

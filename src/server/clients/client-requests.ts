@@ -29,10 +29,10 @@ import {
 } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
 import type { History } from '../../store/history/history';
-import { firstLine, positionOf, type RoomSpan } from '../../store/history/places';
+import { firstMessage, positionOf, type RoomSpan } from '../../store/history/places';
 import {
   eventOfRoom,
-  isLine,
+  isMessage,
   type Missed,
   type PageQuery,
   readMissed,
@@ -49,7 +49,7 @@ import { readFound, searchedRooms } from '../search/results';
 import { type AssignedClient, address } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { readContent } from './downloads';
-import { LineChecks } from './message-checks';
+import { MessageChecks } from './message-checks';
 import { Openings } from './openings';
 import { payerFor } from './tree-rate';
 import type { TypingNews } from './typing-updates';
@@ -85,7 +85,7 @@ export const MAX_SUBMITTED = 128;
 
 export class ClientRequests {
   private readonly openings: Openings;
-  private readonly checks: LineChecks;
+  private readonly checks: MessageChecks;
 
   constructor(
     private readonly parts: ServerParts,
@@ -95,7 +95,7 @@ export class ClientRequests {
     private readonly pushes: PushRequests,
   ) {
     this.openings = new Openings(parts);
-    this.checks = new LineChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
+    this.checks = new MessageChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
   }
 
   onRequest(assignment: Assignment, request: ClientRequest | { readonly bad: string }): void {
@@ -168,8 +168,8 @@ export class ClientRequests {
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
     // Uploads and searches may wait for the log or the index, so they get their own queues and do not block the session's reads.
-    const line = request.type === 'chunk' || request.type === 'search' ? `${request.type} ${session}` : session;
-    const isTaken = this.parts.queries.enqueue(line, start, payerFor(this.parts.chat, person));
+    const queue = request.type === 'chunk' || request.type === 'search' ? `${request.type} ${session}` : session;
+    const isTaken = this.parts.queries.enqueue(queue, start, payerFor(this.parts.chat, person));
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
   }
 
@@ -226,7 +226,7 @@ export class ClientRequests {
       this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'upgrading', message });
       return;
     }
-    if (commands.some(({ type }) => type === 'lines' || type === 'direct')) this.typing.onSubmit(client);
+    if (commands.some(({ type }) => type === 'messages' || type === 'direct')) this.typing.onSubmit(client);
     this.checks.add(client, group, request.group);
   }
 
@@ -279,7 +279,7 @@ export class ClientRequests {
       () => this.afterErasures(reading),
       (result, read) => done(read + (this.isOpen(client, session) ? answer(result) : 0)),
       () => {
-        const message = `a file with these lines is damaged on server ${options.id}; ask who runs it to start synod verify`;
+        const message = `a file with these messages is damaged on server ${options.id}; ask who runs it to start synod verify`;
         if (this.isOpen(client, session)) this.tell(client, { type: 'error', id, seq: 0, code: 'damaged', message });
         done(0);
       },
@@ -332,7 +332,7 @@ export class ClientRequests {
     this.read(client, id, done, reading, (page) => {
       // Events other than messages fill at most half a page. A page with no message would look like the start of the room.
       const all = this.shown(page.runs);
-      const others = all.filter((run) => !isLine(run));
+      const others = all.filter((run) => !isMessage(run));
       const runs = thinned(all, this.fitting(others.toReversed(), 1 / 2).length);
       if (this.readable(client, id, room) === undefined) return 0;
       // Keep the newest runs that fit. The client can request the older ones as the next page.
@@ -428,8 +428,8 @@ export class ClientRequests {
     const room = this.readable(client, request.id, request.room);
     if (room === undefined) return done(0);
     // Copy the room's bounds now, because the room may be gone by the time the read runs.
-    const { lines, floor } = this.parts.chat.roomsByKey.get(room) as Room;
-    const reading = () => answerPlace(request, { room, lines, floor }, this.parts.history);
+    const { messages, floor } = this.parts.chat.roomsByKey.get(room) as Room;
+    const reading = () => answerPlace(request, { room, messages, floor }, this.parts.history);
     this.read(client, request.id, done, reading, (answer) => {
       this.tell(client, answer);
       return 0;
@@ -460,7 +460,7 @@ export class ClientRequests {
       before: before === 0 ? Number.POSITIVE_INFINITY : before,
       limit: Math.min(Math.max(limit, 1), options.limits.server.pageEvents),
       floor: chat.floorOf(room),
-      floorLine: (chat.roomsByKey.get(room) as Room).floor.index,
+      floorIndex: (chat.roomsByKey.get(room) as Room).floor.index,
     };
   }
 
@@ -553,8 +553,8 @@ export class ClientRequests {
 }
 
 function notThere({ room, index, position }: RequestOf<'why'>): string {
-  if (index > 0) return `${room} has no line ${index}, or no longer keeps it`;
-  return position === 0 ? `${room} has no lines yet` : `position ${position} is not in ${room}`;
+  if (index > 0) return `${room} has no message ${index}, or no longer keeps it`;
+  return position === 0 ? `${room} has no messages yet` : `position ${position} is not in ${room}`;
 }
 
 /** Upper bound on the encoded size of these runs, in bytes. */
@@ -569,14 +569,14 @@ function bytesOfOne({ texts, details = '' }: EventRun): number {
 function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: History): Work<ServerMessage> {
   const { id, room, time, position: upTo } = request;
   if (upTo === 0) {
-    const index = yield* firstLine(span, history, (line) => line.time >= time);
-    return { type: 'place', id, index: index > span.lines ? 0 : index, position: 0 };
+    const index = yield* firstMessage(span, history, (message) => message.time >= time);
+    return { type: 'place', id, index: index > span.messages ? 0 : index, position: 0 };
   }
-  const index = (yield* firstLine(span, history, (line) => line.position > upTo)) - 1;
+  const index = (yield* firstMessage(span, history, (message) => message.position > upTo)) - 1;
   const position = yield* positionOf(span, history, index);
   if (position !== undefined && position <= upTo) return { type: 'place', id, index, position };
-  const message = `${room} no longer has the lines before ${span.floor.index + 1}`;
-  return { type: 'error', id, seq: 0, code: 'no-such-line', message };
+  const message = `${room} no longer has the messages before ${span.floor.index + 1}`;
+  return { type: 'error', id, seq: 0, code: 'no-such-message', message };
 }
 
 /** The round that committed an event, and that round's ballot unless the log has been truncated past it. */

@@ -15,7 +15,7 @@ const BUSY_OF_ONE = 4;
 /** Runs a query, possibly asynchronously. It must call `done` exactly once, with the size of the response in bytes. */
 export type Start = (done: (bytes: number) => void) => void;
 
-interface Line {
+interface Queue {
   readonly waiting: Start[];
   isBusy: boolean;
 }
@@ -23,7 +23,7 @@ interface Line {
 interface Reader {
   payer: Payer;
   /** One queue per session. The most recently served session comes last. */
-  readonly lines: Map<string, Line>;
+  readonly queues: Map<string, Queue>;
   busy: number;
   /** The person's remaining budget in bytes. Negative if the last response overdrew it. */
   credit: number;
@@ -49,17 +49,17 @@ export class QueryQueue {
   enqueue(session: string, start: Start, payer: Payer = { key: session }): boolean {
     const reader = this.readers.get(payer.key) ?? {
       payer,
-      lines: new Map(),
+      queues: new Map(),
       busy: 0,
       credit: this.limits.answerBytesAtOnce,
     };
     reader.payer = payer;
-    const line: Line = reader.lines.get(session) ?? { waiting: [], isBusy: false };
-    if (line.waiting.length + (line.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
+    const queue: Queue = reader.queues.get(session) ?? { waiting: [], isBusy: false };
+    if (queue.waiting.length + (queue.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
     this.readers.set(payer.key, reader);
-    reader.lines.set(session, line);
-    line.waiting.push(start);
-    this.next(reader, session, line);
+    reader.queues.set(session, queue);
+    queue.waiting.push(start);
+    this.next(reader, session, queue);
     return true;
   }
 
@@ -71,28 +71,28 @@ export class QueryQueue {
     this.trees.tidy(nowMs);
     for (const [person, reader] of this.readers) {
       reader.credit = Math.min(answerBytesAtOnce, reader.credit + more);
-      for (const [session, line] of [...reader.lines]) this.next(reader, session, line);
-      if (reader.credit === answerBytesAtOnce && reader.lines.size === 0) this.readers.delete(person);
+      for (const [session, queue] of [...reader.queues]) this.next(reader, session, queue);
+      if (reader.credit === answerBytesAtOnce && reader.queues.size === 0) this.readers.delete(person);
     }
   }
 
-  private next(reader: Reader, session: string, line: Line): void {
-    if (line.isBusy || reader.busy >= BUSY_OF_ONE || reader.credit <= 0) return;
+  private next(reader: Reader, session: string, queue: Queue): void {
+    if (queue.isBusy || reader.busy >= BUSY_OF_ONE || reader.credit <= 0) return;
     if (this.trees.waitMs(reader.payer, this.nowMs ?? 0) > 0) return;
-    const start = line.waiting.shift();
+    const start = queue.waiting.shift();
     if (!start) return;
-    line.isBusy = true;
+    queue.isBusy = true;
     reader.busy += 1;
     // Charged in advance, so that the members of an invitation tree cannot all start queries at once.
     this.trees.charge(reader.payer, QUERY_BYTES, this.nowMs ?? 0);
     start((bytes) => {
       this.trees.charge(reader.payer, bytes, this.nowMs ?? 0);
-      line.isBusy = false;
+      queue.isBusy = false;
       reader.busy -= 1;
       reader.credit -= bytes + QUERY_BYTES;
-      reader.lines.delete(session);
-      if (line.waiting.length > 0) reader.lines.set(session, line);
-      this.next(reader, session, line);
+      reader.queues.delete(session);
+      if (queue.waiting.length > 0) reader.queues.set(session, queue);
+      this.next(reader, session, queue);
     });
   }
 }

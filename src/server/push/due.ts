@@ -15,7 +15,7 @@ import { levelOf, mayBePushed } from './recipients';
 const KNOWN_MS = 10 * 60_000;
 
 export type Due =
-  | { readonly type: 'line'; readonly notification: PushNotification }
+  | { readonly type: 'message'; readonly notification: PushNotification }
   | { readonly type: 'ended'; readonly notifications: readonly EndedNotification[] }
   | { readonly type: 'later'; readonly afterMs: number };
 
@@ -32,8 +32,8 @@ export function dueOf(
     return why ? endedNotification(chat, subscriber, notification, why) : [];
   });
   const notification = notifications.find(({ isShown }) => !isShown);
-  const due: Due | undefined = ended.length > 0 ? { type: 'ended', notifications: ended } : notification && { type: 'line', notification };
-  const heldMs = due?.type === 'line' ? activeMs(chat, subscriber, time) : 0;
+  const due: Due | undefined = ended.length > 0 ? { type: 'ended', notifications: ended } : notification && { type: 'message', notification };
+  const heldMs = due?.type === 'message' ? activeMs(chat, subscriber, time) : 0;
   const afterMs = Math.max(heldMs, leftOf(retryAt - time, MAX_RETRY_MS));
   return due && afterMs > 0 ? { type: 'later', afterMs } : due;
 }

@@ -13,7 +13,7 @@ import {
   type Subscription,
 } from '../../chat/features/push';
 import type { PersonKey } from '../../chat/ids';
-import { isPostedLine } from '../../chat/kinds';
+import { isPostedMessage } from '../../chat/kinds';
 import type { Person } from '../../chat/people';
 import { clipped, Texts } from '../../chat/text';
 import { TokenBucket } from '../../lib/rate';
@@ -26,7 +26,7 @@ import {
   type PushesRequest,
   unpackBusy,
 } from '../../protocol/wire/pushes';
-import { editedLine, type Missed, readMissed } from '../../store/history/reading';
+import { editedMessage, type Missed, readMissed } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
 import { type AssignedClient, address } from '../clients/assigned';
 import { presentViewOf } from '../clients/delivery';
@@ -37,7 +37,7 @@ import { notifyingRanges, findNotifications } from './recipients';
 /** The maximum number of pushes in one response. */
 const MAX_PUSHES = 32;
 /** A message's text is truncated to this many UTF-16 units before it goes to the sending gateway. */
-const LINE_UNITS = 1000;
+const MESSAGE_UNITS = 1000;
 /** Rate limit for one client's `active` entries in the log. */
 const ACTIVE_PER_SECOND = 1;
 const ACTIVE_AT_ONCE = 4;
@@ -60,7 +60,7 @@ interface Chosen {
 /** The data read from the store for one response to a gateway. */
 export interface PushWork {
   readonly missed: Missed;
-  readonly chosen: readonly (Chosen & { readonly line: EventRun | undefined })[];
+  readonly chosen: readonly (Chosen & { readonly message: EventRun | undefined })[];
   readonly againMs: number;
   readonly lookedAt: number;
 }
@@ -120,15 +120,15 @@ export class PushRequests {
     const { chosen, againMs } = this.choose(people ?? new Set(), unpackBusy(busy));
     const { pageEvents: events, pageBytes: bytes } = options.limits.server;
     const missed = yield* readMissed(history, ranges, from, { events, bytes });
-    const lines = new Map<number, EventRun | undefined>();
-    const withLines: PushWork['chosen'][number][] = [];
+    const messages = new Map<number, EventRun | undefined>();
+    const withMessages: PushWork['chosen'][number][] = [];
     for (const one of chosen) {
-      const notification = one.due.type === 'line' ? one.due.notification : undefined;
-      if (notification && !lines.has(notification.position))
-        lines.set(notification.position, yield* unlessDamaged(editedLine(history, notification.room, notification.index)));
-      withLines.push({ ...one, line: notification && lines.get(notification.position) });
+      const notification = one.due.type === 'message' ? one.due.notification : undefined;
+      if (notification && !messages.has(notification.position))
+        messages.set(notification.position, yield* unlessDamaged(editedMessage(history, notification.room, notification.index)));
+      withMessages.push({ ...one, message: notification && messages.get(notification.position) });
     }
-    return { missed, chosen: withLines, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };
+    return { missed, chosen: withMessages, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };
   }
 
   /** Builds the response to a gateway, and counts the items scanned for it. @param shown filters out deleted content */
@@ -153,7 +153,7 @@ export class PushRequests {
       notifications,
       through,
       saved: chat.table(Pushes).sender.position,
-      pushes: chosen.map((one) => this.pushOf(one, one.line && shown([one.line])[0])),
+      pushes: chosen.map((one) => this.pushOf(one, one.message && shown([one.message])[0])),
       againMs: isSender && Number.isFinite(againMs) ? againMs : undefined,
     };
     return { answer, lookedAt: lookedAt + work.lookedAt };
@@ -169,7 +169,7 @@ export class PushRequests {
     const { chat } = this.parts;
     const subscriber = chat.table(Pushes).of(person);
     const isThere = subscriber?.subscriptions.some(({ number }) => number === subscription.number);
-    return isThere === true && !(due.type === 'line' && isLost(chat, person, due.notification));
+    return isThere === true && !(due.type === 'message' && isLost(chat, person, due.notification));
   }
 
   /**
@@ -212,14 +212,14 @@ export class PushRequests {
     const { person } = subscriber;
     const { number: owner, nick } = chat.people.get(person) as Person;
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };
-    if (due.type === 'ended') return { ...push, line: [], ended: due.notifications };
-    if (!run || !isLineOf(due.notification, run))
-      return { ...push, line: [], ended: [endedNotification(chat, subscriber, due.notification, 'quietly')] };
-    const short = { ...run, texts: Texts.of([clipped(run.texts.at(0), LINE_UNITS)]) };
-    return { ...push, line: [presentViewOf(short, person, chat)], ended: [] };
+    if (due.type === 'ended') return { ...push, message: [], ended: due.notifications };
+    if (!run || !isMessageOf(due.notification, run))
+      return { ...push, message: [], ended: [endedNotification(chat, subscriber, due.notification, 'quietly')] };
+    const short = { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
+    return { ...push, message: [presentViewOf(short, person, chat)], ended: [] };
   }
 }
 
-function isLineOf({ position }: PushNotification, run: EventRun): boolean {
-  return run.position === position && isPostedLine(run) && run.kind !== 'deleted';
+function isMessageOf({ position }: PushNotification, run: EventRun): boolean {
+  return run.position === position && isPostedMessage(run) && run.kind !== 'deleted';
 }

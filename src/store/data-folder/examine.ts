@@ -24,7 +24,7 @@ export interface HeldValue {
 }
 
 /** A range of unreadable messages. */
-export interface LostLines extends Pick<Hole, 'from' | 'to'> {
+export interface LostMessages extends Pick<Hole, 'from' | 'to'> {
   /** The room's name. */
   readonly room: string;
   /** The times of the nearest readable events before and after the range, in epoch milliseconds. 0 if there is none. */
@@ -39,7 +39,7 @@ export interface Examined {
   /** The problems found, as one line of text each. */
   readonly problems: readonly string[];
   /** The messages that are lost because of these problems. */
-  readonly lost: readonly LostLines[];
+  readonly lost: readonly LostMessages[];
   /** The values in the journal, by round. */
   readonly values: ReadonlyMap<number, HeldValue>;
   /** The names of the snapshots that must be equal on all servers, by round. */
@@ -141,10 +141,10 @@ async function historyOf(
   try {
     const check = await checkSegments(snapshot, storage);
     const megabytes = (check.bytes / 1e6).toFixed(1);
-    const lost = check.lost > 0 ? `; ${check.lost} lines were lost before` : '';
+    const lost = check.lost > 0 ? `; ${check.lost} messages were lost before` : '';
     const summary = `history of ${check.events} events in ${snapshot.segments.length} segments, ${megabytes} MB${lost}`;
     const damaged = check.damaged.map(({ name }) => `${name} is missing or damaged`);
-    return { summary, problems: [...damaged, ...check.problems], lost: lostLinesOf(snapshot, check) };
+    return { summary, problems: [...damaged, ...check.problems], lost: lostMessagesOf(snapshot, check) };
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     return { summary: 'a history that cannot be read', problems: [error.message], lost: [] };
@@ -155,20 +155,20 @@ async function historyOf(
 export function checkSegments({ chat, segments }: Snapshot, storage: Storage): Promise<HistoryCheck> {
   const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
   const stored = chat.table(Files).rows();
-  const files = stored.map(({ number, chunks: lines, after }) => {
+  const files = stored.map(({ number, chunks: messages, after }) => {
     const floor = { position: after, index: 0, time: 0 };
-    return { room: keyOfFile(number), lines, lastPosition: chat.position, lastTime: chat.time, floor };
+    return { room: keyOfFile(number), messages, lastPosition: chat.position, lastTime: chat.time, floor };
   });
   return finish(checkHistory(segments, [...rooms, ...files]), storage);
 }
 
-export function lostLinesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostLines[] {
+export function lostMessagesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostMessages[] {
   const stored = chat.table(Files).rows();
   const files = new Map(stored.map((file) => [keyOfFile(file.number), file]));
   return holes.map(({ room, from, to, after, before }) => {
     const file = files.get(room);
     const times = { sinceMs: after.time, untilMs: before.time };
-    if (file) return { room: chat.nameOf(file.room), from: file.line, to: file.line, ...times, isFile: true };
+    if (file) return { room: chat.nameOf(file.room), from: file.messageIndex, to: file.messageIndex, ...times, isFile: true };
     return { room: chat.nameOf(room), from, to, ...times };
   });
 }

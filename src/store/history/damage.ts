@@ -15,7 +15,7 @@ const MAX_CHUNK_BYTES = 1024 * 1024;
 /** Chunks per read. Each read waits for the event loop, so with fewer, a busy server would erase slower than its log grows. */
 const CHUNKS_AT_ONCE = 64;
 const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
-const TEXT = 'this line is lost, because a disk was damaged';
+const TEXT = 'this message is lost, because a disk was damaged';
 
 /** A range of unreadable messages in a room. */
 export interface Hole {
@@ -105,18 +105,18 @@ export function* withoutDamage(
     // The original positions are unknown, so use the earliest free ones. The messages fit, because they were there before.
     const position = Math.max(hole.after.position, info.after) + 1;
     const end = Math.min(hole.before.position, info.through + 1);
-    const lines = Math.min(hole.to - hole.from + 1, end - position);
-    if (lines <= 0) return [hole];
+    const messages = Math.min(hole.to - hole.from + 1, end - position);
+    if (messages <= 0) return [hole];
     const lost = new Events(info.after);
-    lost.add(lostLines(hole, position, lines));
+    lost.add(lostMessages(hole, position, messages));
     blocks.push(...lost.blocks());
-    return hole.from + lines > hole.to ? [] : [{ ...hole, from: hole.from + lines }];
+    return hole.from + messages > hole.to ? [] : [{ ...hole, from: hole.from + messages }];
   });
   return { segment: blocks.length === 0 ? undefined : yield* keepSegment(info, inOrder(blocks)), holes: others };
 }
 
-function lostLines({ room, from, after }: Hole, position: number, lines: number): EventRun {
-  const texts = Texts.of(new Array<string>(lines).fill(TEXT));
+function lostMessages({ room, from, after }: Hole, position: number, messages: number): EventRun {
+  const texts = Texts.of(new Array<string>(messages).fill(TEXT));
   const { time } = after;
   return { kind: 'lost', position, round: 0, time, room, index: from, ...NOBODY, seq: 0, texts };
 }

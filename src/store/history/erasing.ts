@@ -7,7 +7,7 @@ import { type Block, blocksOfRuns, runsOf } from './block';
 import { readBlocks } from './damage';
 import type { History } from './history';
 import { hashOf, inOrder, keepSegment, lowest, Segment, type SegmentInfo } from './segment';
-import { INDEXED_LINES, indexKey, roomOfIndex } from './targets';
+import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './targets';
 
 /** Consecutive segments and the segment that replaces them. `by` is undefined if nothing is left of them. */
 export interface Replacement {
@@ -86,7 +86,7 @@ function* touchedBy(erasure: Erasure, history: History, segments: readonly Segme
   /** The key hashes of the affected target indexes (targets.ts) and uploaded files. */
   const keys = new Set<number>();
   let oldest = segments.length;
-  for (const { room, index, position } of erasure.lines) {
+  for (const { room, index, position } of erasure.messages) {
     const at = firstWith(position);
     for (const info of segments.slice(at, at + 1)) touched.add(info);
     keys.add(hashOf(indexKey(room, index)));
@@ -96,8 +96,8 @@ function* touchedBy(erasure: Erasure, history: History, segments: readonly Segme
     const { room, from, to } = floor;
     const at = firstWith(from.position + 1);
     for (const info of yield* belowFloor(floor, history, segments.slice(at))) touched.add(info);
-    for (let line = from.index; line < to.index + INDEXED_LINES; line += INDEXED_LINES)
-      keys.add(hashOf(indexKey(room, line)));
+    for (let index = from.index; index < to.index + INDEXED_MESSAGES; index += INDEXED_MESSAGES)
+      keys.add(hashOf(indexKey(room, index)));
     oldest = Math.min(oldest, at);
   }
   for (const { number, after } of erasure.files) {
@@ -117,7 +117,7 @@ function* belowFloor({ room, to }: MovedFloor, history: History, segments: reado
   for (const info of segments) {
     const blocks = yield* unlessDamaged(firstBlocks(room, history, info));
     const [first] = blocks ?? [];
-    if (first && first.position > to.position && first.linesBefore >= to.index) break;
+    if (first && first.position > to.position && first.messagesBefore >= to.index) break;
     if (first || !blocks) found.push(info);
   }
   return found;

@@ -4,12 +4,12 @@
  * is stored like a room, so the segment's directory shows whether it is present. An index holds no messages: a reply is
  * represented by a `reply` event, and all events have the message index 0.
  */
-import { changeLines, type EventRun } from '../../chat/events';
-import { encodeDetails, LINES } from '../../chat/kinds';
+import { changeMessages, type EventRun } from '../../chat/events';
+import { encodeDetails, ALL_MESSAGE_KINDS } from '../../chat/kinds';
 import { Texts } from '../../chat/text';
 
 /** The number of consecutive messages of a room that one target index covers. */
-export const INDEXED_LINES = 64;
+export const INDEXED_MESSAGES = 64;
 /** A target index keeps only this many latest events per author, so that one person cannot evict those of others. */
 export const MAX_OF_AUTHOR = 256;
 /** The maximum number of events in a target index, over all authors. */
@@ -18,8 +18,8 @@ export const MAX_INDEXED = 16_384;
 const SEPARATOR = ' ';
 
 /** The key of the target index that covers a message. */
-export function indexKey(room: string, line: number): string {
-  return `${room}${SEPARATOR}${Math.floor(line / INDEXED_LINES)}`;
+export function indexKey(room: string, index: number): string {
+  return `${room}${SEPARATOR}${Math.floor(index / INDEXED_MESSAGES)}`;
 }
 
 /** Returns the room key. @param key the key of a room, or of one of its target indexes */
@@ -47,7 +47,7 @@ export class TargetIndex {
   }
 
   add(run: EventRun): void {
-    const entry = { ...run, ...(LINES.has(run.kind) && asReply(run)), room: this.key, index: 0 };
+    const entry = { ...run, ...(ALL_MESSAGE_KINDS.has(run.kind) && asReply(run)), room: this.key, index: 0 };
     if (run.kind === 'edit') return void this.edits.set(run.target, entry);
     // An imported author may have no person number, so fall back to the nick.
     const author = run.author || run.nick;
@@ -59,7 +59,7 @@ export class TargetIndex {
 }
 
 function asReply({ index }: EventRun): Pick<EventRun, 'kind' | 'texts' | 'details'> {
-  return { kind: 'reply', texts: Texts.of(['']), details: encodeDetails({ kind: 'reply', line: index }) };
+  return { kind: 'reply', texts: Texts.of(['']), details: encodeDetails({ kind: 'reply', replyIndex: index }) };
 }
 
 /** Applies the latest edits to the messages in `runs`. @param later the events that target them, ordered by position */
@@ -67,8 +67,8 @@ export function withEdits(runs: readonly EventRun[], later: readonly EventRun[])
   const edits = new Map(later.filter(({ kind }) => kind === 'edit').map(({ target, texts }) => [target, texts]));
   if (edits.size === 0) return runs;
   return runs.flatMap((run) => {
-    if (!LINES.has(run.kind) || run.kind === 'deleted') return [run];
-    return changeLines(run, (index) => {
+    if (!ALL_MESSAGE_KINDS.has(run.kind) || run.kind === 'deleted') return [run];
+    return changeMessages(run, (index) => {
       const texts = edits.get(index);
       return texts && { texts, details: JSON.stringify({ ...JSON.parse(run.details ?? '{}'), edited: true }) };
     });

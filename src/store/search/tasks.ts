@@ -48,7 +48,7 @@ export interface SearchHit {
   readonly position: number;
   /** The room's key. */
   readonly room: string;
-  readonly line: number;
+  readonly messageIndex: number;
 }
 
 export interface IndexResult {

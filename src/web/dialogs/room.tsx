@@ -17,7 +17,7 @@ type Settings = RowOf<'settings'>;
 /** The fields of a room's retention policy. `size` converts the displayed unit to the stored one (milliseconds, messages, bytes). */
 const KEPT = [
   { name: 'ageMs', label: 'Days', unit: 'day', size: 86_400_000 },
-  { name: 'count', label: 'Lines', unit: 'line', size: 1 },
+  { name: 'count', label: 'Messages', unit: 'message', size: 1 },
   { name: 'bytes', label: 'Megabytes', unit: 'megabyte', size: 1_000_000 },
 ] as const;
 
@@ -150,7 +150,7 @@ function Options({ name: room, options, retention }: Settings) {
         <Switch title="Open topic" detail="Every member can change the topic" {...option('free-topic')} />
         {me?.admin && <Switch title="New people start here" {...option('auto-join')} />}
       </Group>
-      <Group title="Keep at most" hint="Older lines are deleted for everybody. An empty field is no limit.">
+      <Group title="Keep at most" hint="Older messages are deleted for everybody. An empty field is no limit.">
         <Form label="Save" of="What is kept" done="Saved." deed={retain}>
           {KEPT.map(({ name, label, size }) => (
             <Field
@@ -212,7 +212,7 @@ function Life({ room, settings }: { room: string; settings: Settings | undefined
           <Button
             label="Delete"
             look="danger"
-            confirmText={`This deletes #${room} with ${counted(settings.lines, 'line')} and its files, for everybody.`}
+            confirmText={`This deletes #${room} with ${counted(settings.messages, 'message')} and its files, for everybody.`}
             deed={({ confirmed }) => requests.post({ type: 'delete-room', room, confirmed }).then(closing)}
           />
         </Entry>

@@ -42,7 +42,7 @@ export function onPush(push: WebAppPush): Promise<void> {
   });
 }
 
-export function onLineOfWebApp(note: Note): Promise<void> {
+export function onMessageOfWebApp(note: Note): Promise<void> {
   return inTurn(async () => ((await remember([note.tag])) ? show(note) : undefined));
 }
 

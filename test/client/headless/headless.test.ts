@@ -115,8 +115,8 @@ describe('a refused line', () => {
   });
 
   test('is an event with its number and id, and an error at the end', async () => {
-    const lines = [{ type: 'post', room: 'attic', text: 'x', id: 'a' }, { type: 'post' }];
-    const input = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
+    const messages = [{ type: 'post', room: 'attic', text: 'x', id: 'a' }, { type: 'post' }];
+    const input = messages.map((message) => `${JSON.stringify(message)}\n`).join('');
     const { status, out, complaints } = await run(input, { format: jsonFormat });
     expect(status).toBe(1);
     expect(errorsIn(out)).toMatchObject([
@@ -132,7 +132,7 @@ describe('a refused line', () => {
 });
 
 describe('lines from a pipe', () => {
-  const lines = ['/retain 1 lines', '/usr/bin/env', '// a comment', '/quit', '/me waves', '', '  /join dev', '/'];
+  const lines = ['/retain 1 messages', '/usr/bin/env', '// a comment', '/quit', '/me waves', '', '  /join dev', '/'];
   const text = lines.filter((line) => line !== '').map((line) => `lobby: ${line}`);
 
   test('are text even if they look like commands, with one hint about that', async () => {
@@ -161,7 +161,7 @@ describe('lines from a pipe', () => {
   });
 });
 
-test('a typed /retain deletes lines only when it is entered again', async () => {
+test('a typed /retain deletes messages only when it is entered again', async () => {
   const model = new ModelTransport();
   const { cluster } = model;
   cluster.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyText(person(1).key) } });
@@ -172,10 +172,10 @@ test('a typed /retain deletes lines only when it is entered again', async () => 
   const kept = () => cluster.chat.roomsByKey.get('lobby')?.retention.count;
   const steps: readonly (readonly [string, () => boolean])[] = [
     ['line\n'.repeat(300), () => said(model).length === 300],
-    ['/retain 1 line', () => told.length === 1],
+    ['/retain 1 message', () => told.length === 1],
     ['one more', () => said(model).length === 301],
-    ['/retain 1 line', () => told.length === 2],
-    ['/retain 1 line', () => kept() === 1],
+    ['/retain 1 message', () => told.length === 2],
+    ['/retain 1 message', () => kept() === 1],
   ];
   for (const [line, isDone] of steps) {
     expect(kept() ?? 0).toBe(0);
@@ -184,7 +184,7 @@ test('a typed /retain deletes lines only when it is entered again', async () => 
   }
   input.end();
   expect((await ended).status).toBe(0);
-  const requested = /^this would delete \d+ of the 30\d lines .*Nothing was changed: enter it again to confirm$/;
+  const requested = /^this would delete \d+ of the 30\d messages .*Nothing was changed: enter it again to confirm$/;
   expect(told).toEqual([expect.stringMatching(requested), expect.stringMatching(requested)]);
 });
 
@@ -239,7 +239,7 @@ describe('a person', () => {
     expect(out).toContain('-- what you type goes to @bob now\n-- what you type goes to #lobby now\n');
   });
 
-  test('is notified once for many lines, and never of ignored people', async () => {
+  test('is notified once for many messages, and never of ignored people', async () => {
     const model = new ModelTransport(3);
     const input = new PassThrough();
     let notifications = 0;

@@ -1,15 +1,15 @@
 /** What a session says of itself when it goes on after a loss: computed from what really came and was sent. */
 import { runOf } from '../../../src/chat/events';
-import { MAX_PAGE_LINES, MAX_QUERIES } from '../../../src/client/session/limits';
+import { MAX_PAGE_MESSAGES, MAX_QUERIES } from '../../../src/client/session/limits';
 import { missingText, outageText } from '../../../src/client/text/events';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import type { AssignReason } from '../../../src/protocol/wire/frames';
-import { eventsIn, LIMITS, line, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
+import { eventsIn, LIMITS, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
-/** In the lobby, up to line 3. */
+/** In the lobby, up to message 3. */
 function chatting(): Script {
   const script = new Script().online();
-  script.deliver(ownJoin(1, 0), line(2, 1), line(3, 2), line(4, 3));
+  script.deliver(ownJoin(1, 0), message(2, 1), message(3, 2), message(4, 3));
   script.look();
   return script;
 }
@@ -18,7 +18,7 @@ function outages(script: Script): readonly object[] {
   return eventsIn(script.look(), 'outage').map(({ type, ...rest }) => rest);
 }
 
-const own = (position: number, index: number, seq: number) => line(position, index, { session: SESSION, seq });
+const own = (position: number, index: number, seq: number) => message(position, index, { session: SESSION, seq });
 
 test('an outage lasts from the last sign of the failed server until all is read from the next', () => {
   const script = chatting().post('a', 'b');
@@ -36,7 +36,7 @@ test('an outage lasts from the last sign of the failed server until all is read 
 test('a payload to this client after the last beat to the balancer is a sign, too', () => {
   const script = chatting();
   script.nowMs += 900;
-  script.deliver(line(5, 4));
+  script.deliver(message(5, 4));
   script.nowMs += 100;
   script.assigned(2, 'lost', 250);
   script.nowMs += 30;
@@ -189,11 +189,11 @@ test('after a second loss, the summary also waits for the posts made meanwhile',
   expect(outages(script)).toMatchObject([{ reason: 'lost', from: 1, to: 3, afterMs: 300, lost: 0, resent: 2 }]);
 });
 
-describe('lines are missing in a page', () => {
-  /** Line 4 and lines 6 and 7 did not come; the history was asked for them. */
+describe('messages are missing in a page', () => {
+  /** Message 4 and messages 6 and 7 did not come; the history was asked for them. */
   function gaps(): { readonly script: Script; readonly answer: (at: number, events: readonly WireEvent[]) => void } {
     const script = chatting().assigned(2, 'moved').welcome({ server: 2 });
-    script.page({ after: 4, through: 9, live: true, events: [line(8, 5), line(9, 8)] });
+    script.page({ after: 4, through: 9, live: true, events: [message(8, 5), message(9, 8)] });
     const requested = requestsIn(script.look(), 'history');
     expect(requested).toMatchObject([
       { room: 'lobby', before: 5, limit: 1 },
@@ -214,13 +214,13 @@ describe('lines are missing in a page', () => {
 
   test('if the log has them, they are reported and count as lost', () => {
     const { script, answer } = gaps();
-    answer(0, [line(5, 4)]);
+    answer(0, [message(5, 4)]);
     const [alarm] = eventsIn(script.look(), 'discontinuity');
     expect(alarm).toEqual({ type: 'discontinuity', room: 'lobby', after: 3, before: 5, missing: 1 });
     expect(alarm && missingText(alarm)).toBe(
-      '1 line of #lobby is missing between lines 3 and 5, though the log has it',
+      '1 message of #lobby is missing between messages 3 and 5, though the log has it',
     );
-    answer(1, [line(6, 6), line(7, 7)]);
+    answer(1, [message(6, 6), message(7, 7)]);
     const effects = script.look();
     expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 5, before: 8, missing: 2 }]);
     expect(eventsIn(effects, 'outage')).toMatchObject([{ lost: 3 }]);
@@ -228,8 +228,8 @@ describe('lines are missing in a page', () => {
 
   test('if the room has deleted them, none is lost', () => {
     const { script, answer } = gaps();
-    answer(0, [line(4, 3)]);
-    answer(1, [line(7, 7)]);
+    answer(0, [message(4, 3)]);
+    answer(1, [message(7, 7)]);
     const effects = script.look();
     // One of the two is still there, and should have come.
     expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 5, before: 8, missing: 1 }]);
@@ -247,47 +247,47 @@ describe('lines are missing in a page', () => {
   test('if the session is gone, the history is not asked', () => {
     const { script, answer } = gaps();
     script.refused('session-gone').look();
-    answer(0, [line(5, 4)]);
+    answer(0, [message(5, 4)]);
     const effects = script.welcome({ session: NEXT_SESSION, position: 9 }).acks(1, 1, 10).look();
     expect(eventsIn(effects, 'history')).toEqual([]);
     expect(requestsIn(effects, 'history')).toEqual([]);
   });
 });
 
-test('if more lines are missing than fit a page, those before it count as well', () => {
-  const lines = MAX_PAGE_LINES + 50;
-  const script = chatting().deliver(line(2000, 4 + lines));
+test('if more messages are missing than fit a page, those before it count as well', () => {
+  const messages = MAX_PAGE_MESSAGES + 50;
+  const script = chatting().deliver(message(2000, 4 + messages));
   const [requested] = requestsIn(script.look(), 'history');
-  expect(requested).toMatchObject({ before: 4 + lines, limit: MAX_PAGE_LINES });
-  const page = Array.from({ length: MAX_PAGE_LINES }, (_, at) => runOf(line(54 + at, 54 + at)));
+  expect(requested).toMatchObject({ before: 4 + messages, limit: MAX_PAGE_MESSAGES });
+  const page = Array.from({ length: MAX_PAGE_MESSAGES }, (_, at) => runOf(message(54 + at, 54 + at)));
   script.says({ type: 'history', id: requested?.id ?? 0, room: 'lobby', runs: page, more: true, later: [] });
-  expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ after: 3, missing: lines }]);
+  expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ after: 3, missing: messages }]);
 });
 
-test('if the history cannot be asked, missing lines count as lost', () => {
+test('if the history cannot be asked, missing messages count as lost', () => {
   const script = chatting();
   for (let requested = 0; requested < MAX_QUERIES; requested += 1) {
     script.session.sendQuery({ type: 'query', what: 'rooms', name: '' }, 0);
   }
-  const effects = script.deliver(line(9, 6)).look();
+  const effects = script.deliver(message(9, 6)).look();
   expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 3, before: 6, missing: 2 }]);
 });
 
-test('a line that is missing while online is reported at once', () => {
-  const script = chatting().deliver(line(9, 5));
+test('a message that is missing while online is reported at once', () => {
+  const script = chatting().deliver(message(9, 5));
   const [requested] = requestsIn(script.look(), 'history');
   script.says({
     type: 'history',
     later: [],
     id: requested?.id ?? 0,
     room: 'lobby',
-    runs: [runOf(line(8, 4))],
+    runs: [runOf(message(8, 4))],
     more: false,
   });
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ room: 'lobby', after: 3, before: 5, missing: 1 }]);
 });
 
-test('own lines with one number in one round, as the answers of a consumer are, are not counted', () => {
+test('own messages with one number in one round, as the answers of a consumer are, are not counted', () => {
   const script = chatting().post('a', 'b').assigned(2, 'moved').welcome({ server: 2 });
   script.page({
     after: 4,
@@ -298,7 +298,7 @@ test('own lines with one number in one round, as the answers of a consumer are, 
   expect(outages(script)).toMatchObject([{ doubled: 0, lost: 0 }]);
 });
 
-test('an own line that is in the log twice is counted', () => {
+test('an own message that is in the log twice is counted', () => {
   const script = chatting().post('a', 'b').assigned(2, 'moved').welcome({ server: 2 });
   script.page({ after: 4, through: 7, live: true, events: [own(5, 4, 1), own(6, 5, 2), own(7, 6, 2)] });
   expect(outages(script)).toMatchObject([{ doubled: 1, lost: 0 }]);
@@ -313,9 +313,9 @@ test('if the session has ended, the summary waits for the posts that are sent ag
   expect(outages(script)).toMatchObject([{ from: 1, to: 2, afterMs: 0, lost: 0, resent: 1, doubled: 0 }]);
 });
 
-test('lines from before a join, or after leaving, are not missing', () => {
+test('messages from before a join, or after leaving, are not missing', () => {
   const script = chatting();
-  script.deliver(line(5, 4, { kind: 'leave', session: SESSION, text: '' }), ownJoin(9, 20), line(10, 21));
+  script.deliver(message(5, 4, { kind: 'leave', session: SESSION, text: '' }), ownJoin(9, 20), message(10, 21));
   script.assigned(2, 'moved').welcome({ server: 2 }).page({ after: 10, through: 10, live: true });
   expect(outages(script)).toMatchObject([{ lost: 0 }]);
 });
@@ -326,9 +326,9 @@ test('the first server ends no outage', () => {
 
 test('a conversation has no gap when its nick passes to somebody else', () => {
   const script = chatting()
-    .deliver(line(5, 1, { room: '@bob' }))
+    .deliver(message(5, 1, { room: '@bob' }))
     .assigned(2, 'moved')
     .welcome({ server: 2 });
-  script.page({ after: 5, through: 9, live: true, events: [line(9, 7, { room: '@bob' })] });
+  script.page({ after: 5, through: 9, live: true, events: [message(9, 7, { room: '@bob' })] });
   expect(outages(script)).toMatchObject([{ lost: 0 }]);
 });

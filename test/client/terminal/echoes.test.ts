@@ -1,16 +1,16 @@
 /** Own posts before the log has them: restored, failed and posted again, cancelled. */
 
-import { MAX_LINES } from '../../../src/client/model/messages';
+import { MAX_ENTRIES } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
 import { message, OWN, Story, TIME } from './window-model';
 
 const lobby = (story: Story) => story.rooms[0] as RoomModel;
 const echoes = (story: Story) => lobby(story).echoes.map(({ text, state }) => `${text} ${state}`);
-const lines = (story: Story) => [...lobby(story).lines];
-const failed = (story: Story) => lines(story).flatMap((line) => (line.type === 'failed' ? [line.text] : []));
+const entries = (story: Story) => [...lobby(story).entries];
+const failed = (story: Story) => entries(story).flatMap((entry) => (entry.type === 'failed' ? [entry.text] : []));
 const lastNotice = (story: Story) =>
-  lines(story)
-    .flatMap((line) => (line.type === 'notice' ? [line.text] : []))
+  entries(story)
+    .flatMap((entry) => (entry.type === 'notice' ? [entry.text] : []))
     .at(-1);
 
 function failing(...texts: readonly string[]): Story {
@@ -27,16 +27,16 @@ const posted = (story: Story) =>
     return effect.type === 'post' && effect.command.type === 'say' ? [`${effect.id} ${effect.command.text}`] : [];
   });
 
-test('a failed post is kept even after its line was dropped', () => {
+test('a failed post is kept even after its message was dropped', () => {
   const story = failing('precious');
-  for (let index = 2; index < MAX_LINES + 100; index += 1) story.hear(message({ index }));
+  for (let index = 2; index < MAX_ENTRIES + 100; index += 1) story.hear(message({ index }));
   story.effects();
   expect(story.enter('/retry').effects()).toMatchObject([{ type: 'post', command: { text: 'precious' } }]);
   expect(lastNotice(story.enter('/retry'))).toBe('/retry: nothing has failed here');
 });
 
 describe('/retry', () => {
-  test('posts the last failed post again, as a new post that replaces its line', () => {
+  test('posts the last failed post again, as a new post that replaces its message', () => {
     const story = failing('a', 'b').enter('/retry');
     expect(posted(story)).toEqual(['3 b']);
     expect(failed(story)).toEqual(['a']);
@@ -107,7 +107,7 @@ describe('a window that continues an earlier one', () => {
     expect(echoes(story)).toEqual(['new queued']);
   });
 
-  test('is in all rooms at once: asks who is there, and fetches their last lines', () => {
+  test('is in all rooms at once: asks who is there, and fetches their last messages', () => {
     const story = new Story();
     story.effects();
     const rooms = ['Lobby', 'dev', '@bob'];
@@ -139,7 +139,7 @@ describe('a window that continues an earlier one', () => {
     expect(requested()).toMatchObject([{ what: 'markers' }, { what: 'levels' }, ...people]);
   });
 
-  test('shows a post once when its line comes before the session is known', () => {
+  test('shows a post once when its message comes before the session is known', () => {
     const story = new Story().hear({
       type: 'restored',
       posts: [{ id: 'unresolved 1', command: say('a'), sent: true }],

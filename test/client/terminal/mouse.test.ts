@@ -7,7 +7,7 @@ function point(story: Story, type: Mouse['type'], row = 0, column = 0): Story {
   return story.happen({ type: 'mouse', mouse: { type, row, column }, time: TIME });
 }
 
-/** Rows of the window: 1: earlier lines, 2: alice, 3: see, 4 and 5: the link. The conversation begins in column 17. */
+/** Rows of the window: 1: earlier messages, 2: alice, 3: see, 4 and 5: the link. The conversation begins in column 17. */
 function linked(): Story {
   const story = Story.online({ columns: 80, rows: 12 }).hear(message({ index: 2, text: `see ${LINK}` }));
   story.effects();
@@ -46,7 +46,7 @@ test('the wheel scrolls what is on the screen', () => {
 });
 
 test('who drags hears how to select text', () => {
-  expect(point(linked(), 'drag').rooms[0]?.lines.at(-1)).toMatchObject({
+  expect(point(linked(), 'drag').rooms[0]?.entries.at(-1)).toMatchObject({
     text: expect.stringContaining('Shift'),
   });
 });

@@ -1,4 +1,4 @@
-/** Rooms are made and deleted on purpose, and old lines show who wrote them. */
+/** Rooms are made and deleted on purpose, and old messages show who wrote them. */
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { logLine } from '../../../src/client/text/events';
@@ -20,10 +20,10 @@ test('/join of a room that does not exist makes none, and says what may be meant
   expect(story.enter('/create carol').effects()).toMatchObject([{ command: { room: 'carol', create: true } }]);
 });
 
-test('/delete-room deletes lines only when it is entered again, after the warning', () => {
+test('/delete-room deletes messages only when it is entered again, after the warning', () => {
   const story = wide();
   const confirms = () => story.enter('/delete-room').effects();
-  const warn = (id: string) => story.hear({ type: 'error', code: 'deletes-lines', message: 'this would delete', id });
+  const warn = (id: string) => story.hear({ type: 'error', code: 'deletes-messages', message: 'this would delete', id });
   expect([confirms(), confirms()].flat()).toMatchObject(Array(2).fill({ command: { confirmed: false } }));
   expect(shown(warn('2'))).toContain('this would delete. Nothing was changed: enter /delete-room again to confirm');
   story.enter('/names').effects();
@@ -50,10 +50,10 @@ test('a deleted room closes with a sentence, and its draft is kept', () => {
   expect(shown(story)).toMatch(/your draft in #dev is saved.*\n.*bob deleted #dev/);
 });
 
-test('an old line has the present nick of its author', () => {
-  const line = message({ nickNow: 'rob', index: 2 });
-  expect(shown(wide().hear(line))).toContain(' rob: hello');
-  expect(logLine(line)).toContain('<rob> hello');
+test('an old message has the present nick of its author', () => {
+  const chatMessage = message({ nickNow: 'rob', index: 2 });
+  expect(shown(wide().hear(chatMessage))).toContain(' rob: hello');
+  expect(logLine(chatMessage)).toContain('<rob> hello');
 });
 
 test('a new password is on a line of its own', () => {

@@ -22,8 +22,8 @@ function conversation(story: Story): readonly string[] {
 }
 
 function lastNotice(story: Story): string | undefined {
-  const { lines } = story.chat.current;
-  return [...lines].flatMap((line) => (line.type === 'notice' ? [line.text] : [])).at(-1);
+  const { entries } = story.chat.current;
+  return [...entries].flatMap((entry) => (entry.type === 'notice' ? [entry.text] : [])).at(-1);
 }
 
 /** The notifications among what it wanted done. */
@@ -109,7 +109,7 @@ test('Alt-T changes the timestamps, and wrapped rows stay aligned with their tex
   expect(story.press('M-t').chat.preferences.timestamps).toBe('time');
 });
 
-test('positions before lines are aligned, and notices have none', () => {
+test('positions before messages are aligned, and notices have none', () => {
   const story = Story.online({ columns: 60, rows: 12 }).press('M-t', 'M-t');
   story.hear(message({ index: 2, position: 9999 }), message({ index: 3, position: 123_456, text: 'a\nb' }));
   story.enter('/ignore');
@@ -160,15 +160,15 @@ describe('/ignore', () => {
 
   test('a search leaves out ignored people', () => {
     const story = preferring({ ignored: ['BOB'] });
-    const lines = [message({ text: 'spam', index: 2 }), message({ nick: 'carla', text: 'no spam', index: 3 })];
-    const found = lines.map((line) => ({ ...line, matches: [] }));
+    const messages = [message({ text: 'spam', index: 2 }), message({ nick: 'carla', text: 'no spam', index: 3 })];
+    const found = messages.map((message) => ({ ...message, matches: [] }));
     story
       .enter('/search spam')
-      .hear({ type: 'found', id: 'search 0 spam', room: '', text: 'spam', before: 0, lines: found });
+      .hear({ type: 'found', id: 'search 0 spam', room: '', text: 'spam', before: 0, messages: found });
     expect(foundItems(story.chat)).toMatchObject([{ nick: 'carla' }]);
   });
 
-  test('lines of ignored people are neither shown nor counted, and cause no notification', () => {
+  test('messages of ignored people are neither shown nor counted, and cause no notification', () => {
     const story = preferring({ ignored: ['BOB'] });
     story.effects();
     story.hear(
@@ -195,7 +195,7 @@ describe('/ignore', () => {
     expect(prefer([])).toMatchObject({ unread: 2, mentions: 1 });
   });
 
-  test('scrolling skips ignored lines', () => {
+  test('scrolling skips ignored messages', () => {
     const story = preferring({ ignored: ['bob'] });
     for (let index = 2; index < 200; index += 1)
       story.hear(message({ nick: index % 2 === 0 ? 'bob' : 'carla', text: `line ${index}.`, index }));
@@ -205,17 +205,17 @@ describe('/ignore', () => {
   });
 });
 
-test('/clear shows the end of the room, without a divider before the next line', () => {
-  const lines = Array.from({ length: 60 }, (_, at) => message({ text: `line ${at}`, index: at + 2 }));
+test('/clear shows the end of the room, without a divider before the next message', () => {
+  const messages = Array.from({ length: 60 }, (_, at) => message({ text: `line ${at}`, index: at + 2 }));
   const story = Story.online()
-    .hear(...lines.slice(0, 50))
+    .hear(...messages.slice(0, 50))
     .press('pageup');
-  story.hear(...lines.slice(50)).enter('/clear');
+  story.hear(...messages.slice(50)).enter('/clear');
   expect(story.rooms[0]).toMatchObject({ scrolled: undefined, unread: 0, divider: undefined });
   expect(conversation(story.hear(message({ text: 'next', index: 62 }))).join('\n')).not.toMatch(/new --/);
 });
 
-test('/clear keeps failed posts only, and PgUp loads the other lines again', () => {
+test('/clear keeps failed posts only, and PgUp loads the other messages again', () => {
   const story = Story.online()
     .hear(message({ text: 'old', index: 2 }))
     .enter('mine');
@@ -226,7 +226,7 @@ test('/clear keeps failed posts only, and PgUp loads the other lines again', () 
   story.effects();
   story.press('pageup');
   expect(story.effects()).toMatchObject([{ type: 'query', query: { type: 'history', room: 'lobby', before: 0 } }]);
-  story.hear({ type: 'history', room: 'lobby', lines: [message({ text: 'old', index: 2 })], more: false });
+  story.hear({ type: 'history', room: 'lobby', messages: [message({ text: 'old', index: 2 })], more: false });
   expect(conversation(story).join('\n')).toMatch(/bob: old/);
 });
 

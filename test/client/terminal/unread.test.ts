@@ -1,4 +1,4 @@
-/** Unread lines and the divider, compared with what the screen has shown. */
+/** Unread messages and the divider, compared with what the screen has shown. */
 import fc from 'fast-check';
 import type { RoomModel } from '../../../src/client/model/room';
 import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
@@ -9,9 +9,9 @@ import { message, OTHER, OWN, roomEvent, Story } from './window-model';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
 const NEW = ' -- new --';
-const GAP = /^ -- (loading )?\d+ lines?( not|$)/;
+const GAP = /^ -- (loading )?\d+ messages?( not|$)/;
 const ROOMS = ['lobby', 'dev'] as const;
-/** Lines that are there before the window comes. */
+/** Messages that are there before the window comes. */
 const BEFORE = 30;
 
 type RoomName = (typeof ROOMS)[number];
@@ -26,7 +26,7 @@ function roomOf(story: Story, name: string): RoomModel {
   return room;
 }
 
-/** The index of the line whose last row it is; 0: of none. */
+/** The index of the message whose last row it is; 0: of none. */
 function indexIn(row: string): number {
   return Number(/ line (\d+)$/.exec(row)?.[1] ?? 0);
 }
@@ -35,7 +35,7 @@ function indexIn(row: string): number {
 class Reader {
   readonly story = Story.online({ columns: 80, rows: 14 });
   readonly said: Record<RoomName, MessageEvent[]> = { lobby: [], dev: [] };
-  /** Of each room, the last line that was on the screen. */
+  /** Of each room, the last message that was on the screen. */
   readonly met: Record<RoomName, number> = { lobby: BEFORE, dev: BEFORE };
   /** Of each room, where the mark is to be; undefined: nowhere. */
   readonly mark: Record<RoomName, number | undefined> = { lobby: undefined, dev: undefined };
@@ -50,7 +50,7 @@ class Reader {
     for (const room of ROOMS) for (let index = 1; index <= BEFORE; index += 1) this.say(room, 'bob');
     const { story } = this;
     for (const room of ROOMS) {
-      story.hear(...this.said[room].slice(-20).map((line): MessageEvent => ({ ...line, earlier: true })));
+      story.hear(...this.said[room].slice(-20).map((message): MessageEvent => ({ ...message, earlier: true })));
       story.hear(roomEvent({ room, nick: 'alice', session: OWN, index: BEFORE, position: this.next() }));
     }
     story.hear({ type: 'markers', markers: [] }).press('M-1').effects();
@@ -68,28 +68,28 @@ class Reader {
   say(room: RoomName, nick: string): void {
     const index = this.said[room].length + 1;
     const session = nick === 'alice' ? OWN : OTHER;
-    // Some lines have two rows, of which the second one tells which line it is.
+    // Some messages have two rows, of which the second one tells which message it is.
     const text = `${index % 3 === 0 ? 'two rows\n' : ''}line ${index}`;
     this.said[room].push(message({ room, index, nick, session, text, position: this.next() }));
   }
 
-  /** The next of the lines that were said comes. @param skipped so many of them do not */
+  /** The next of the messages that were said comes. @param skipped so many of them do not */
   deliver(room: RoomName, skipped: number): void {
     const index = this.delivered[room] + skipped + 1;
-    const line = this.said[room][index - 1];
-    if (!line) return;
+    const message = this.said[room][index - 1];
+    if (!message) return;
     this.delivered[room] = index;
-    this.story.hear(line);
+    this.story.hear(message);
   }
 
-  /** Somebody comes into a room, of which all lines came or were skipped. */
+  /** Somebody comes into a room, of which all messages came or were skipped. */
   come(room: RoomName): void {
     if (this.delivered[room] < this.said[room].length) return;
     const position = this.next();
     this.story.hear(roomEvent({ room, nick: `n${position}`, index: this.delivered[room], position }));
   }
 
-  /** Many lines are said and come. */
+  /** Many messages are said and come. */
   burst(room: RoomName): void {
     for (let count = 0; count < 30; count += 1) {
       this.say(room, count % 7 === 0 ? 'alice' : 'bob');
@@ -105,20 +105,20 @@ class Reader {
     this.page(query.room as RoomName, query.before, query.limit, query.id);
   }
 
-  /** Lines of the past, also of those that did not come yet. */
+  /** Messages of the past, also of those that did not come yet. */
   page(room: RoomName, before: number, limit: number, id: string): void {
     const all = this.said[room].filter(({ index }) => before === 0 || index < before);
-    const event: HistoryEvent = { type: 'history', room, lines: all.slice(-limit), more: all.length > limit, id };
+    const event: HistoryEvent = { type: 'history', room, messages: all.slice(-limit), more: all.length > limit, id };
     this.story.hear(event);
   }
 
-  /** What others said behind the last line that was met, and what is not here of it. */
+  /** What others said behind the last message that was met, and what is not here of it. */
   unreadIn(room: RoomName): number {
-    const lines = [...roomOf(this.story, room).lines].flatMap((line) => (line.type === 'message' ? [line] : []));
-    const positions = lines.map(({ position }) => position);
+    const messages = [...roomOf(this.story, room).entries].flatMap((entry) => (entry.type === 'message' ? [entry] : []));
+    const positions = messages.map(({ position }) => position);
     expect(positions).toEqual([...new Set(positions)].sort((a, b) => a - b));
-    const here = lines.filter(({ index }) => index > this.met[room]);
-    const missing = Math.max(0, (lines.at(-1)?.index ?? 0) - this.met[room]) - here.length;
+    const here = messages.filter(({ index }) => index > this.met[room]);
+    const missing = Math.max(0, (messages.at(-1)?.index ?? 0) - this.met[room]) - here.length;
     return missing + here.filter(({ session }) => session !== OWN).length;
   }
 
@@ -131,7 +131,7 @@ class Reader {
     const met = this.met[current as RoomName];
     // Who jumps ahead has not read what is between; the end is the end.
     const room = roomOf(this.story, current);
-    const isHere = (index: number) => [...room.lines].some((line) => line.type === 'message' && line.index === index);
+    const isHere = (index: number) => [...room.entries].some((entry) => entry.type === 'message' && entry.index === index);
     const passed = this.said[current as RoomName].slice(met, Math.min(...inSight) - 1);
     const follows = !room.scrolled || passed.every(({ session, index }) => session === OWN && isHere(index));
     if (this.isLooking && follows) this.met[current as RoomName] = Math.max(met, ...inSight);
@@ -191,7 +191,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
   if (what === 'marker') {
     const index = Math.max(
       1,
-      [...roomOf(reader.story, room).lines].filter(({ type }) => type === 'message').length - back,
+      [...roomOf(reader.story, room).entries].filter(({ type }) => type === 'message').length - back,
     );
     reader.story.hear({ type: 'markers', markers: [{ room, index }] });
     reader.met[room] = Math.max(reader.met[room], index);
@@ -203,7 +203,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
 const say = (nick: string) => ({ what: 'say', room: 'lobby', nick }) as const;
 const come = (skipped: number) => ({ what: 'deliver', room: 'lobby', skipped }) as const;
 const press = (key: string) => ({ what: 'press', key }) as const;
-/** Found once: the page with the first unread line brought later ones, and the mark went to those. */
+/** Found once: the page with the first unread message brought later ones, and the mark went to those. */
 const FOUND: readonly Step[] = [
   say('bob'),
   say('alice'),
@@ -264,7 +264,7 @@ test('unread is always exactly what the screen did not show, and the divider is 
   );
 });
 
-/** The line before which the mark stands in a room, on a screen that shows all of it. */
+/** The message before which the mark stands in a room, on a screen that shows all of it. */
 function markIn(story: Story, name: string): readonly number[] {
   const tall = new Story();
   tall.state = { ...story.state, overlay: undefined, size: { columns: 80, rows: 400 } };
@@ -285,21 +285,21 @@ function markIn(story: Story, name: string): readonly number[] {
 function markedIn({ story, mark }: Reader, name: RoomName): readonly number[] {
   const { [name]: after } = mark;
   if (after === undefined) return [];
-  const first = [...roomOf(story, name).lines].find(
-    (line) => line.type === 'message' && line.index > after && line.session !== OWN,
+  const first = [...roomOf(story, name).entries].find(
+    (entry) => entry.type === 'message' && entry.index > after && entry.session !== OWN,
   );
   return first?.type === 'message' ? [first.index] : [];
 }
 
-describe('the divider before new lines', () => {
-  const lines = (from: number, to: number, fields: Partial<MessageEvent> = {}) =>
+describe('the divider before new messages', () => {
+  const messages = (from: number, to: number, fields: Partial<MessageEvent> = {}) =>
     Array.from({ length: to - from + 1 }, (_, at) =>
       message({ index: from + at, text: `line ${from + at}`, ...fields }),
     );
   const joining = (index: number, position = index) => roomEvent({ nick: 'alice', session: OWN, index, position });
   const marked = (story: Story) => markIn(story, story.current);
 
-  /** A window of somebody who had read up to a line; nothing is known of the room yet. */
+  /** A window of somebody who had read up to a message; nothing is known of the room yet. */
   function coming(index: number): Story {
     const story = new Story().hear({
       type: 'welcome',
@@ -316,32 +316,32 @@ describe('the divider before new lines', () => {
 
   test('is behind own messages of an earlier window', () => {
     const story = coming(7);
-    story.hear(...lines(6, 7, { earlier: true }), ...lines(8, 8, { earlier: true, nick: 'alice' }));
-    story.hear(...lines(9, 10, { earlier: true }), joining(10, 11));
+    story.hear(...messages(6, 7, { earlier: true }), ...messages(8, 8, { earlier: true, nick: 'alice' }));
+    story.hear(...messages(9, 10, { earlier: true }), joining(10, 11));
     expect(marked(story)).toEqual([9]);
     expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, readThrough: 10 });
   });
 
-  test('is absent when all new lines are own messages', () => {
+  test('is absent when all new messages are own messages', () => {
     const story = coming(7);
-    story.hear(...lines(7, 7, { earlier: true }), ...lines(8, 9, { earlier: true, nick: 'alice' }), joining(9, 10));
-    story.hear(...lines(10, 11));
+    story.hear(...messages(7, 7, { earlier: true }), ...messages(8, 9, { earlier: true, nick: 'alice' }), joining(9, 10));
+    story.hear(...messages(10, 11));
     expect(marked(story)).toEqual([]);
   });
 
   test('is behind what was read before, in a room that was left and joined again', () => {
     const story = coming(3);
-    story.hear(...lines(2, 5, { earlier: true }), joining(5, 6), ...lines(6, 8, { position: 7 }));
+    story.hear(...messages(2, 5, { earlier: true }), joining(5, 6), ...messages(6, 8, { position: 7 }));
     story.hear({ ...joining(8, 11), event: 'leave' });
-    story.hear(...lines(2, 8, { earlier: true }), joining(8, 12));
+    story.hear(...messages(2, 8, { earlier: true }), joining(8, 12));
     expect(marked(story)).toEqual([]);
   });
 
-  test('is before lines that came while the session was lost', () => {
+  test('is before messages that came while the session was lost', () => {
     const story = coming(5);
-    story.hear(...lines(2, 5, { earlier: true }), joining(5, 6)).enter('/query bob');
+    story.hear(...messages(2, 5, { earlier: true }), joining(5, 6)).enter('/query bob');
     story.effects();
-    story.hear(...lines(6, 9, { earlier: true }), ...lines(10, 10, { earlier: true, text: 'alice: line 10' }));
+    story.hear(...messages(6, 9, { earlier: true }), ...messages(10, 10, { earlier: true, text: 'alice: line 10' }));
     story.hear(joining(10, 12));
     expect(roomOf(story, 'lobby')).toMatchObject({ unread: 5, mentions: 1, readThrough: 5 });
     expect(story.effects().filter(({ type }) => type === 'read')).toEqual([]);
@@ -349,10 +349,10 @@ describe('the divider before new lines', () => {
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 10 });
   });
 
-  test('is before lines that came while no window was open', () => {
+  test('is before messages that came while no window was open', () => {
     const story = new Story();
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 90, rooms: ['lobby'] });
-    story.hear(...lines(91, 93));
+    story.hear(...messages(91, 93));
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
     expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, readThrough: 93 });
     expect(marked(story)).toEqual([91]);
@@ -360,7 +360,7 @@ describe('the divider before new lines', () => {
 
   test('is gone when the person comes back and nothing new came', () => {
     const story = Story.online().happen({ type: 'focus', focused: false });
-    story.hear(...lines(2, 3)).happen({ type: 'focus', focused: true });
+    story.hear(...messages(2, 3)).happen({ type: 'focus', focused: true });
     expect(marked(story)).toEqual([2]);
     story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
     expect(marked(story)).toEqual([]);
@@ -383,10 +383,10 @@ test('/clear marks everything as read', () => {
   expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, divider: undefined, readThrough: 32, scrolled: undefined });
   // It stays clear until the person scrolls up.
   story.enter('/query bob').effects();
-  const queriesLines = (key: string) =>
+  const queriesMessages = (key: string) =>
     story
       .press(key)
       .effects()
       .some(({ type }) => type === 'query');
-  expect([queriesLines('M-1'), queriesLines('pageup')]).toEqual([false, true]);
+  expect([queriesMessages('M-1'), queriesMessages('pageup')]).toEqual([false, true]);
 });

@@ -27,14 +27,14 @@ describe('a program that returns', () => {
       expect(await bob.does(`JOIN ${room}`)).toEqual([]);
     }));
 
-  test('gets no second JOIN if it is irssi, which would close the window with the missed lines', () =>
+  test('gets no second JOIN if it is irssi, which would close the window with the missed messages', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const got = await gateway.client().does('JOIN :', `PASS bob${runs}:sesame`, ...enter('bob'));
       expect(got.filter((line) => line.includes(` JOIN ${room}`))).toHaveLength(1);
     }));
 
-  test('can tell old lines from new ones, and gets replies and reactions once', () =>
+  test('can tell old messages from new ones, and gets replies and reactions once', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const ann = gateway.client();
@@ -62,7 +62,7 @@ describe('a program that returns', () => {
     }));
 });
 
-test('a reaction names its line by the id that each client has of it, live and in the past', () =>
+test('a reaction names its message by the id that each client has of it, live and in the past', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     const wanted = caps('batch echo-message message-tags draft/chathistory draft/event-playback');
@@ -106,7 +106,7 @@ test('replies, edits and deletions reach each client in a form that it knows, li
     await old.gets(`NOTICE ${room} :(edited) sorry`);
     expect(withText(await old.does(`REDACT ${room} ${id}`), 'FAIL REDACT REDACT_FORBIDDEN')).toBeDefined();
     expect(withText(await ann.does(`REDACT ${room} ${id}`), ` REDACT ${room} `)).toContain(id);
-    await old.gets(`ann${runs} deleted a line`);
+    await old.gets(`ann${runs} deleted a message`);
     expect(withText(await ann.does(`REDACT ${room} ${id}`), 'FAIL REDACT UNKNOWN_MSGID')).toBeDefined();
     const past = await ann.does(`CHATHISTORY LATEST ${room} * 9`);
     expect(

@@ -8,7 +8,7 @@ test('somebody from elsewhere has an account only while they are known not to be
   cache.onRoomEvent(roomEvent({ event: 'join', nick: 'ann', author: 1, text: '' }));
   cache.onRoomEvent(roomEvent({ event: 'join', nick: 'gus', author: 2, anonymous: true }));
   expect([accountOf('ann', 1), accountOf('gus', 2), accountOf('stranger', 3)]).toEqual(['ann', '', '']);
-  // An old line of an anonymous user who had her nick.
+  // An old message of an anonymous user who had her nick.
   expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);
   cache.onRoomEvent(roomEvent({ event: 'quit', nick: 'anna', author: 1 }));
   expect(accountOf('anna', 5)).toBe('');

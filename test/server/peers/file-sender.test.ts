@@ -13,8 +13,8 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   const server = new ServerHarness({ transferChunkBytes: TRANSFER_CHUNK_BYTES, snapshotBytes: 20_000, ...limits });
   server.enter(7, 1, 'alice');
   let seq = 2;
-  const post = (lines: number, text = 'x'.repeat(200)) => {
-    for (let line = 0; line < lines; line += 1) {
+  const post = (messages: number, text = 'x'.repeat(200)) => {
+    for (let index = 0; index < messages; index += 1) {
       server.submit(7, 1, seq, [say(`${seq} ${text}`)]);
       seq += 1;
     }
@@ -76,7 +76,7 @@ test('while people post, a peer gets smaller chunks and has to wait, but not if 
     server.pass(1000);
     return [bytes.length, waitMs];
   };
-  // Lines from before the first request count too.
+  // Messages from before the first request count too.
   await given();
   expect(await given()).toEqual([TRANSFER_CHUNK_BYTES, 0]);
   post(1);

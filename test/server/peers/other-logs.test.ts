@@ -13,10 +13,10 @@ import { VirtualCluster } from '../virtual';
 /** Logs are cut soon, so whoever is behind needs a snapshot. */
 const LIMITS = { snapshotRounds: 4 };
 
-/** Stops these servers, and restores a backup with so many lines for each of them. */
-async function restore(cluster: VirtualCluster, ids: readonly number[], lines = 5): Promise<void> {
+/** Stops these servers, and restores a backup with so many messages for each of them. */
+async function restore(cluster: VirtualCluster, ids: readonly number[], messages = 5): Promise<void> {
   for (const id of ids) {
-    const rounds = roundsOf(lines);
+    const rounds = roundsOf(messages);
     const [{ chat, runs }, files, history] = [played(rounds), memoryStorage(), new History([], 0)];
     history.append(runs);
     const segments = [(await finish(writeSegment(history.takeSegment() as Events), files)).info];
@@ -43,11 +43,11 @@ async function start(cluster: VirtualCluster, ids: readonly number[]): Promise<v
   for (const id of ids) await cluster.startServer(id);
 }
 
-/** A client posts so many lines, each in a round of its own. */
-async function talk(cluster: VirtualCluster, client: number, lines: number): Promise<void> {
+/** A client posts so many messages, each in a round of its own. */
+async function talk(cluster: VirtualCluster, client: number, messages: number): Promise<void> {
   await cluster.until('a leader', () => cluster.leader() !== 0);
   await cluster.enter(cluster.leader(), client);
-  for (let line = 0; line < lines; line += 1) await cluster.say(cluster.leader(), client, 2 + line, 1);
+  for (let index = 0; index < messages; index += 1) await cluster.say(cluster.leader(), client, 2 + index, 1);
   await cluster.pass(100);
 }
 

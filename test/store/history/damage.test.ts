@@ -1,10 +1,10 @@
 /** Whatever is damaged in the segments: all that is left stays where it was, and nothing takes the place of what is lost. */
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf } from '../../../src/chat/events';
-import { checkHistory, type RoomLines } from '../../../src/store/history/check';
+import { checkHistory, type RoomMessages } from '../../../src/store/history/check';
 import { readBlocks, withoutDamage } from '../../../src/store/history/damage';
 import { History } from '../../../src/store/history/history';
-import { isLine, readMissed, readPage } from '../../../src/store/history/reading';
+import { isMessage, readMissed, readPage } from '../../../src/store/history/reading';
 import { type Events, type SegmentInfo, writeSegment } from '../../../src/store/history/segment';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
@@ -17,7 +17,7 @@ const PAGE = { events: 1e6, bytes: 1e9 };
 /** Where a bit is flipped: the segment, and the place in it, as shares of all. */
 const flips = fc.array(fc.tuple(fc.nat(999), fc.nat(999)), { minLength: 1, maxLength: 4 });
 
-test('repaired segments have every line that can be read, and one of its own kind for each other', async () => {
+test('repaired segments have every message that can be read, and one of its own kind for each other', async () => {
   await fc.assert(
     fc.asyncProperty(happenings, fc.integer({ min: 10, max: 300 }), flips, async (all, every, places) => {
       const disk = new MemoryDisk();
@@ -41,10 +41,10 @@ test('repaired segments have every line that can be read, and one of its own kin
         const at = Math.floor((place * bytes) / 1000);
         await file.write(at, [Uint8Array.of((await file.read(at, 1)).readUInt8() ^ 1)]);
       }
-      const rooms: readonly RoomLines[] = [...new Set(events.map(({ room }) => room))].map((room) => {
-        const { index: lines, position, time } = events.findLast((event) => event.room === room) as ChatEvent;
+      const rooms: readonly RoomMessages[] = [...new Set(events.map(({ room }) => room))].map((room) => {
+        const { index: messages, position, time } = events.findLast((event) => event.room === room) as ChatEvent;
         const floor = { position: 0, index: 0, time: 0 };
-        return { room, lines, lastPosition: position, lastTime: time, floor };
+        return { room, messages, lastPosition: position, lastTime: time, floor };
       });
       const found = await run(checkHistory(segments, rooms));
       expect(found.problems).toEqual([]);
@@ -63,8 +63,8 @@ test('repaired segments have every line that can be read, and one of its own kin
         const isLost = (index: number) =>
           found.holes.some((hole) => hole.room === room && hole.from <= index && index <= hole.to);
         const page = eventsOf((await run(readPage(after, { room, ...EVERYTHING }))).runs);
-        const should = own.filter(isLine).map(({ index, text }) => [index, isLost(index) ? 'lost' : text]);
-        expect(page.filter(isLine).map(({ kind, index, text }) => [index, kind === 'lost' ? kind : text])).toEqual(
+        const should = own.filter(isMessage).map(({ index, text }) => [index, isLost(index) ? 'lost' : text]);
+        expect(page.filter(isMessage).map(({ kind, index, text }) => [index, kind === 'lost' ? kind : text])).toEqual(
           should,
         );
         const positions = page.map(({ position }) => position);
@@ -85,14 +85,14 @@ test('a flipped bit costs one chunk, and not all that are read with it', async (
   const disk = new MemoryDisk();
   const storage = memoryStorage(disk);
   const history = new History([], 0);
-  // Each of these lines fills a block and a chunk.
+  // Each of these messages fills a block and a chunk.
   const events = eventsFrom(Array.from({ length: 100 }, () => ({ room: 0, kind: 0, text: 'x'.repeat(40_000) })));
   history.append(runsFrom(events));
   const { info } = await finish(writeSegment(history.takeSegment() as Events), storage);
   await (await disk.open(info.name, false)).write(100_000, [Buffer.from('y')]);
   const found: number[] = [];
   const isWhole = await finish(
-    readBlocks(info, ({ lines }) => found.push(lines)),
+    readBlocks(info, ({ messages }) => found.push(messages)),
     storage,
   );
   expect(isWhole).toBe(false);

@@ -1,7 +1,7 @@
 /** Events as the chat would number them, at random. */
 import fc from 'fast-check';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, runOf } from '../../../src/chat/events';
-import { type EventKind, LINES } from '../../../src/chat/kinds';
+import { type EventKind, ALL_MESSAGE_KINDS } from '../../../src/chat/kinds';
 import { Texts } from '../../../src/chat/text';
 import type { Page } from '../../../src/store/history/reading';
 
@@ -23,13 +23,13 @@ export interface Happening {
 
 /** Events as the chat would number them. */
 export function eventsFrom(happenings: readonly Happening[]): readonly ChatEvent[] {
-  const lines = new Map<string, number>();
+  const messages = new Map<string, number>();
   return happenings.map(({ room: at, kind: kindAt, text }, offset) => {
     const room = ROOMS[at % ROOMS.length] as string;
     const isConversation = room.startsWith('@');
     const kind = isConversation ? 'message' : (KINDS[kindAt % KINDS.length] as EventKind);
-    const index = (lines.get(room) ?? 0) + (kind === 'message' || kind === 'action' ? 1 : 0);
-    lines.set(room, index);
+    const index = (messages.get(room) ?? 0) + (kind === 'message' || kind === 'action' ? 1 : 0);
+    messages.set(room, index);
     const common = {
       kind,
       position: offset + 1,
@@ -51,7 +51,7 @@ export function eventsIn({ runs, more }: Page): { readonly events: readonly Chat
   return { events: eventsOf(runs), more };
 }
 
-/** The runs that a chat would make of them: lines in a row of one speaker, room, kind and round are one. */
+/** The runs that a chat would make of them: messages in a row of one speaker, room, kind and round are one. */
 export function runsFrom(events: readonly ChatEvent[]): Runs {
   const runs: EventRun[] = [];
   for (const event of events) {
@@ -60,7 +60,7 @@ export function runsFrom(events: readonly ChatEvent[]): Runs {
     const goesOn =
       last &&
       last.nick === event.nick &&
-      LINES.has(kind) &&
+      ALL_MESSAGE_KINDS.has(kind) &&
       last.kind === kind &&
       last.room === room &&
       last.round === round &&
@@ -83,7 +83,7 @@ const text = fc.oneof(
   { arbitrary: fc.constantFrom('A'.repeat(3000), 'b'.repeat(20_000)), weight: 1 },
 );
 const happening = fc.record({ room: fc.nat(20), kind: fc.nat(20), text });
-/** Often the same again: lines in a row. */
+/** Often the same again: messages in a row. */
 const several = fc.tuple(happening, fc.constantFrom(1, 1, 2, 9)).map(([one, times]) => new Array(times).fill(one));
 export const happenings: fc.Arbitrary<readonly Happening[]> = fc
   .array(several, { minLength: 1, maxLength: 100, size: 'max' })
