@@ -236,7 +236,6 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   hono: ['gateway/http/'],
   '@hono/node-server': ['gateway/http/'],
   '@hono/node-server/utils/response': ['gateway/http/'],
-  '@fastify/busboy': ['gateway/http/'],
   commander: ['cli/', 'main.ts'],
 };
 

@@ -43,6 +43,11 @@ const FOR_ANY_SITE = {
 const LAG_MS = 250;
 /** The limit for the chunks of all downloads that their clients have not read yet. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
+/** How long a client may take to send one chunk. Less than `HOLD_MS`, so that the uploads behind it do not time out. */
+export const CHUNK_MS = 20_000;
+const NO_CHUNK: Problem = { code: 'unavailable', message: `the upload stalled for ${CHUNK_MS / 1000} s` };
+/** The requests whose files a session is sending, one after the other. */
+const uploadsOf = new WeakMap<object, Set<PendingRequest>>();
 
 export function fileRoutes(link: ClusterLink, requests: Requests, options: FileOptions) {
   const downloads = new Downloads(link);
@@ -149,6 +154,7 @@ async function receive(request: PendingRequest, token: string, { sessionOf, url 
   const message = 'this address has ended with its IRC connection; connect again';
   if (!session) throw new HttpError({ code: 'not-allowed', message });
   request.http.admit();
+  request.setTimeout();
   const name = nameIn(request.http.incoming.headers['content-disposition'] ?? '');
   const id = await storeFile(request, session, { room: '', name, ...streamedBody(request) });
   return new Response(null, { status: 201, headers: { ...FOR_ANY_SITE, location: urlOfFile(url, { id, name }) } });
@@ -156,6 +162,7 @@ async function receive(request: PendingRequest, token: string, { sessionOf, url 
 
 /**
  * Sends a file to the servers without posting its message. If that fails, or the request is aborted, nothing of it is kept.
+ * The request needs a running timeout, which restarts only when an upload of the session makes progress.
  * @param cancel aborting it gives the file up, and the request goes on
  * @returns its id, for the command `share` or `cancel-upload` @throws HttpError
  */
@@ -168,14 +175,21 @@ export async function storeFile(
   let id = '';
   const onStep = (step: { readonly file: string }) => {
     id = step.file;
-    request.setTimeout(STALL_MS, STALLED);
   };
-  const uploaded = session.upload({ ...file, isUnposted: true }, onStep, cancel.signal);
+  const uploads = (uploadsOf.get(session) ?? new Set()).add(request);
+  uploadsOf.set(session, uploads);
+  const read = (offset: number, length: number) => {
+    for (const other of uploads) other.setTimeout();
+    request.setTimeout(CHUNK_MS, NO_CHUNK);
+    return file.read(offset, length).finally(() => request.setTimeout());
+  };
+  const uploaded = session.upload({ ...file, read, isUnposted: true }, onStep, cancel.signal);
   const outcome = await request.wait(uploaded).catch((error) => {
+    uploads.delete(request);
     cancel.abort();
     throw error;
   });
-  request.setTimeout();
+  uploads.delete(request);
   if (outcome.type === 'error') throw new HttpError(outcome);
   return id;
 }

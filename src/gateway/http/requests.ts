@@ -12,7 +12,7 @@ import type { Bindings } from './server';
 
 /** How long a request waits for a majority. Proxies and senders give up at 30 s. */
 export const HOLD_MS = 25_000;
-/** How long an upload or a download may make no progress. */
+/** How long a download, or the retry of an upload, may make no progress. */
 export const STALL_MS = 120_000;
 /** How long accepted requests may take at a shutdown. */
 export const GRACE_MS = 5000;

@@ -27,6 +27,8 @@ interface Connection {
 
 /** How long a request may take to arrive. Node's five minutes are too short for a large file from a phone. */
 const REQUEST_MS = 3_600_000;
+/** How long the rest of a refused body is discarded before its connection is closed. */
+const LINGER_MS = 10_000;
 /** A connection with more unanswered requests is closed. */
 const MAX_PIPELINED = 4;
 /** The limit for all responses that their clients have not read yet. */
@@ -101,6 +103,7 @@ function requestListener(handler: HttpHandler, listener: Listener) {
     const connection = connectionOf(socket);
     if (connection.open.size >= MAX_PIPELINED) socket.destroy();
     if (socket.destroyed) return;
+    if (!outgoing.shouldKeepAlive) lingerOnClose(incoming);
     connection.open.add(outgoing);
     outgoing.on('close', () => {
       connection.open.delete(outgoing);
@@ -115,5 +118,19 @@ function requestListener(handler: HttpHandler, listener: Listener) {
     const owner = connection.hasMember ? senders.addressOf(socket, headers) : '';
     outgoing.on('close', () => unread.set(owner, outgoing, 0));
     unread.set(owner, outgoing, outgoing.writableLength);
+  };
+}
+
+/**
+ * After `Connection: close`, Node calls `destroySoon` as soon as the response is sent. A client that is still sending its body, such as
+ * Python's urllib, would get a TCP reset instead of that response.
+ */
+function lingerOnClose(incoming: IncomingMessage): void {
+  const { socket } = incoming;
+  const destroySoon = socket.destroySoon.bind(socket);
+  socket.destroySoon = () => {
+    if (incoming.complete) return destroySoon();
+    const timer = setTimeout(() => socket.destroy(), LINGER_MS).unref();
+    socket.end().once('close', () => clearTimeout(timer));
   };
 }

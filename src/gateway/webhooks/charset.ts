@@ -12,7 +12,9 @@ const BYTE_ORDER_MARKS: Readonly<Record<string, string>> = { '255,254': 'utf-16l
 /** The character set is that of a byte order mark, or else that of `contentType`, or else UTF-8. */
 export function decodeText(bytes: Uint8Array, contentType: string): string | Unreadable {
   const declared = /;\s*charset="?([^\s";]{1,40})/i.exec(contentType)?.[1] ?? 'utf-8';
-  const charset = BYTE_ORDER_MARKS[`${bytes[0]},${bytes[1]}`] ?? declared.toLowerCase();
+  // TextDecoder takes ASCII for windows-1252, but senders that declare it often pass UTF-8 on.
+  const meant = /ascii|ansi_x3/i.test(declared) ? 'utf-8' : declared.toLowerCase();
+  const charset = BYTE_ORDER_MARKS[`${bytes[0]},${bytes[1]}`] ?? meant;
   try {
     const decoder = charset === 'utf-8' ? UTF8 : new TextDecoder(charset, { fatal: true });
     // Without `stream`, some versions of Node decode windows-1252 as Latin-1, and lose the euro sign.

@@ -12,6 +12,8 @@ import { beginningOf, fieldsOf, listOf } from './json';
 const CUT = '\n[the rest was left out]';
 /** `[ERROR] x` and `{web1} is up` are not meant as JSON. */
 const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
+/** A list that begins with a string or an object, is never closed, or has only numbers. `[1] done` is none. */
+const JSON_LIST = /^\s*\[(?:[\s[]*["{]|[^\]]*$|[\s\d.,[\]-]*$)/;
 /** What is left of JSON when a shell has removed its quotes. */
 const UNQUOTED_JSON = /^\{\s*\w+\s*:/;
 /** `curl -d 'payload={…}'` does not encode the JSON, which may contain `&`. */
@@ -44,7 +46,8 @@ export function readWebhook(body: Uint8Array, contentType: string, maxBytes: num
   const saysJson = /json/i.test(contentType);
   if (typeof json === 'object' || (typeof json === 'string' && saysJson))
     return messageOf(json, true, maxBytes) || EMPTY;
-  if (MEANT_AS_JSON.test(source) || (saysJson && UNQUOTED_JSON.test(source))) return BAD_JSON;
+  if (MEANT_AS_JSON.test(source) || (saysJson && (UNQUOTED_JSON.test(source) || JSON_LIST.test(source))))
+    return BAD_JSON;
   if (MULTIPART.test(source)) return BAD_TYPE;
   const form = urlEncodedForm(source, contentType);
   if (form) return 'fields' in form ? readForm(form.fields, false, maxBytes) : form;
@@ -62,8 +65,8 @@ export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boo
   return messageOf({ ...fieldsOf(json), attachments }, true, maxBytes);
 }
 
-function payloadOf({ payload, payload_json }: Readonly<Record<string, string>>): string | undefined {
-  return payload_json ?? (payload?.trimStart().startsWith('{') ? payload : undefined);
+function payloadOf({ payload = '', payload_json }: Readonly<Record<string, string>>): string | undefined {
+  return payload_json ?? (payload.trimStart().startsWith('{') || JSON_LIST.test(payload) ? payload : undefined);
 }
 
 /** @returns undefined: it is bare text, such as `load=7` or `a=b & c` */

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
 import { EventSource } from 'eventsource';
 import type { Command } from '../../../src/chat/commands';
@@ -10,7 +11,8 @@ import { COMMENT_MS } from '../../../src/gateway/http/api/events';
 import { BODY_MS } from '../../../src/gateway/http/api/input';
 import { OPERATIONS } from '../../../src/gateway/http/api/operations';
 import { FILES_MS } from '../../../src/gateway/http/api/webhooks';
-import { GRACE_MS, HOLD_MS } from '../../../src/gateway/http/requests';
+import { CHUNK_MS } from '../../../src/gateway/http/files';
+import { GRACE_MS, HOLD_MS, PendingRequest } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
 import { until } from '../../protocol/transport/until';
 import { runs, type TestGateway, withGateway, withOperator } from '../test-gateway';
@@ -192,6 +194,24 @@ describe('a hook', () => {
       expect(await texts()).toEqual(['gzip', 'deflate', 'raw', 'Grüße', 'café', 'wait']);
     }));
 
+  test('reads a part in its charset, and refuses one that it would have to decode further', () =>
+    withPrograms(async ({ hook, texts }) => {
+      const send = async (header: string, content: string, more = '') => {
+        const body = `--b\r\nContent-Disposition: form-data; name="text"${more}\r\n${header}\r\n\r\n${content}\r\n--b--`;
+        const headers = { 'content-type': 'multipart/form-data; boundary=b' };
+        return (await hook(Buffer.from(body, 'latin1'), { headers })).status;
+      };
+      expect([
+        await send('Content-Type: text/plain; charset=windows-1251', '\xcf\xf0\xe8'),
+        await send('Content-Type: text/plain;\r\n charset=windows-1252', '\x80 5'),
+        await send('Content-Transfer-Encoding: 8BIT', 'a\r\n--bc'),
+        await send('Content-Type: text/plain; charset=klingon', 'a'),
+        await send('Content-Transfer-Encoding: quoted-printable', '=C3=BC'),
+        await send('Content-Transfer-Encoding: base64', 'YQ==', '; filename=a'),
+      ]).toEqual([200, 200, 200, 415, 415, 415]);
+      expect(await texts()).toEqual(['При', '€ 5', 'a\n--bc']);
+    }));
+
   test("ignores the offer of HTTP/2 that Java's client makes with each request", () =>
     withPrograms(async ({ hookPath, raw, texts }) => {
       const offer = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAA';
@@ -213,6 +233,14 @@ describe('a hook', () => {
         { text: 'b.log', file: { bytes: 3 } },
       ]);
       expect(await (await fetch(url + new URL(messages[0].file.url).pathname)).text()).toBe(await files.a.text());
+    }));
+
+  test('posts nothing of another form with the same key', () =>
+    withPrograms(async ({ hook, texts }) => {
+      const [a, b, headers] = [new File(['a'], 'a'), new File(['b'], 'b'), { 'idempotency-key': 'one' }];
+      await hook(formOf({ a }), { headers });
+      expect((await hook(formOf({ a, b }), { headers })).status).toBe(422);
+      expect(await texts()).toEqual(['a']);
     }));
 
   test('whose file is refused still posts its text, with a note', () =>
@@ -237,6 +265,20 @@ describe('a hook', () => {
       await gateway.ring(FILES_MS);
       expect((await answer).status).toBe(200);
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: they took too long]']);
+    }));
+
+  test('whose file waits for a majority has one timeout for the file and the text', () =>
+    withPrograms(async ({ gateway, hook }) => {
+      await hook('before');
+      gateway.cutSilently();
+      const answer = hook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
+      await gateway.ring(FILES_MS);
+      const setTimeout = jest.spyOn(PendingRequest.prototype, 'setTimeout');
+      await nextTurn();
+      expect(setTimeout).not.toHaveBeenCalled();
+      setTimeout.mockRestore();
+      await gateway.ring(HOLD_MS);
+      expect((await answer).status).toBe(503);
     }));
 });
 
@@ -430,6 +472,36 @@ describe('the API', () => {
       expect(await texts()).toEqual(['whole']);
     }));
 
+  test('an upload that stalls is given up before the next one times out', () =>
+    withPrograms(async ({ gateway, request, raw, token, room, waiting }) => {
+      const headers = `Host: x\r\nAuthorization: Bearer ${token}\r\nExpect: 100-continue\r\nContent-Length: 9`;
+      const client = raw(`POST /api/upload?room=${room}&name=stalls HTTP/1.1\r\n${headers}\r\n\r\n`);
+      await until('it may begin', () => client.received.includes('100 Continue'));
+      const next = request(`upload?room=${room}&name=next`, { method: 'POST', body: 'abc' });
+      await waiting(2);
+      await gateway.ring(CHUNK_MS);
+      expect([(await next).status, CHUNK_MS < HOLD_MS]).toEqual([200, true]);
+      expect(client.received).toMatch(/ 503 .*stalled/s);
+    }));
+
+  test('an upload waits for a majority no longer than other requests', () =>
+    withPrograms(async ({ gateway, request, call, token, room }) => {
+      await call('post', { room, text: 'before' });
+      const upload = jest.spyOn(gateway.http.callers.get(token, '').session, 'upload');
+      gateway.cutSilently();
+      const answer = request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' });
+      await until('it has begun', () => upload.mock.calls.length > 0);
+      await gateway.ring(HOLD_MS);
+      expect(await (await answer).json()).toMatchObject({ status: 503, code: 'unavailable' });
+    }));
+
+  test('HEAD is answered like GET', () =>
+    withPrograms(async ({ request, waiting }) => {
+      const head = async (path: string) => (await request(path, { method: 'HEAD' })).status;
+      expect(await Promise.all(['openapi.json', 'me', 'events', 'post'].map(head))).toEqual([200, 200, 200, 405]);
+      await waiting(0);
+    }));
+
   test('many requests for one link do not fail the download of another file', () =>
     withPrograms(async ({ gateway, url, request, room, raw, waiting }) => {
       const upload = async (name: string) => {
@@ -457,6 +529,7 @@ describe('the API', () => {
         expect(paths[`/api/${name}`][method.toLowerCase()].summary).toBeTruthy();
         expect([name, (await call(name, method === 'POST' ? {} : undefined)).status < 500]).toEqual([name, true]);
       }
+      expect(paths['/api/upload'].post.requestBody.content).toHaveProperty(['multipart/form-data']);
       expect(await call('markers')).toEqual({ status: 200, rows: [] });
     }));
 });
@@ -501,6 +574,14 @@ describe('bad input', () => {
           'application/problem+json',
         ]);
       }
+    }));
+
+  test('a client that reads only after it has sent its whole body gets the refusal', () =>
+    withPrograms(async ({ port, hookPath }) => {
+      const socket = connect(port, '127.0.0.1').on('error', () => {});
+      socket.write(`POST ${hookPath} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${20 * MIB}\r\n\r\n`);
+      expect(await new Promise((resolve) => socket.write(Buffer.alloc(20 * MIB), resolve))).toBeFalsy();
+      expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 413 /);
     }));
 
   test('senders that never finish time out, and use only the budget of their own token', () =>

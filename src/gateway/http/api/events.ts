@@ -37,10 +37,11 @@ export class Streams {
   constructor(private readonly machine: Machine) {}
 
   /** Runs until the request is aborted. @throws HttpError, SchemaError */
-  async serve(request: PendingRequest, caller: Caller): Promise<undefined> {
+  async serve(request: PendingRequest, caller: Caller): Promise<Response | undefined> {
     request.isEndless = true;
     request.abortOnHangUp();
     await caller.until('open', request);
+    if (request.http.incoming.method === 'HEAD') return new Response(null, { headers: HEADERS });
     const nowMs = this.machine.clock.monotonicMs();
     const own = this.ofCaller.get(caller) ?? {
       open: 0,

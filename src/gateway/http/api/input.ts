@@ -1,8 +1,8 @@
 /** Reads what a request carries: its query, its body, and the parts of a multipart form. */
-import { pipeline } from 'node:stream/promises';
 import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
-import { Busboy } from '@fastify/busboy';
 import { type Fields, SchemaError } from '../../../lib/schema';
+import { decodeText } from '../../webhooks/charset';
+import { nameIn } from '../files';
 import type { PendingRequest } from '../requests';
 import { type Caller, REQUEST_BYTES } from './callers';
 import { jsonSchemaOf } from './json-schema';
@@ -13,7 +13,7 @@ import { HttpError, type Problem } from './responses';
 const MAX_BODY_BYTES = 1024 * 1024;
 const MAX_FORM_BYTES = 10 * 1024 * 1024;
 const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
-const SLICE_BYTES = 16 * 1024;
+const MAX_PART_HEADER_BYTES = 8 * 1024;
 /** A longer body is read only when its token is known to be valid. A shorter one is read at once, as its sender may hang up. */
 const EAGER_BYTES = 128 * 1024;
 /** How long a body may take to arrive. */
@@ -121,33 +121,48 @@ function decompress(body: Buffer, encoding: string, maxOutputLength: number): Bu
   }
 }
 
-/** Parses a multipart form. Values of a repeated field become lines of one text. @throws HttpError 413, SchemaError */
-export async function parseForm(body: Buffer, contentType: string): Promise<Form> {
+/** Parses a multipart form. Values of a repeated field become lines of one text. @throws HttpError 413, 415, SchemaError */
+export function parseForm(body: Buffer, contentType: string): Form {
   const fields = new Map<string, string>();
-  const files: { readonly name: string; readonly parts: Buffer[] }[] = [];
-  try {
-    const isPartAFile = (field = '', _type?: string, name?: string) => name !== undefined && field !== 'payload_json';
-    const parser = new Busboy({ headers: { 'content-type': contentType }, limits: FORM_LIMITS, isPartAFile });
-    const stop = (why: Error) => void parser.destroy(why);
-    const onLimit = () => stop(new HttpError(FORM_TOO_LARGE));
-    parser.on('partsLimit', onLimit).on('filesLimit', onLimit);
-    parser.on('field', (name = '', value, _, isTruncated) => {
-      if (isTruncated) onLimit();
-      if (/[\0\ufffd]/.test(value)) stop(new Error('not text'));
+  const files: Form['files'][number][] = [];
+  for (const { header, content } of partsOf(body, parameterOf('boundary', contentType))) {
+    if (!/^(?:|[78]bit|binary)$/i.test(header('content-transfer-encoding')))
+      throw new HttpError({ code: 'unsupported-type', message: 'send each part without a Content-Transfer-Encoding' });
+    const disposition = header('content-disposition');
+    const name = parameterOf('name', disposition);
+    const isFile = /;\s*filename\*?=/i.test(disposition) && name !== 'payload_json';
+    if (isFile ? files.length === FORM_LIMITS.files : content.length > FORM_LIMITS.fieldSize)
+      throw new HttpError(FORM_TOO_LARGE);
+    if (isFile) files.push({ name: nameIn(disposition), content });
+    else if (name === '') throw new SchemaError('a field of the multipart form has no name');
+    else {
+      const value = decodeText(content, `${header('content-type')};${contentType}`);
+      if (typeof value !== 'string') throw new HttpError(value);
       fields.set(name, fields.has(name) ? `${fields.get(name)}\n${value}` : value);
-    });
-    parser.on('file', (_, stream, name) => {
-      const parts: Buffer[] = [];
-      files.push({ name, parts });
-      stream.on('data', (part) => parts.push(part)).on('error', stop);
-    });
-    // In slices, because the parser can be stopped only between two writes.
-    const sliceAt = (_: unknown, at: number) => body.subarray(at * SLICE_BYTES, (at + 1) * SLICE_BYTES);
-    await pipeline(Array.from({ length: Math.ceil(body.length / SLICE_BYTES) }, sliceAt), parser);
-  } catch (error) {
-    if (error instanceof HttpError) throw error;
-    throw new SchemaError('the multipart form is malformed, or a field is not text');
+    }
   }
-  const all = files.map(({ name, parts }) => ({ name, content: Buffer.concat(parts) }));
-  return { fields: Object.fromEntries(fields), files: all.filter(({ content }) => content.length > 0) };
+  return { fields: Object.fromEntries(fields), files: files.filter(({ content }) => content.length > 0) };
+}
+
+/** Splits a multipart body (RFC 2046). The parsers on npm decode fields themselves, and get most charsets wrong. */
+function* partsOf(body: Buffer, boundary: string) {
+  const malformed = new SchemaError('the multipart form is malformed');
+  const close = /^.{1,200}$/.test(boundary) ? body.indexOf(`\r\n--${boundary}--`) : -1;
+  if (close < 0) throw malformed;
+  const delimiter = new RegExp(`(?:^|\r\n)--${boundary.replace(/\W/g, '\\$&')}[ \t]*(?=\r\n)`);
+  const [, ...parts] = body.toString('latin1', 0, close).split(delimiter, FORM_LIMITS.parts + 2);
+  if (parts.length > FORM_LIMITS.parts) throw new HttpError(FORM_TOO_LARGE);
+  for (const part of parts) {
+    const end = part.indexOf('\r\n\r\n');
+    if (end < 0 || end > MAX_PART_HEADER_BYTES) throw malformed;
+    const head = part.slice(0, end).replace(/\r\n[ \t]/g, ' ');
+    const header = (name: string) => new RegExp(`^${name}:(.*)`, 'im').exec(head)?.[1]?.trim() ?? '';
+    yield { header, content: Buffer.from(part.slice(end + 4), 'latin1') };
+  }
+}
+
+/** A parameter in the value of a header; '' if it is missing. */
+function parameterOf(name: string, header: string): string {
+  const [, quoted, bare = ''] = new RegExp(`;\\s*${name}=(?:"([^"]*)"|([^;\\s]*))`, 'i').exec(header) ?? [];
+  return Buffer.from(quoted ?? bare, 'latin1').toString();
 }

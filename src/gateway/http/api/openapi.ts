@@ -5,6 +5,7 @@ import { isRequired, type JsonSchema, jsonSchemaOf, objectOf, ref } from './json
 import { EVENTS_FIELDS, KEY_PATTERN, OPERATIONS, type Operation, UPLOAD_FIELDS } from './operations';
 import { NAMED_SCHEMAS, PROBLEM } from './results';
 
+const BINARY = { type: 'string', format: 'binary' };
 const KEY = {
   name: 'Idempotency-Key',
   in: 'header',
@@ -43,7 +44,11 @@ export function openApiDocument(): object {
       parameters: [...inQuery(UPLOAD_FIELDS), KEY],
       requestBody: {
         required: true,
-        content: { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } },
+        description: 'The file, or a form with one file. Fields of a form may replace parameters of the query.',
+        content: {
+          'application/octet-stream': { schema: BINARY },
+          'multipart/form-data': { schema: objectOf({ file: BINARY }) },
+        },
       },
       responses: responses('application/json', objectOf({ position: count, url: optional(text) })),
     },

@@ -44,16 +44,21 @@ export function apiRoutes(link: ClusterLink, requests: Requests, callers: Caller
     })
     .all('/api/openapi.json', ({ req }) => {
       document ??= `${JSON.stringify(openApiDocument())}\n`;
-      return req.method === 'GET' ? respond(document, 'application/json') : wrongMethod(['GET']);
+      return methodOf(req) === 'GET' ? respond(document, 'application/json') : wrongMethod(['GET']);
     })
     .all('/api/*', ({ req, env }) => {
       const found = routes.get(req.path);
-      const route = found?.find(({ method }) => method === req.method);
+      const route = found?.find(({ method }) => method === methodOf(req));
       if (!route) return found ? wrongMethod(found.map(({ method }) => method)) : problem(NO_ROUTE);
       const [, token] = /^bearer +(\S+)$/i.exec(env.incoming.headers.authorization ?? '') ?? [];
       if (token === undefined) return problem(NO_TOKEN);
       return requests.run(env, (request) => callers.serve(token, request, (caller) => route.serve(request, caller)));
     });
+}
+
+/** Hono drops the body of a response to HEAD. */
+function methodOf({ method }: { readonly method: string }): string {
+  return method === 'HEAD' ? 'GET' : method;
 }
 
 function wrongMethod(allowed: readonly string[]): Response {

@@ -34,7 +34,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller, link:
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
   const body = await readBody(request, caller);
-  const form = isMultipart(request) ? await request.wait(parseForm(body, contentType)) : undefined;
+  const form = isMultipart(request) ? parseForm(body, contentType) : undefined;
   const files = form?.files ?? [];
   const text = form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes);
   if (typeof text !== 'string') throw new HttpError(text);
@@ -50,11 +50,13 @@ export async function postWebhook(request: PendingRequest, caller: Caller, link:
   try {
     const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored, link) : [say(text)];
     request.markSubmitted();
-    const outcomes = await Promise.all(commands.map(post));
+    // The first goes alone, so that nothing is posted if the key was used for another form.
+    const first = await post(commands[0] as PlainCommand, 0);
+    if (first.type === 'error') throw new HttpError(first);
+    const outcomes = await Promise.all(commands.slice(1).map((command, at) => post(command, at + 1)));
     const failed = outcomes.find((one) => one.type === 'error');
-    if (!failed) return confirmation(request, caller, text, outcomes[0] as AckEvent);
-    const isPartlyPosted = outcomes.some(({ type }) => type === 'ack');
-    throw new HttpError(isPartlyPosted ? { code: 'unconfirmed', message: failed.message } : failed);
+    if (failed) throw new HttpError({ code: 'unconfirmed', message: failed.message });
+    return confirmation(request, caller, text, first);
   } finally {
     // Frees the quota of files that got no message. It does nothing to the others.
     for (const { file } of stored) void caller.session.post({ type: 'cancel-upload', file });
@@ -78,7 +80,7 @@ async function storeFiles(
   { limits, machine }: ClusterLink,
 ): Promise<readonly PlainCommand[]> {
   const late = new AbortController();
-  // Files without a text have nothing to fall back to, so they get the longer timeout of any upload.
+  // Files without a text have nothing to fall back to, so they wait like any upload.
   const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => late.abort());
   try {
     for (const { name: wanted, content } of files) {
