@@ -325,6 +325,7 @@ test('when the server of the one process is removed, its balancer and its gatewa
   await host.stop();
   const grown = JSON.parse(readFileSync(config, 'utf8'));
   writeFileSync(config, withOneServer);
+  rmSync(at('host/this-host'));
   host = run();
   await host.says(/gateway is ready/);
   writeFileSync(config, JSON.stringify({ ...grown, servers: grown.servers.slice(1), members: [2], generation: 1 }));
