@@ -17,7 +17,7 @@ import type { ChatMachine } from '../chat/machine';
 import { parseJson } from '../config/json';
 import { syncDirectory } from '../lib/directories';
 import { EXIT, ExitError } from '../lib/exit';
-import { upgradeBackupLabel } from '../lib/legacy-names';
+import { translateBackupLabel } from '../lib/legacy-names';
 import { checkSegments } from '../store/data-folder/examine';
 import { type Snapshot, snapshotChunks } from '../store/data-folder/snapshot-file';
 import { openStored } from '../store/data-folder/stored';
@@ -86,7 +86,7 @@ export class Backup {
     const file = path.join(this.folder, LABEL);
     if (!existsSync(file)) return undefined;
     const json = parseJson(inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')));
-    const { data } = Label.safeParse('value' in json ? upgradeBackupLabel(json.value) : undefined);
+    const { data } = Label.safeParse('value' in json ? translateBackupLabel(json.value) : undefined);
     if (!data) throw new ExitError(EXIT.data, `${file}: damaged, or of a later version of Synod; use another backup`);
     if (data.format >= OLDEST_FORMAT) return data;
     throw new ExitError(

@@ -4,13 +4,12 @@
  */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { upgradeChunkRecord } from '../../src/lib/legacy-names';
 import { ROOT, VERSION } from '../../src/lib/version';
 import { LOCK } from '../../src/store/journal/folder';
 import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
 import type { JsonClient } from './json-client';
-import { translatePersonOrRoom } from '../../src/lib/legacy-names';
+import { translateRecord } from '../../src/lib/legacy-names';
 
 const RELEASES = path.join(__dirname, '../releases');
 const PICTURE = path.join(ROOT, 'src/web/static/icon.png');
@@ -40,7 +39,7 @@ const recordsOf = (text: string) =>
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line))
-    .map((record): typeof record => translatePersonOrRoom(record))
+    .map((record): typeof record => translateRecord(record))
     .filter(({ room }) => room !== '!audit');
 
 async function exported(): Promise<string> {

@@ -6,6 +6,9 @@ import { decodeDetails, encodeDetails } from '../../src/chat/kinds';
 import { checkConfig } from '../../src/config/load';
 import { auditTerm } from '../../src/lib/legacy-names';
 import { ROOT } from '../../src/lib/version';
+import { translateBackupLabel } from '../../src/lib/legacy-names';
+import { createClientCodec } from '../../src/protocol/wire/client';
+import { retentionText } from '../../src/chat/retention';
 
 describe('a configuration of 0.2.0', () => {
   const key = 'xprZJKagSVvmQUaB26XQp6IkR8GBUzYkeTvwdZexYFM';
@@ -50,15 +53,10 @@ test('the audit log has the terms of 0.2.0 until the cluster is upgraded', () =>
   expect([true, false].map((isLegacy) => auditTerm({ isLegacy }, 'admin'))).toEqual(['operator', 'admin']);
 });
 
-import { readFileSync } from 'node:fs';
-import path from 'node:path';
-import { readRecords } from '../../src/backup/export/records';
-import { upgradeBackupLabel } from '../../src/lib/legacy-names';
-import { createClientCodec } from '../../src/protocol/wire/client';
 
 test('the log ID in a backup.json of 0.2.0 is read', () => {
-  expect(upgradeBackupLabel({ birth: 'abc', round: 3 })).toEqual({ logId: 'abc', round: 3 });
-  for (const other of [{ logId: 'abc' }, null, 7]) expect(upgradeBackupLabel(other)).toBe(other);
+  expect(translateBackupLabel({ birth: 'abc', round: 3 })).toEqual({ logId: 'abc', round: 3 });
+  for (const other of [{ logId: 'abc' }, null, 7]) expect(translateBackupLabel(other)).toEqual(other);
 });
 
 test('the chunks of files in an export of 0.2.0 are read', () => {
@@ -77,4 +75,22 @@ test.each([
   const bytes = codec.encodeMessage(refused);
   expect(bytes.includes(onWire)).toBe(true);
   expect(codec.decodeMessage(bytes)).toEqual(refused);
+});
+
+
+test('the details of a reply keep their stored key', () => {
+  expect(encodeDetails({ kind: 'reply', replyIndex: 7 })).toBe('{"line":7}');
+  expect(decodeDetails('reply', '{"line":7}')).toEqual({ replyIndex: 7 });
+});
+
+test('a `line` record of an export is read as a message', () => {
+  const json = '{"type":"line","room":"lobby","time":"2024-05-17T09:30:00Z","nick":"ann","text":"hi"}';
+  expect([...readRecords('old.jsonl', [json])]).toMatchObject([{ type: 'message', text: 'hi' }]);
+});
+
+test.each([
+  [true, '5 lines'],
+  [false, '5 messages'],
+])('with isLegacy %s, the audit log says %s', (isLegacy, text) => {
+  expect(retentionText({ ageMs: 0, count: 5, bytes: 0 }, auditTerm({ isLegacy }, 'message'))).toBe(text);
 });

@@ -9,9 +9,8 @@ import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';
-import { upgradeChunkRecord } from '../../lib/legacy-names';
 import { PERSON_KEY } from '../../lib/signer';
-import { translatePersonOrRoom } from '../../lib/legacy-names';
+import { translateRecord } from '../../lib/legacy-names';
 
 export const VERSION = 1;
 export const EXPORTED_MESSAGE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
@@ -133,7 +132,7 @@ export type ChatRecord = z.output<typeof ChatRecord>;
 export type WrittenRecord = z.input<typeof ChatRecord>;
 export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
 
-const RecordOfAnyRelease = z.preprocess(translatePersonOrRoom, ChatRecord);
+const RecordOfAnyRelease = z.preprocess(translateRecord, ChatRecord);
 
 /** Sanitizes imported text: normalizes line breaks, and removes the characters that the chat does not allow. */
 export function clean(text: string): string {
@@ -163,8 +162,6 @@ export function parse<Value>(schema: z.ZodType<Value>, json: string, where: stri
   const { path, message } = result.error.issues[0] as z.core.$ZodIssue;
   throw badInput(path.length > 0 ? `${where}: ${showPath(path)}` : where, message);
 }
-
-const StoredRecord = z.preprocess(upgradeChunkRecord, ChatRecord);
 
 /** Reads JSON Lines. @throws ExitError */
 export function* readRecords(file: string, lines: Iterable<string>): Iterable<ChatRecord> {

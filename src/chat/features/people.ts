@@ -1,6 +1,5 @@
 /** Admin commands and queries for accounts: set a role, recover an account, remove or erase a person, and list people (ADR 36). */
 
-import { auditMessageNoun } from '../../lib/legacy-names';
 import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
 import {
@@ -249,7 +248,7 @@ const erasePerson = adminCommand(
     const { key, nick, number } = found;
     const written = counted(
       state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages),
-      auditMessageNoun(state),
+      auditTerm(state, 'message'),
     );
     if (key === request.person.key) return { code: 'last-device', message: 'ask another admin to erase you' };
     if (!confirmed) {

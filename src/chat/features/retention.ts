@@ -1,5 +1,5 @@
 /** The command that sets a room's retention limits. ../retention.ts decides when messages are deleted. */
-import { auditMessageNoun } from '../../lib/legacy-names';
+import { auditTerm } from '../../lib/legacy-names';
 import { count, flag, text } from '../../lib/schema';
 import { notInRoom, refuseInRoom, refuseMuted, requireModerator, requireOwner, roomOf } from '../checks';
 import { command, event, feature, internal, type Result } from '../feature';
@@ -26,7 +26,7 @@ const retain = command(
       (isLess && !requested.confirmed ? refuseDeletion(room, limits, application.monotonicTime) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;
-    const noun = auditMessageNoun(state);
+    const noun = auditTerm(state, 'message');
     const [before, now] = [retentionText(room.retention, noun), retentionText(limits, noun)];
     room.retention = limits;
     request.emit(room, { kind: 'retain', ...limits });

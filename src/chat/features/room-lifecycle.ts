@@ -1,7 +1,7 @@
 /** Renaming and deleting rooms, and suggestions for a mistyped room name. Archiving is a room option (room-options.ts). */
 
 import { counted } from '../../lib/format';
-import { auditMessageNoun } from '../../lib/legacy-names';
+import { auditTerm } from '../../lib/legacy-names';
 import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireKeeper, roomOf } from '../checks';
@@ -46,7 +46,7 @@ const deleteRoom = command(
     const room = ownRoom(request, requested.room, 'delete it');
     if ('code' in room) return room;
     const kept = room.messages - room.floor.index;
-    const what = `#${room.name} with ${counted(kept, auditMessageNoun(state))}`;
+    const what = `#${room.name} with ${counted(kept, auditTerm(state, 'message'))}`;
     if (kept > 0 && !requested.confirmed)
       return { code: 'deletes-messages', message: `this would delete ${what} for everybody` };
     // Delete the whole history first, so that only the `room-deleted` event remains readable.

@@ -44,7 +44,7 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
     const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));
     const options = { cluster: config.cluster, servers, machine: thisMachine, withoutMajority };
     const { snapshot, server, fetchedBytes } = await withBackup(folder, 'write', (into) => copyCluster(into, options));
-    if (withoutMajority) tell(`this is what server ${server} knows; later lines may have been acknowledged`);
+    if (withoutMajority) tell(`this is what server ${server} knows; later messages may have been acknowledged`);
     const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
     return `${folder}: ${contentOf(snapshot)}\ncopied ${megabytes(fetchedBytes)} from server ${server}, and ${checked}`;
   } finally {
@@ -98,14 +98,14 @@ export async function restore(folder: string, flags: RestoreFlags): Promise<stri
     const why = 'a restored cluster begins anew with its "servers"';
     throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
   }
-  const lines: string[] = [];
+  const messages: string[] = [];
   let [time, lastNumber] = [0, 0];
   await withBackup(folder, 'read', async (from) => {
     for (const server of here) {
       const snapshot = await restoreServer(from, server.dataDir, identityOf(config, server), flags.fenceAbove);
       ({ time, lastNumber } = snapshot.chat);
-      if (lines.length === 0) lines.push(`${folder}: ${contentOf(snapshot)}`);
-      lines.push(`server ${server.id}: restored into ${server.dataDir}, from backup ${originOf(snapshot.chat.birth)}`);
+      if (messages.length === 0) messages.push(`${folder}: ${contentOf(snapshot)}`);
+      messages.push(`server ${server.id}: restored into ${server.dataDir}, from backup ${originOf(snapshot.chat.logId)}`);
     }
   });
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
@@ -116,7 +116,7 @@ export async function restore(folder: string, flags: RestoreFlags): Promise<stri
     '  all open invitations have ended',
     '  all locks have ended; people who held one have to take it again',
   ];
-  return [...lines, ...undone, ...lockAdvice(lastNumber), `${others} start the cluster`].join('\n');
+  return [...messages, ...undone, ...lockAdvice(lastNumber), `${others} start the cluster`].join('\n');
 }
 
 /** Advice for the operator after a restore: a backup has no record of the locks and fencing numbers issued after it was made. */
@@ -142,16 +142,16 @@ function serversHere(config: ClusterConfig): readonly ServerConfig[] {
 }
 
 /** A human-readable summary of a backup's contents. */
-export function contentOf({ chat, file, volumes }: Snapshot): string {
+export function contentOf({ chat, file, segments }: Snapshot): string {
   const all = [...chat.roomsByKey.values()].filter(({ key, isDeleted }) => key !== AUDIT_ROOM && !isDeleted);
   const conversations = all.filter(({ key }) => isConversation(key)).length;
-  const kept = all.reduce((sum, { lines, floor }) => sum + lines - floor.index, 0);
+  const kept = all.reduce((sum, { messages, floor }) => sum + messages - floor.index, 0);
   return [
     chat.nicks.size === 1 ? '1 person' : `${chat.nicks.size} people`,
     counted(all.length - conversations, 'room'),
     counted(conversations, 'conversation'),
-    counted(kept, 'line'),
-    megabytes(volumes.reduce((sum, { bytes }) => sum + bytes, file.bytes)),
+    counted(kept, 'message'),
+    megabytes(segments.reduce((sum, { bytes }) => sum + bytes, file.bytes)),
     `as of ${new Date(chat.time).toISOString()}`,
   ].join(', ');
 }

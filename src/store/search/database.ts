@@ -17,7 +17,6 @@ import { decodeDetails, ALL_MESSAGE_KINDS, SEARCHED } from '../../chat/kinds';
 import { fold } from '../../chat/names';
 import { withoutErased } from '../../chat/scrub';
 import { searchedText, termsOf, wordsOf } from '../../chat/search-words';
-import { LOG_ID_COLUMN } from '../../lib/legacy-names';
 import { blocksIn, runsOf } from '../history/block';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type SearchHit, type Progress } from './tasks';
 
@@ -34,7 +33,7 @@ const SETTINGS = `
   PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000;
   CREATE TEMP TABLE gone (position INTEGER PRIMARY KEY)`;
 const TABLES = `
-  CREATE TABLE progress (${LOG_ID_COLUMN} TEXT, position INTEGER, epoch TEXT, erased INTEGER);
+  CREATE TABLE progress (log_id TEXT, position INTEGER, epoch TEXT, erased INTEGER);
   CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT UNIQUE);
   CREATE TABLE messages (position INTEGER PRIMARY KEY, room, message_index, author, nick, time, file);
   CREATE INDEX messages_of_room ON messages (room, message_index);
@@ -127,7 +126,7 @@ class Opened {
       const version = this.db.get('PRAGMA user_version')?.user_version;
       if (version === 0) this.db.exec(`BEGIN; ${TABLES}; COMMIT`);
       else if (version !== VERSION) throw new Error('it is of another version');
-      this.progress = this.rows<Progress>(`SELECT ${LOG_ID_COLUMN} AS logId, position, epoch, erased FROM progress`)[0] ?? NO_PROGRESS;
+      this.progress = this.rows<Progress>('SELECT log_id AS logId, position, epoch, erased FROM progress')[0] ?? NO_PROGRESS;
       this.rooms = new Map(
         this.rows<{ id: number; key: string }>('SELECT * FROM rooms').map(({ id, key }) => [key, id]),
       );
@@ -173,7 +172,7 @@ class Opened {
     const { logId, position, epoch, erased } = { ...this.progress, ...more };
     this.db.exec('BEGIN');
     act();
-    this.execute(`UPDATE progress SET ${LOG_ID_COLUMN} = ?, position = ?, epoch = ?, erased = ?`, logId, position, epoch, erased);
+    this.execute('UPDATE progress SET log_id = ?, position = ?, epoch = ?, erased = ?', logId, position, epoch, erased);
     this.db.exec('COMMIT');
     this.progress = { logId, position, epoch, erased };
   }

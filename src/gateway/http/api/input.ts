@@ -1,8 +1,10 @@
 /** Reads what a request carries: its query, its body, and the parts of a multipart form. */
 import { pipeline } from 'node:stream/promises';
 import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
-import { Busboy } from '@fastify/busboy';
+import { Dicer } from '@fastify/busboy';
 import { type Fields, SchemaError } from '../../../lib/schema';
+import { decodeText } from '../../webhooks/charset';
+import { nameIn } from '../files';
 import type { PendingRequest } from '../requests';
 import { type Caller, REQUEST_BYTES } from './callers';
 import { jsonSchemaOf } from './json-schema';
@@ -121,33 +123,59 @@ function decompress(body: Buffer, encoding: string, maxOutputLength: number): Bu
   }
 }
 
-/** Parses a multipart form. Values of a repeated field become lines of one text. @throws HttpError 413, SchemaError */
+/** Parses a multipart form. Values of a repeated field become lines of one text. @throws HttpError 413, 415, SchemaError */
 export async function parseForm(body: Buffer, contentType: string): Promise<Form> {
   const fields = new Map<string, string>();
-  const files: { readonly name: string; readonly parts: Buffer[] }[] = [];
-  try {
-    const isPartAFile = (field = '', _type?: string, name?: string) => name !== undefined && field !== 'payload_json';
-    const parser = new Busboy({ headers: { 'content-type': contentType }, limits: FORM_LIMITS, isPartAFile });
-    const stop = (why: Error) => void parser.destroy(why);
-    const onLimit = () => stop(new HttpError(FORM_TOO_LARGE));
-    parser.on('partsLimit', onLimit).on('filesLimit', onLimit);
-    parser.on('field', (name = '', value, _, isTruncated) => {
-      if (isTruncated) onLimit();
-      if (/[\0\ufffd]/.test(value)) stop(new Error('not text'));
+  const files: Form['files'][number][] = [];
+  for (const { headers, chunks } of await partsOf(body, parameterOf('boundary', contentType))) {
+    const header = (name: string) => headers[name]?.[0]?.trim() ?? '';
+    const content = Buffer.concat(chunks);
+    if (!/^(?:|[78]bit|binary)$/i.test(header('content-transfer-encoding')))
+      throw new HttpError({ code: 'unsupported-type', message: 'send each part without a Content-Transfer-Encoding' });
+    const disposition = header('content-disposition');
+    const name = parameterOf('name', disposition);
+    const isFile = /;\s*filename\*?=/i.test(disposition) && name !== 'payload_json';
+    if (isFile ? files.length === FORM_LIMITS.files : content.length > FORM_LIMITS.fieldSize)
+      throw new HttpError(FORM_TOO_LARGE);
+    if (isFile) files.push({ name: nameIn(disposition), content });
+    else if (name === '') throw new SchemaError('a field of the multipart form has no name');
+    else {
+      const value = decodeText(content, `${header('content-type')};${contentType}`);
+      if (typeof value !== 'string') throw new HttpError(value);
       fields.set(name, fields.has(name) ? `${fields.get(name)}\n${value}` : value);
-    });
-    parser.on('file', (_, stream, name) => {
-      const parts: Buffer[] = [];
-      files.push({ name, parts });
-      stream.on('data', (part) => parts.push(part)).on('error', stop);
+    }
+  }
+  return { fields: Object.fromEntries(fields), files: files.filter(({ content }) => content.length > 0) };
+}
+
+interface Part {
+  headers: Partial<Record<string, readonly string[]>>;
+  readonly chunks: Buffer[];
+}
+
+/** Splits a multipart body. `Busboy` itself is not used, because it hides the charset of a field and decodes most of them wrongly. */
+async function partsOf(body: Buffer, boundary: string): Promise<readonly Part[]> {
+  const parts: Part[] = [];
+  try {
+    const parser = new Dicer({ boundary });
+    const stop = (why: Error) => void parser.destroy(why);
+    parser.on('part', (stream) => {
+      const part: Part = { headers: {}, chunks: [] };
+      if (parts.push(part) > FORM_LIMITS.parts) stop(new HttpError(FORM_TOO_LARGE));
+      stream.on('header', (headers) => Object.assign(part, { headers }));
+      stream.on('data', (chunk) => part.chunks.push(chunk)).on('error', stop);
     });
     // Write in slices, because the parser can be stopped only between two writes.
     const sliceAt = (_: unknown, at: number) => body.subarray(at * SLICE_BYTES, (at + 1) * SLICE_BYTES);
     await pipeline(Array.from({ length: Math.ceil(body.length / SLICE_BYTES) }, sliceAt), parser);
   } catch (error) {
-    if (error instanceof HttpError) throw error;
-    throw new SchemaError('the multipart form is malformed, or a field is not text');
+    throw error instanceof HttpError ? error : new SchemaError('the multipart form is malformed');
   }
-  const all = files.map(({ name, parts }) => ({ name, content: Buffer.concat(parts) }));
-  return { fields: Object.fromEntries(fields), files: all.filter(({ content }) => content.length > 0) };
+  return parts;
+}
+
+/** A parameter in the value of a header; '' if it is missing. */
+function parameterOf(name: string, header: string): string {
+  const [, quoted, bare = ''] = new RegExp(`;\\s*${name}=(?:"([^"]*)"|([^;\\s]*))`, 'i').exec(header) ?? [];
+  return Buffer.from(quoted ?? bare, 'latin1').toString();
 }
