@@ -2,7 +2,8 @@
 import { WebSocket } from 'ws';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
-import type { Greeting } from '../../src/gateway/http/web-connection';
+import type { ClientLimits } from '../../src/config/client-limits';
+import type { GatewayGreeting } from '../../src/protocol/wire/greeting';
 import { thisMachine } from '../../src/lib/machine';
 import type { Signer } from '../../src/lib/signer';
 import type { ClientTransport, Frames, OnConnectionChange } from '../../src/protocol/transport/transport';
@@ -19,7 +20,7 @@ export function webSeat(port: number, { nick, rooms, onText }: Visitor, signer: 
     if (event.type === 'message' && event.nick !== nick) onText(event.text);
     if (event.type === 'room-event' && event.event === 'join' && event.nick === nick && ++joined === rooms.length) onIn();
   };
-  const begin = ({ cluster, balancerKey, limits, heartbeatMs }: Greeting) => {
+  const begin = ({ cluster, balancerKey, limits, heartbeatMs }: GatewayGreeting<ClientLimits>) => {
     const transport: ClientTransport = {
       keyAt: () => balancerKey,
       connectDealer: (_, onFrames, onConnectionChange) => {

@@ -2,7 +2,7 @@
 
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent, HistoryEvent, MessageEvent } from '../../src/client/session/events';
-import { MAX_PAGE_MESSAGES } from '../../src/client/session/limits';
+import { MAX_PAGE_MESSAGES } from '../../src/config/client-limits';
 import type { NewClient } from './client';
 
 /** Some at a time, each once; those of a room from the last to the first page. */

@@ -6,7 +6,7 @@ import type { Client, Clients } from './clients';
 import type { EffectQueue } from './effects';
 import type { FlowControl } from './flow-control';
 import { isChannel } from './gateway-connections';
-import { type BalancerLimits, FIRST_RETRY_MS, LAST_RETRY_MS, PROBES_PER_TICK, RETRIES_PER_TICK } from './limits';
+import { type BalancerLimits, FIRST_RETRY_MS, LAST_RETRY_MS, PROBES_PER_TICK, RETRIES_PER_TICK } from '../config/balancer-limits';
 import type { Placement } from './placement';
 import type { Startup } from './startup';
 

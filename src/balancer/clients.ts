@@ -5,7 +5,7 @@ import type { PeerKey } from '../protocol/transport/transport';
 import type { Assignment, AssignReason } from '../protocol/wire/frames';
 import type { Account } from './flow-control';
 import { isChannel } from './gateway-connections';
-import { FIRST_RETRY_MS } from './limits';
+import { FIRST_RETRY_MS } from '../config/balancer-limits';
 
 export interface Client {
   readonly peer: PeerKey;

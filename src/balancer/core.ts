@@ -28,7 +28,7 @@ import {
   LONGEST_SLEEP_MS,
   REST_MS,
   TICK_MS,
-} from './limits';
+} from '../config/balancer-limits';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
 import { type Beat, type ConnectedServer, Servers } from './servers';

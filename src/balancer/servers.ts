@@ -4,7 +4,7 @@
  */
 import type { PeerKey } from '../protocol/transport/transport';
 import { isSpoken, type RefuseReason, type ServerFrame } from '../protocol/wire/frames';
-import { CLAIM_SETTLES_MS } from './limits';
+import { CLAIM_SETTLES_MS } from '../config/balancer-limits';
 
 export type Beat = Extract<ServerFrame, { readonly type: 'beat' }>;
 

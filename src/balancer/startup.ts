@@ -5,7 +5,7 @@
  * configured servers vote.
  */
 import type { WaitReason } from '../protocol/wire/frames';
-import type { BalancerLimits } from './limits';
+import type { BalancerLimits } from '../config/balancer-limits';
 import type { Servers } from './servers';
 
 /** The status sent to clients that wait for a server: why, and how many servers are connected and needed. */

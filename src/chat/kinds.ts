@@ -1,5 +1,4 @@
 /** The event kinds of all features: their wire numbers, their details, and their effect on the message that they refer to. */
-import { STORED_DETAIL_KEYS } from '../lib/legacy-names';
 import { count, type Fields, fromJson, type Schema, SchemaError, type ValuesOf } from '../lib/schema';
 import { type Badge, type BadgeReader, type EventDescription, type Happened, numbered } from './feature';
 import { FEATURES } from './features';

@@ -393,7 +393,7 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .command('export')
     .description('print the people, rooms and messages of a backup as JSON Lines')
     .argument('<folder>', 'what synod backup made')
-    .action(async (folder) => onEnd(await (await import('./data/transfer')).exportChat(folder)));
+    .action(async (folder) => onEnd(await (await import('./data/export-import')).exportChat(folder)));
   program
     .command('import')
     .description('make a backup for synod restore from JSON Lines or from a Slack export')
@@ -402,7 +402,7 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .requiredOption('--out <folder>', 'an empty folder for the backup')
     .option('--me <nick>', 'who you are in the imported chat')
     .option('--identity <file>', IDENTITY)
-    .action(async (place, flags) => say(await (await import('./data/transfer')).importChat(place, flags)));
+    .action(async (place, flags) => say(await (await import('./data/export-import')).importChat(place, flags)));
 }
 
 /** Adds the options of a command that opens a chat session as the user, and --json. */

@@ -3,7 +3,7 @@
 import type { Balancers, SharedConnection } from '../client/session/balancers';
 import type { SessionHooks } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
-import type { ClientLimits } from '../client/session/limits';
+import type { ClientLimits } from '../config/client-limits';
 import { signerOfKey } from '../lib/secret-keys';
 import type { Credentials } from './authenticator';
 

@@ -5,7 +5,7 @@ import { type AddressInfo, Server, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Server as TlsServer } from 'node:tls';
 import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './connections';
-import { peerOf, Senders } from './senders';
+import { peerOf, ClientAddresses } from './client-addresses';
 import type { GatewayTls } from './tls';
 
 /** Where to listen. Port 0: any free one. */
@@ -28,7 +28,7 @@ const GATHER_MS = 100;
 const FLUSH_MS = 2000;
 
 export class Listener {
-  readonly senders: Senders;
+  readonly clientAddresses: ClientAddresses;
   /** The bound port, set by `open`. */
   port = 0;
   private readonly sockets = new Set<Socket>();
@@ -43,13 +43,13 @@ export class Listener {
     private readonly place: ListenAddress,
     private readonly warn: (text: string) => void,
   ) {
-    this.senders = new Senders(place.proxies ?? [], warn);
+    this.clientAddresses = new ClientAddresses(place.proxies ?? [], warn);
     this.closed = new Promise((resolve) => server.once('close', resolve));
     server.maxConnections = MAX_CONNECTIONS;
     // Take over the server's own listeners, because it must not read from a socket before any PROXY header is removed.
     const own = server.listeners('connection');
     const start = (socket: Socket) =>
-      this.senders.admit(socket, place.tls !== undefined, () => {
+      this.clientAddresses.admit(socket, place.tls !== undefined, () => {
         for (const listener of own) listener.call(server, socket);
       });
     server.removeAllListeners('connection').on('connection', (socket: Socket) => {

@@ -3,7 +3,7 @@
  * If a bundle of frames is lost, the connection is reset and every client sends `hello` again.
  */
 import { type Balancers, connectBalancers, type SharedConnection } from '../client/session/balancers';
-import type { ClientLimits } from '../client/session/limits';
+import type { ClientLimits } from '../config/client-limits';
 import type { Cancel } from '../lib/machine';
 import type { RefusalReason } from '../protocol/transport/security';
 import type { Dealer, Frames, OnConnectionChange } from '../protocol/transport/transport';

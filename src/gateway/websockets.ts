@@ -47,7 +47,7 @@ function serve(socket: WebSocket, { socket: tcp, headers }: IncomingMessage, lis
   const protocol = socket.protocol === WEB_APP ? 'web' : 'irc';
   const options = { binary: socket.protocol === BINARY_IRC };
   const handlers = onClient({
-    address: listener.senders.addressOf(tcp, headers),
+    address: listener.clientAddresses.addressOf(tcp, headers),
     protocol,
     send: (lines, onWritten) => {
       const onLast = (error?: Error) => error || tcp.destroyed || onWritten?.();

@@ -22,7 +22,7 @@ import type { Pending } from './clients/pending';
 import type { QueryQueue } from './clients/query-queue';
 import type { RateLimiter } from './clients/rate-limiter';
 import type { FileWork } from './disk/file-work';
-import type { ServerLimits } from './limits';
+import type { ServerLimits } from '../config/server-limits';
 import type { LogClock } from './log-clock';
 import type { Counters } from './reports/metrics';
 

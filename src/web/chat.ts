@@ -29,7 +29,7 @@ import type { Outbox } from '../client/session/saved-session';
 import { folded } from '../client/text/folding';
 import { notifies, isOfOthers } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
-import type { Greeting } from '../gateway/http/web-connection';
+import type { Greeting } from './socket';
 import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
 import type { Dialog } from './dialogs/dialog';

@@ -1,10 +1,13 @@
 /** The client's transport in a browser: a WebSocket to the gateway (gateway/http/web-connection.ts) that reconnects with backoff. */
 
 import { randomBytes } from '#crypto';
-import type { Greeting } from '../gateway/http/web-connection';
+import type { ClientLimits } from '../config/client-limits';
+import type { GatewayGreeting } from '../protocol/wire/greeting';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, Frames, OnConnectionChange } from '../protocol/transport/transport';
 import { Heartbeat } from './heartbeat';
+
+export type Greeting = GatewayGreeting<ClientLimits>;
 
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;

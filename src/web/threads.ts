@@ -4,7 +4,7 @@ import { fold } from '../chat/names';
 import { answeredBy, changeList } from '../client/model/changes';
 import { sendQuery } from '../client/model/effects';
 import type { ClientEvent, MessageEvent, RoomEvent, ThreadEvent } from '../client/session/events';
-import { MAX_THREAD_MESSAGES } from '../client/session/limits';
+import { MAX_THREAD_MESSAGES } from '../config/client-limits';
 import { isInSameRoom } from '../client/text/recent';
 import type { Chat } from './chat';
 

@@ -1,5 +1,5 @@
 /** How the balancer notices that a client has left, and what it does with clients that do not read. */
-import { FIRST_RETRY_MS, LAST_RETRY_MS, PROBES_PER_TICK, RETRIES_PER_TICK } from '../../src/balancer/limits';
+import { FIRST_RETRY_MS, LAST_RETRY_MS, PROBES_PER_TICK, RETRIES_PER_TICK } from '../../src/config/balancer-limits';
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
 const BYTES = Uint8Array.of(1, 2, 3);

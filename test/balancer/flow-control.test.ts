@@ -4,7 +4,7 @@
  */
 
 import { type Account, FlowControl } from '../../src/balancer/flow-control';
-import { MAX_CHECKS, MESSAGE_BYTES } from '../../src/balancer/limits';
+import { MAX_CHECKS, MESSAGE_BYTES } from '../../src/config/balancer-limits';
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
 const PAGE = new Uint8Array(5000);

@@ -1,7 +1,7 @@
 /** A client that sends more frames than allowed is told so, and the rest is dropped. */
 
 import { FrameLimiter } from '../../src/balancer/flow-control';
-import { DROPPED_BYTES, DROPS_BEFORE_REST, LONGEST_REST_MS, REST_MS } from '../../src/balancer/limits';
+import { DROPPED_BYTES, DROPS_BEFORE_REST, LONGEST_REST_MS, REST_MS } from '../../src/config/balancer-limits';
 import { type FakeClient, LIMITS, World } from './world';
 
 const { framesPerSec, framesAtOnce, frameBytes } = LIMITS;

@@ -4,7 +4,7 @@
  */
 import { Balancer } from '../../src/balancer/core';
 import type { BalancerEffect } from '../../src/balancer/effects';
-import type { BalancerLimits } from '../../src/balancer/limits';
+import type { BalancerLimits } from '../../src/config/balancer-limits';
 import type { PeerKey } from '../../src/protocol/transport/transport';
 import {
   type Assignment,

@@ -10,7 +10,7 @@ import { encodeEntry } from '../../src/protocol/wire/batch';
 import type { AckRun, ClientRequest, ServerMessage } from '../../src/protocol/wire/client';
 import { type Addressee, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { ServerCore } from '../../src/server/core';
-import type { ServerLimits } from '../../src/server/limits';
+import type { ServerLimits } from '../../src/config/server-limits';
 import type { ServerEffect } from '../../src/server/parts';
 import { NOTHING_STORED } from '../../src/store/data-folder/stored';
 import { MemoryDisk } from '../../src/store/journal/memory-disk';

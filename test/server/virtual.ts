@@ -14,7 +14,7 @@ import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/protocol/wire/frames
 import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer';
 import { NONCE_BYTES } from '../../src/protocol/wire/proof';
 import { ServerCore } from '../../src/server/core';
-import type { ServerLimits } from '../../src/server/limits';
+import type { ServerLimits } from '../../src/config/server-limits';
 import type { ServerCoreOptions, ServerEffect } from '../../src/server/parts';
 import { isOfTools } from '../../src/server/reports/tool-requests';
 import { loadStored } from '../../src/store/data-folder/stored';

@@ -14,7 +14,7 @@ import { ChatSession, type SessionHooks } from '../session/chat-session';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, isOtherLog, type UploadEvent } from '../session/events';
 import { DEFAULT_LEASE_MS, Lease } from '../session/lease';
-import { MAX_PAGE_MESSAGES } from '../session/limits';
+import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { TransferError } from '../session/transfers';
 import { badOption, checkNumber, checkSignal, checkTexts, commandOf, messageCommandOf } from './arguments';
 import type {

@@ -3,7 +3,7 @@ import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { linkTo } from '../commands/place';
 import type { AnswerEvent, InboxEvent, MessageEvent, TypingEvent } from '../session/events';
-import { TYPING_AGAIN_MS, TYPING_MS } from '../session/limits';
+import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { latestOf } from '../session/mentions';
 import { isIgnored, isMention, withoutIgnored } from '../text/relevance';
 import { sendQuery, type Effect, noEffects, type Updated } from './effects';

@@ -1,6 +1,6 @@
 /** Unsent text: each room has its draft. Drafts are saved for the next time, and kept when a room is closed. Pure. */
 import { isConversation, roomLabel } from '../../chat/names';
-import { MAX_NAME_UNITS } from '../session/limits';
+import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeRoom, closeRoom, findRoom, NO_ROOM, notice, replaceRoom, roomsOf } from './rooms';

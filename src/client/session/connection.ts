@@ -9,7 +9,7 @@ import type { ClientRequest } from '../../protocol/wire/client';
 import { type Assignment, OLDEST_VERSION, type ToClientFrame, type Token } from '../../protocol/wire/frames';
 import { formatRefusal } from '../text/refusal';
 import type { EffectQueue } from './effects';
-import type { ClientLimits } from './limits';
+import type { ClientLimits } from '../../config/client-limits';
 import { Retry } from './retry';
 
 type FrameOf<Type extends ToClientFrame['type']> = Extract<ToClientFrame, { readonly type: Type }>;

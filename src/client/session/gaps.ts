@@ -6,7 +6,7 @@ import { isPostedMessage } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { DiscontinuityEvent } from './events';
-import { MAX_PAGE_MESSAGES } from './limits';
+import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { QueryHistory } from './queries';
 
 /** A gap between the indexes of two consecutively delivered messages. */

@@ -5,7 +5,7 @@ import { hasWord, withoutCode } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
 import { ANYTHING } from '../../chat/search-query';
 import { type FoundMessage, type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
-import { MAX_NAME_UNITS, MAX_QUERIES } from './limits';
+import { MAX_NAME_UNITS, MAX_QUERIES } from '../../config/client-limits';
 import type { Queries } from './queries';
 import { findMessages } from './searches';
 

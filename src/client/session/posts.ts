@@ -19,7 +19,7 @@ import type { AckRun, WireEvent, WireRun } from '../../protocol/wire/client';
 import { countedFrames } from '../../protocol/wire/frames';
 import type { EffectQueue } from './effects';
 import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, UNCONFIRMED } from './events';
-import { type ClientLimits, MAX_NAME_UNITS, MAX_REMEMBERED_POSTS, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from './limits';
+import { type ClientLimits, MAX_NAME_UNITS, MAX_REMEMBERED_POSTS, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from '../../config/client-limits';
 import { Outstanding, type OutstandingCommand, type SavedCommands } from './outstanding';
 import { Retry } from './retry';
 

@@ -28,7 +28,7 @@ import {
   NO_ORIGIN,
   type Origin,
 } from './events';
-import { type ClientLimits, MAX_NAME_UNITS, MAX_QUERIES, MAX_THREAD_MESSAGES } from './limits';
+import { type ClientLimits, MAX_NAME_UNITS, MAX_QUERIES, MAX_THREAD_MESSAGES } from '../../config/client-limits';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
 import type { SearchQuery } from './searches';

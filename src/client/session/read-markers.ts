@@ -1,5 +1,5 @@
 /** Sends read markers to the servers in batches: every few seconds, and only the newest marker of each room. */
-import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from './limits';
+import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../config/client-limits';
 
 export class ReadMarkers {
   /** Index of the last message read, by room: markers still to send, and markers already sent. Oldest entries first. */

@@ -9,7 +9,7 @@ import { amended, decodeDetails, type EventKind, isPostedMessage, ALL_MESSAGE_KI
 import { fold, isConversation } from '../../chat/names';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { MessageEvent, RoomEvent } from './events';
-import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from './limits';
+import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { QueryHistory } from './queries';
 
 /** A synthetic join: this client opens a room of which the user is already a member, so the log has no join event for it. */

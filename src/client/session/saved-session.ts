@@ -12,7 +12,7 @@ import { checked, converted, count, listOf, type Of, record, textLike } from '..
 import { SALT_BYTES } from '../../protocol/wire/proof';
 import type { EffectQueue } from './effects';
 import type { Identity } from './identity';
-import { MAX_LISTED_COMMANDS, SAVE_MS } from './limits';
+import { MAX_LISTED_COMMANDS, SAVE_MS } from '../../config/client-limits';
 import { type Posts, refusalOf } from './posts';
 import type { LogReader } from './reader';
 import type { Rooms } from './rooms';

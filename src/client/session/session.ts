@@ -27,7 +27,7 @@ import { Erasures } from './erasures';
 import { isOtherLog, NO_ORIGIN, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
-import { type ClientLimits, MAX_NAME_UNITS } from './limits';
+import { type ClientLimits, MAX_NAME_UNITS } from '../../config/client-limits';
 import { Mentions } from './mentions';
 import { Outages, type Progress } from './outages';
 import { acksIn, Posts } from './posts';

@@ -4,7 +4,7 @@ import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { type ListenAddress, Listener, type OnClient } from '../listen';
-import { KEEP_ALIVE_MS } from '../senders';
+import { KEEP_ALIVE_MS } from '../client-addresses';
 import { acceptWebSockets, WebRequest } from '../websockets';
 import { FairBudget } from './fairness';
 
@@ -63,7 +63,7 @@ export async function listenForWeb(
 }
 
 function requestListener(handler: HttpHandler, listener: Listener) {
-  const { senders } = listener;
+  const { clientAddresses } = listener;
   const connections = new WeakMap<Socket, Connection>();
   const unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
   const connectionOf = (socket: Socket) => {
@@ -86,8 +86,8 @@ function requestListener(handler: HttpHandler, listener: Listener) {
         connection.hasMember = true;
         connection.setAdmitted(true);
       };
-      const address = senders.addressOf(incoming.socket, incoming.headers);
-      if (incoming.headers['sec-websocket-key']) senders.warnOnce('upgrade', NO_UPGRADE);
+      const address = clientAddresses.addressOf(incoming.socket, incoming.headers);
+      if (incoming.headers['sec-websocket-key']) clientAddresses.warnOnce('upgrade', NO_UPGRADE);
       return handler(request, { incoming, outgoing, address, admit });
     },
     {
@@ -115,7 +115,7 @@ function requestListener(handler: HttpHandler, listener: Listener) {
     await dispatch(incoming, outgoing);
     if (outgoing.writableLength === 0 || !connection.open.has(outgoing)) return;
     // All unauthenticated clients count as one owner, so that they are evicted before any member.
-    const owner = connection.hasMember ? senders.addressOf(socket, headers) : '';
+    const owner = connection.hasMember ? clientAddresses.addressOf(socket, headers) : '';
     outgoing.on('close', () => unread.set(owner, outgoing, 0));
     unread.set(owner, outgoing, outgoing.writableLength);
   };

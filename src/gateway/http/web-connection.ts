@@ -3,8 +3,9 @@
  * gateway's cluster key, only registered or invited devices are admitted. docs/PROTOCOL.md describes the protocol.
  */
 
+import type { GatewayGreeting } from '../../protocol/wire/greeting';
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
-import type { ClientLimits } from '../../client/session/limits';
+import type { ClientLimits } from '../../config/client-limits';
 import { TokenBucket } from '../../lib/rate';
 import { rememberingLast } from '../../lib/remembering';
 import { keyText } from '../../lib/signer';
@@ -15,15 +16,6 @@ import type { ClusterConnection } from '../cluster-connection';
 import type { Handler, OpenHandler } from '../connections';
 import { LoginThrottle } from '../login-throttle';
 import type { Output } from '../output';
-
-/** The gateway's first message to the web app: the settings that it needs to act as a client. */
-export interface Greeting {
-  readonly cluster: string;
-  readonly balancerKey: string;
-  readonly limits: ClientLimits;
-  /** The gateway sends `ping` after this many milliseconds of silence. */
-  readonly heartbeatMs: number;
-}
 
 /** The state shared by all web app connections. */
 export interface WebGateway extends ClusterConnection {
@@ -83,7 +75,7 @@ export class WebConnection implements Handler {
       gateway,
       (frames) => this.toWebApp(frames),
       (state) => {
-        const greeting: Greeting = {
+        const greeting: GatewayGreeting<ClientLimits> = {
           cluster,
           balancerKey: balancerKeyOf(gateway),
           limits,

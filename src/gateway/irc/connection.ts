@@ -231,7 +231,7 @@ export class Connection implements Handler, Recipient {
   ): Event {
     const shared = this.gateway.sharedLines.of(event, this.capabilities, () => this.format(answers()));
     // During a mass reconnect, let joins stay buffered, so that many are sent in one write.
-    const canWait = event.type === 'room-event' && this.gateway.turnstile.isCrowded;
+    const canWait = event.type === 'room-event' && this.gateway.limiter.isCrowded;
     for (const line of shared.lines) this.output.send(line, canWait);
     return shared.event;
   }
@@ -378,7 +378,7 @@ export class Connection implements Handler, Recipient {
     if (this.account === '' && invalidNick !== '') return this.onRefused(badNick(invalidNick, gateway.names));
     this.stage = 'entering';
     this.output.touch();
-    await gateway.turnstile.pass('new', () => this.enter());
+    await gateway.limiter.pass('new', () => this.enter());
   }
 
   private async enter(): Promise<void> {
@@ -873,7 +873,7 @@ export class Connection implements Handler, Recipient {
   private async endSession(end: (chat: ChatSession) => Promise<void>): Promise<void> {
     const { chat, gateway } = this;
     if (chat) {
-      await gateway.turnstile.pass('out', () => {
+      await gateway.limiter.pass('out', () => {
         this.receipts.mark();
         return end(chat);
       });

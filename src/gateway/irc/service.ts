@@ -9,7 +9,7 @@ import type { Authenticator } from '../authenticator';
 import type { Connect } from '../cluster-connection';
 import type { Output } from '../output';
 import type { PushSender } from '../push/sender';
-import { Turnstile } from '../turnstile';
+import { ConcurrencyLimiter } from '../concurrency-limiter';
 import { GatewayCache } from './cache';
 import { Connection } from './connection';
 import { SharedLines } from './shared-lines';
@@ -37,7 +37,7 @@ export interface Gateway extends IrcOptions {
   /** When the gateway was opened, milliseconds since the epoch. */
   readonly since: number;
   readonly guesses: Guesses;
-  readonly turnstile: Turnstile;
+  readonly limiter: ConcurrencyLimiter;
   readonly cache: GatewayCache;
   readonly connections: Set<Connection>;
   /** The registered connections, by person number. */
@@ -52,7 +52,7 @@ export function ircService(options: IrcOptions) {
     since: options.machine.clock.wallMs(),
     cache: new GatewayCache(),
     guesses: new Guesses(options.machine),
-    turnstile: new Turnstile(options.machine.timers),
+    limiter: new ConcurrencyLimiter(options.machine.timers),
     random: freshRandom(options.machine),
     connections: new Set(),
     byPerson: new Map(),

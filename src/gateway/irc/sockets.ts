@@ -3,7 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { IRC_LINE_BYTES } from '../connections';
 import { closeSoon, type ListenAddress, Listener, type OnClient } from '../listen';
-import type { Senders } from '../senders';
+import type { ClientAddresses } from '../client-addresses';
 
 /** @throws the system's error if the port cannot be opened */
 export function listenForIrc(
@@ -59,7 +59,7 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
     while (!isPaused && stage !== 'done') {
       const line = reader.next();
       if (line === undefined) break;
-      speaksIrc ??= beginsIrc(line, socket, listener.senders);
+      speaksIrc ??= beginsIrc(line, socket, listener.clientAddresses);
       if (speaksIrc) handlers.onLine(line);
     }
     if (stage !== 'closed' || reader.hasUnread) return;
@@ -72,7 +72,7 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
   };
   readOnAfterFailedWrites(socket, onDeaf);
   const handlers = onClient({
-    address: listener.senders.addressOf(socket),
+    address: listener.clientAddresses.addressOf(socket),
     protocol: 'irc',
     send: (lines, onWritten) => {
       // A destroyed socket reports no error for unwritten data, so check for that before calling `onWritten`.
@@ -105,9 +105,9 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
 }
 
 /** Checks the first line. A PROXY header from an untrusted proxy closes the connection, as all its clients would share one address. */
-function beginsIrc(line: string, socket: Socket, senders: Senders): boolean {
+function beginsIrc(line: string, socket: Socket, clientAddresses: ClientAddresses): boolean {
   if (!line.startsWith('PROXY ')) return true;
-  senders.onUnknownProxy(socket);
+  clientAddresses.onUnknownProxy(socket);
   if (socket.writable) socket.write('ERROR :Closing link: this gateway was not told of your proxy\r\n');
   closeSoon(socket);
   return false;

@@ -11,6 +11,7 @@
  * wait (rate-limiter.ts).
  */
 
+import type { PendingLimits } from '../../config/server-limits';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { addCount } from '../../lib/multimap';
 import type { RateLimiter } from './rate-limiter';
@@ -49,20 +50,6 @@ interface PendingSession {
   retries: number;
   /** When everything was last proposed again because later commands had overtaken earlier ones. */
   overtakenAtMs: number;
-}
-
-/** Bounds on the queue of uncommitted commands. A group that exceeds them is dropped, and the client resends it. */
-export interface PendingLimits {
-  /** Commands per session. Must be at least the client's send window. */
-  readonly pendingCommands: number;
-  /** Bytes per session. Must be at least the client's send window. */
-  readonly pendingBytes: number;
-  /** For all sessions together. */
-  readonly pendingBytesOfAll: number;
-  /** Bytes per session while it is being rate limited. */
-  readonly slowedBytes: number;
-  /** Bytes for all rate-limited sessions together. A separate budget, so that they cannot crowd out the other sessions. */
-  readonly slowedBytesOfAll: number;
 }
 
 export class Pending {

@@ -4,7 +4,7 @@
  * from disk, and so does their invitation tree. Exceeding a budget delays only those who share it.
  */
 
-import type { ServerLimits } from '../limits';
+import type { ServerLimits } from '../../config/server-limits';
 import { type Payer, TreeRate } from './tree-rate';
 
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */

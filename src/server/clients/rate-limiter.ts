@@ -6,17 +6,11 @@
  * commands, and later for fan-out (chat/work.ts). The same cost counts against the person's invitation tree (tree-rate.ts).
  */
 
+import type { RateLimits } from '../../config/server-limits';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { COMMAND_BYTES } from '../../chat/work';
 import { TokenBucket } from '../../lib/rate';
 import { type Payer, TreeRate } from './tree-rate';
-
-export interface RateLimits {
-  /** The sustained rate of one session, in commands per second. */
-  readonly postsPerSecond: number;
-  /** The number of commands that one session may send in a burst. */
-  readonly postBurst: number;
-}
 
 /** A person's rate limit is this multiple of one session's. */
 export const SESSIONS_AT_FULL_RATE = 4;

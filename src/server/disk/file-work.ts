@@ -6,7 +6,7 @@
  */
 import { isDamagedFile, type StorageError } from '../../store/journal/storage';
 import type { FileTask, Work } from '../../store/journal/work';
-import type { ServerLimits } from '../limits';
+import type { ServerLimits } from '../../config/server-limits';
 import type { ServerEffect } from '../parts';
 
 /** Restarts work that waits for a file. */

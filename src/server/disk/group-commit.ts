@@ -4,7 +4,7 @@
  */
 import type { DurableWrite, Effect } from '../../paxos/effects';
 import { type Storage, StorageError, valueBytesOf } from '../../store/journal/storage';
-import type { ServerLimits } from '../limits';
+import type { ServerLimits } from '../../config/server-limits';
 
 interface Waiting {
   readonly write: DurableWrite;

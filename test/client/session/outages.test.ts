@@ -1,6 +1,6 @@
 /** What a session says of itself when it goes on after a loss: computed from what really came and was sent. */
 import { runOf } from '../../../src/chat/events';
-import { MAX_PAGE_MESSAGES, MAX_QUERIES } from '../../../src/client/session/limits';
+import { MAX_PAGE_MESSAGES, MAX_QUERIES } from '../../../src/config/client-limits';
 import { missingText, outageText } from '../../../src/client/text/events';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import type { AssignReason } from '../../../src/protocol/wire/frames';

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { FrameLimiter } from '../../../src/balancer/flow-control';
 import { EffectQueue } from '../../../src/client/session/effects';
 import { NO_ORIGIN } from '../../../src/client/session/events';
-import { MAX_REMEMBERED_POSTS } from '../../../src/client/session/limits';
+import { MAX_REMEMBERED_POSTS } from '../../../src/config/client-limits';
 import { Posts } from '../../../src/client/session/posts';
 import { defaultLimits } from '../../../src/config/limits';
 import { seededRandom } from '../../../src/lib/prng';

@@ -1,7 +1,7 @@
 /** How far somebody has read, as a session says it and is told of it. */
 
 import type { SessionEffect } from '../../../src/client/session/effects';
-import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../../src/client/session/limits';
+import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../../src/config/client-limits';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
 import { eventsIn, message, requestsIn, Script } from './script';
 

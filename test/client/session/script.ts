@@ -5,7 +5,7 @@ import { runOf } from '../../../src/chat/events';
 import type { IgnoreList } from '../../../src/client/headless/formats';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { ClientEvent } from '../../../src/client/session/events';
-import type { ClientLimits } from '../../../src/client/session/limits';
+import type { ClientLimits } from '../../../src/config/client-limits';
 import type { Query } from '../../../src/client/session/queries';
 import type { SavedSession } from '../../../src/client/session/saved-session';
 import { ClientSession } from '../../../src/client/session/session';

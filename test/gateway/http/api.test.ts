@@ -195,11 +195,11 @@ describe('a webhook', () => {
     }));
 
   test('reads a part in its charset, and refuses one that it would have to decode further', () =>
-    withPrograms(async ({ hook, texts }) => {
+    withPrograms(async ({ webhook, texts }) => {
       const send = async (header: string, content: string, more = '') => {
         const body = `--b\r\nContent-Disposition: form-data; name="text"${more}\r\n${header}\r\n\r\n${content}\r\n--b--`;
         const headers = { 'content-type': 'multipart/form-data; boundary=b' };
-        return (await hook(Buffer.from(body, 'latin1'), { headers })).status;
+        return (await webhook(Buffer.from(body, 'latin1'), { headers })).status;
       };
       expect([
         await send('Content-Type: text/plain; charset=windows-1251', '\xcf\xf0\xe8'),
@@ -236,10 +236,10 @@ describe('a webhook', () => {
     }));
 
   test('posts nothing of another form with the same key', () =>
-    withPrograms(async ({ hook, texts }) => {
+    withPrograms(async ({ webhook, texts }) => {
       const [a, b, headers] = [new File(['a'], 'a'), new File(['b'], 'b'), { 'idempotency-key': 'one' }];
-      await hook(formOf({ a }), { headers });
-      expect((await hook(formOf({ a, b }), { headers })).status).toBe(422);
+      await webhook(formOf({ a }), { headers });
+      expect((await webhook(formOf({ a, b }), { headers })).status).toBe(422);
       expect(await texts()).toEqual(['a']);
     }));
 
@@ -268,16 +268,16 @@ describe('a webhook', () => {
     }));
 
   test('whose file waits for a majority has one timeout for the file and the text', () =>
-    withPrograms(async ({ gateway, hook }) => {
-      await hook('before');
+    withPrograms(async ({ gateway, webhook }) => {
+      await webhook('before');
       gateway.cutSilently();
-      const answer = hook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
-      await gateway.ring(FILES_MS);
+      const answer = webhook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
+      await gateway.fire(FILES_MS);
       const setTimeout = jest.spyOn(PendingRequest.prototype, 'setTimeout');
       await nextTurn();
       expect(setTimeout).not.toHaveBeenCalled();
       setTimeout.mockRestore();
-      await gateway.ring(HOLD_MS);
+      await gateway.fire(HOLD_MS);
       expect((await answer).status).toBe(503);
     }));
 });
@@ -479,7 +479,7 @@ describe('the API', () => {
       await until('it may begin', () => client.received.includes('100 Continue'));
       const next = request(`upload?room=${room}&name=next`, { method: 'POST', body: 'abc' });
       await waiting(2);
-      await gateway.ring(CHUNK_MS);
+      await gateway.fire(CHUNK_MS);
       expect([(await next).status, CHUNK_MS < HOLD_MS]).toEqual([200, true]);
       expect(client.received).toMatch(/ 503 .*stalled/s);
     }));
@@ -491,7 +491,7 @@ describe('the API', () => {
       gateway.cutSilently();
       const answer = request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' });
       await until('it has begun', () => upload.mock.calls.length > 0);
-      await gateway.ring(HOLD_MS);
+      await gateway.fire(HOLD_MS);
       expect(await (await answer).json()).toMatchObject({ status: 503, code: 'unavailable' });
     }));
 
@@ -577,9 +577,9 @@ describe('bad input', () => {
     }));
 
   test('a client that reads only after it has sent its whole body gets the refusal', () =>
-    withPrograms(async ({ port, hookPath }) => {
+    withPrograms(async ({ port, webhookPath }) => {
       const socket = connect(port, '127.0.0.1').on('error', () => {});
-      socket.write(`POST ${hookPath} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${20 * MIB}\r\n\r\n`);
+      socket.write(`POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${20 * MIB}\r\n\r\n`);
       expect(await new Promise((resolve) => socket.write(Buffer.alloc(20 * MIB), resolve))).toBeFalsy();
       expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 413 /);
     }));

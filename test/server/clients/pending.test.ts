@@ -1,4 +1,5 @@
-import { Pending, type PendingLimits } from '../../../src/server/clients/pending';
+import type { PendingLimits } from '../../../src/config/server-limits';
+import { Pending } from '../../../src/server/clients/pending';
 import { RateLimiter, SESSIONS_AT_FULL_RATE } from '../../../src/server/clients/rate-limiter';
 
 const LIMITS = {

@@ -6,7 +6,7 @@ import { SnapshotReader } from '../../../src/chat/snapshot';
 import { SchemaError } from '../../../src/lib/schema';
 import { encodeEntry } from '../../../src/protocol/wire/batch';
 import type { FileWork } from '../../../src/server/disk/file-work';
-import type { ServerLimits } from '../../../src/server/limits';
+import type { ServerLimits } from '../../../src/config/server-limits';
 import type { Restoring } from '../../../src/server/peers/restoring';
 import { StorageError } from '../../../src/store/journal/storage';
 import { personKey } from '../../people';

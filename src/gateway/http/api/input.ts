@@ -163,7 +163,7 @@ async function partsOf(body: Buffer, boundary: string): Promise<readonly Part[]>
       const part: Part = { headers: {}, chunks: [] };
       if (parts.push(part) > FORM_LIMITS.parts) stop(new HttpError(FORM_TOO_LARGE));
       stream.on('header', (headers) => Object.assign(part, { headers }));
-      stream.on('data', (chunk) => part.chunks.push(chunk)).on('error', stop);
+      stream.on('data', (chunk: Buffer) => part.chunks.push(chunk)).on('error', stop);
     });
     // Write in slices, because the parser can be stopped only between two writes.
     const sliceAt = (_: unknown, at: number) => body.subarray(at * SLICE_BYTES, (at + 1) * SLICE_BYTES);

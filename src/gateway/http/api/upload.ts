@@ -53,7 +53,7 @@ async function sourceOf(request: PendingRequest, caller: Caller): Promise<{ quer
     throw new HttpError({ code: 'unsupported-type', message: 'send the file without a Content-Encoding' });
   }
   const body = await readBody(request, caller);
-  const { fields, files } = parseForm(body, request.http.incoming.headers['content-type'] ?? '');
+  const { fields, files } = await parseForm(body, request.http.incoming.headers['content-type'] ?? '');
   const [file] = files;
   if (!file || files.length > 1) throw new SchemaError('the form has to have exactly one file that is not empty');
   const query = new URLSearchParams([...new URLSearchParams(queryOf(request)), ...Object.entries(fields)]);

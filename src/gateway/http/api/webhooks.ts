@@ -34,7 +34,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller, conne
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
   const body = await readBody(request, caller);
-  const form = isMultipart(request) ? parseForm(body, contentType) : undefined;
+  const form = isMultipart(request) ? await parseForm(body, contentType) : undefined;
   const files = form?.files ?? [];
   const text = form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes);
   if (typeof text !== 'string') throw new HttpError(text);

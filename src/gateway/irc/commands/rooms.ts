@@ -100,7 +100,7 @@ export function prefixOf({ moderator, speaker }: MemberRow, all: boolean): strin
 /** Joins all the named rooms concurrently, so that the joins can be committed in one round. */
 async function join(connection: Connection, { params: [targets = ''], reply }: Call): Promise<void> {
   const named = targetsIn(reply, targets, MAX_ROOMS);
-  await connection.gateway.turnstile.pass('in', () =>
+  await connection.gateway.limiter.pass('in', () =>
     Promise.all(named.map((target) => joinOne(connection, target, reply))),
   );
 }

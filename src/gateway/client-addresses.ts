@@ -13,7 +13,7 @@ const UNNAMED = '127.0.0.1';
 const MAX_HOPS = 16;
 const isPrivate = inNetworks(['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '::1', 'fc00::/7']);
 
-export class Senders {
+export class ClientAddresses {
   private readonly isProxy: (address: string) => boolean;
   /** The client addresses from PROXY headers, by `peerOf`. */
   private readonly named = new Map<string, string>();

@@ -1,7 +1,5 @@
 /** The limits and intervals of a server: for its clients, the balancer, the store, and peers that restore. */
 
-import type { PendingLimits } from './clients/pending';
-import type { RateLimits } from './clients/rate-limiter';
 
 export interface ServerLimits extends RateLimits, PendingLimits {
   /** The interval between heartbeats to each balancer, milliseconds. */
@@ -61,4 +59,25 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   readonly snapshotBytes: number;
   /** This many rounds, even empty ones, count as `snapshotBytes`. Both must be the same on all servers, to produce identical files. */
   readonly snapshotRounds: number;
+}
+
+export interface RateLimits {
+  /** The sustained rate of one session, in commands per second. */
+  readonly postsPerSecond: number;
+  /** The number of commands that one session may send in a burst. */
+  readonly postBurst: number;
+}
+
+/** Bounds on the queue of uncommitted commands. A group that exceeds them is dropped, and the client resends it. */
+export interface PendingLimits {
+  /** Commands per session. Must be at least the client's send window. */
+  readonly pendingCommands: number;
+  /** Bytes per session. Must be at least the client's send window. */
+  readonly pendingBytes: number;
+  /** For all sessions together. */
+  readonly pendingBytesOfAll: number;
+  /** Bytes per session while it is being rate limited. */
+  readonly slowedBytes: number;
+  /** Bytes for all rate-limited sessions together. A separate budget, so that they cannot crowd out the other sessions. */
+  readonly slowedBytesOfAll: number;
 }

@@ -38,8 +38,8 @@ export function exportChat(folder: string): Promise<number> {
 export async function importChat(place: string, flags: ImportFlags): Promise<string> {
   const { limits, access } = configOf(flags);
   const me = { key: keyText(signerFor(flags).key), nick: flags.me };
-  const volumeBytes = limits.server.snapshotBytes;
-  const options = { limits: limits.chat, access, me, volumeBytes, machine: thisMachine, tell };
+  const segmentBytes = limits.server.snapshotBytes;
+  const options = { limits: limits.chat, access, me, segmentBytes, machine: thisMachine, tell };
   const snapshot = await withBackup(flags.out, 'write', (backup) => importFiles(place, backup, options));
   const isUnclaimed = [...snapshot.chat.people.values()].some(({ state }) => state === 'invited');
   const invite = isUnclaimed ? '; then give each person their nick with synod invite NICK' : '';

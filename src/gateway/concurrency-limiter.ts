@@ -7,7 +7,7 @@ const NEW_EVERY = 4;
 /** A task that runs longer than this is assumed to be blocked on something else, and gives up its slot. */
 const TURN_MS = 1000;
 
-export class Turnstile {
+export class ConcurrencyLimiter {
   private running = 0;
   private turns = 0;
   /** Queues by priority. Logouts go first, as the user may have reconnected and need the nick. Logged-in clients get most other turns. */
@@ -20,7 +20,7 @@ export class Turnstile {
   }
 
   /** Runs `work` as soon as a slot is free. */
-  async pass<Result>(who: keyof Turnstile['waiting'], work: () => Promise<Result>): Promise<Result> {
+  async pass<Result>(who: keyof ConcurrencyLimiter['waiting'], work: () => Promise<Result>): Promise<Result> {
     if (this.running < AT_ONCE) this.running += 1;
     else await new Promise<void>((resolve) => this.waiting[who].add(resolve));
     let hasLeft = false;

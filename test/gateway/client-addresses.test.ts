@@ -6,7 +6,7 @@ import { type HttpHandler, listenForWeb } from '../../src/gateway/http/server';
 import { listenForIrc } from '../../src/gateway/irc/sockets';
 import type { Listener, OnClient } from '../../src/gateway/listen';
 import { readProxyHeader } from '../../src/gateway/proxy-header';
-import { Senders } from '../../src/gateway/senders';
+import { ClientAddresses } from '../../src/gateway/client-addresses';
 import { until } from '../protocol/transport/until';
 
 const V1 = Buffer.from('PROXY TCP4 198.51.100.7 192.0.2.1 50000 6697\r\n');
@@ -70,8 +70,8 @@ test.each([
   ['10.1.2.3', '198.51.100.7, unknown', '127.0.0.1'],
   ['10.1.2.3', undefined, '127.0.0.1'],
 ])('from %s, X-Forwarded-For: %s counts for %s', (remoteAddress, forwarded, address) => {
-  const senders = new Senders(['10.0.0.0/8', 'fd00::1'], () => {});
-  expect(senders.addressOf({ remoteAddress } as Socket, { 'x-forwarded-for': forwarded })).toBe(address);
+  const clientAddresses = new ClientAddresses(['10.0.0.0/8', 'fd00::1'], () => {});
+  expect(clientAddresses.addressOf({ remoteAddress } as Socket, { 'x-forwarded-for': forwarded })).toBe(address);
 });
 
 test.each([
@@ -84,8 +84,8 @@ test.each([
   jest.useFakeTimers();
   const outcome: string[] = [];
   const socket = { remoteAddress, on: () => socket, once: () => socket, destroy: () => outcome.push('closed') };
-  const senders = new Senders(['10.0.0.0/8'], () => outcome.push('warned'));
-  senders.admit(socket as unknown as Socket, hasTls, () => outcome.push('accepted'));
+  const clientAddresses = new ClientAddresses(['10.0.0.0/8'], () => outcome.push('warned'));
+  clientAddresses.admit(socket as unknown as Socket, hasTls, () => outcome.push('accepted'));
   jest.useRealTimers();
   expect(outcome.join(', ') || 'waits').toBe(wanted);
 });

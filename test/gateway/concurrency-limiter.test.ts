@@ -1,13 +1,13 @@
 /** How a crowd is let in. */
-import { Turnstile } from '../../src/gateway/turnstile';
+import { ConcurrencyLimiter } from '../../src/gateway/concurrency-limiter';
 import { systemTimers } from '../../src/lib/machine';
 
 test('a few pass at a time, mostly those who are in, and nobody keeps a place for long', async () => {
   jest.useFakeTimers();
-  const turnstile = new Turnstile(systemTimers);
+  const limiter = new ConcurrencyLimiter(systemTimers);
   const [begun, ends]: [string[], (() => void)[]] = [[], []];
   const pass = (who: 'in' | 'new') =>
-    void turnstile.pass(who, () => new Promise<void>((resolve) => begun.push(who) && ends.push(resolve)));
+    void limiter.pass(who, () => new Promise<void>((resolve) => begun.push(who) && ends.push(resolve)));
   for (let count = 0; count < 400; count += 1) pass('new');
   pass('in');
   expect(begun).toHaveLength(128);
