@@ -5,8 +5,8 @@ import {
   type DurableWrite,
   type Effect,
   type PaxosMessage,
-  type RequestId,
   Replica,
+  type RequestId,
   type StoredState,
   seededRandom,
 } from 'synod/paxos';

@@ -86,7 +86,12 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'config/keys': { lib: 'all', config: 'all', 'protocol/transport': ['security'] },
   'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'work'] },
-  balancer: { lib: 'all', 'protocol/wire': ['frames', 'bundles'], 'protocol/transport': 'types', config: ['balancer-limits', 'schema'] },
+  balancer: {
+    lib: 'all',
+    'protocol/wire': ['frames', 'bundles'],
+    'protocol/transport': 'types',
+    config: ['balancer-limits', 'schema'],
+  },
   'store/data-folder': {
     lib: 'all',
     paxos: ['ballot'],

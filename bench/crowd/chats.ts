@@ -20,8 +20,8 @@ import { freePorts } from '../lib/ports';
 import { gatewayCommandOf, type Launch, RealCluster } from '../lib/real-cluster';
 import { familyOf } from '../lib/usage';
 import { ircSeat } from './irc-seat';
-import { webSeat } from './web-seat';
 import type { Seat, Visitor } from './people';
+import { webSeat } from './web-seat';
 
 export const WAYS = ['irc', 'password', 'web'] as const;
 export type Way = (typeof WAYS)[number];
@@ -80,7 +80,9 @@ export class Synod extends RealCluster implements Chat {
     const register = async (nick: string) => {
       const key = way === 'web' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
       const connect = connectOver({ ...where, sharedConnection });
-      const session = new ChatSession((hooks) => connect({ nick, key, anonymous: false }, hooks), { onEvent: () => {} });
+      const session = new ChatSession((hooks) => connect({ nick, key, anonymous: false }, hooks), {
+        onEvent: () => {},
+      });
       this.keys.set(nick, key);
       await session.opened;
       await session.close();

@@ -3,13 +3,13 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { translateConfig } from '../../src/lib/legacy-names';
 import { temporaryFolder } from '../lib/folders';
 import { freePorts } from '../lib/ports';
+import { initNamesOf } from '../lib/real-cluster';
 import { familyOf } from '../lib/usage';
 import { type Chat, untilOpen } from './chats';
 import { ircSeat } from './irc-seat';
-import { translateConfig } from '../../src/lib/legacy-names';
-import { initNamesOf } from '../lib/real-cluster';
 
 export async function startHost(bin: string): Promise<Chat> {
   const [out, base] = [path.join(temporaryFolder('bench'), 'host'), await freePorts(8)];
@@ -17,7 +17,10 @@ export async function startHost(bin: string): Promise<Chat> {
   execFileSync(process.execPath, [bin, ...init]);
   const file = path.join(out, 'cluster.json');
   const config = JSON.parse(readFileSync(file, 'utf8'));
-  writeFileSync(file, JSON.stringify({ ...config, people: { ...config.people, [initNamesOf(bin).anonymousSetting]: true } }));
+  writeFileSync(
+    file,
+    JSON.stringify({ ...config, people: { ...config.people, [initNamesOf(bin).anonymousSetting]: true } }),
+  );
   const child = spawn(process.execPath, [bin, 'run', '--config', file], { stdio: 'ignore' });
   process.once('exit', () => child.kill());
   const { port } = (translateConfig(config) as typeof config).gateway;

@@ -3,10 +3,10 @@ import { WebSocket } from 'ws';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import type { ClientLimits } from '../../src/config/client-limits';
-import type { GatewayGreeting } from '../../src/protocol/wire/greeting';
 import { thisMachine } from '../../src/lib/machine';
 import type { Signer } from '../../src/lib/signer';
 import type { ClientTransport, Frames, OnConnectionChange } from '../../src/protocol/transport/transport';
+import type { GatewayGreeting } from '../../src/protocol/wire/greeting';
 import type { Seat, Visitor } from './people';
 
 const AGAIN_MS = 200;
@@ -18,7 +18,8 @@ export function webSeat(port: number, { nick, rooms, onText }: Visitor, signer: 
   let [joined, isDropped, onIn] = [0, false, () => {}];
   const onEvent = (event: ClientEvent) => {
     if (event.type === 'message' && event.nick !== nick) onText(event.text);
-    if (event.type === 'room-event' && event.event === 'join' && event.nick === nick && ++joined === rooms.length) onIn();
+    if (event.type === 'room-event' && event.event === 'join' && event.nick === nick && ++joined === rooms.length)
+      onIn();
   };
   const begin = ({ cluster, balancerKey, limits, heartbeatMs }: GatewayGreeting<ClientLimits>) => {
     const transport: ClientTransport = {

@@ -114,7 +114,9 @@ function heard([route, payload]: Frames): Promise<void> | undefined {
 function begin(): void {
   flooding = true;
   acked = 1 + SAID.messages;
-  const act = { nothing: compute, posts: posts(), unread: sendQuery, pages: () => {}, frames, garbage: garbage() }[kind];
+  const act = { nothing: compute, posts: posts(), unread: sendQuery, pages: () => {}, frames, garbage: garbage() }[
+    kind
+  ];
   if (kind === 'pages') {
     const queryMany = () => {
       for (let requested = 0; requested < PIPELINED; requested += 1) sendQuery();

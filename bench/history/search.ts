@@ -95,7 +95,9 @@ async function measureSearches(reader: ChatSession, file: string, queries: Recor
       await sleep(2 * (own.at(-1) ?? 0) + 10);
     }
     const ripgrep = hasRipgrep ? `; ripgrep ${quantile(theirs, 0.5).toFixed(1)} ms` : '';
-    say(`${what}: ${(await search(reader, text)).messages.length} messages in ${quantile(own, 0.5).toFixed(1)} ms${ripgrep}`);
+    say(
+      `${what}: ${(await search(reader, text)).messages.length} messages in ${quantile(own, 0.5).toFixed(1)} ms${ripgrep}`,
+    );
   }
 }
 

@@ -11,7 +11,7 @@ import type { Transport } from '../../src/protocol/transport/transport';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { clientsOf, type NewClient } from './client';
 import { temporaryFolder } from './folders';
-import { type End, type Launch, RealCluster, initNamesOf } from './real-cluster';
+import { type End, initNamesOf, type Launch, RealCluster } from './real-cluster';
 import { newSigner } from './signer';
 import { cpuMsOf, residentMbOf, writtenBytesOn } from './usage';
 

@@ -48,7 +48,10 @@ interface Message {
 }
 
 /** Ends the servers, where they have their log on disk. */
-export async function* messagesOf(cluster: BenchCluster, rooms: readonly string[]): AsyncGenerator<readonly Message[], void> {
+export async function* messagesOf(
+  cluster: BenchCluster,
+  rooms: readonly string[],
+): AsyncGenerator<readonly Message[], void> {
   const { config } = cluster;
   if (config.storage === 'memory') return yield* pagedMessages(cluster.client, rooms);
   await Promise.all(config.servers.map(({ id }) => cluster.signal(`server ${id}`, 'SIGTERM')));

@@ -59,7 +59,12 @@ async function run(): Promise<void> {
     const writer = cluster.client('writer', () => {});
     let messages = 0;
     const post = () =>
-      writer.post({ type: 'say', room: 'lobby', kind: 'message', text: `line ${++messages}.`.padEnd(100, ' and so on') });
+      writer.post({
+        type: 'say',
+        room: 'lobby',
+        kind: 'message',
+        text: `line ${++messages}.`.padEnd(100, ' and so on'),
+      });
     writer.post({ type: 'join', room: 'lobby' });
     while (messages < HISTORY_MESSAGES) post();
     while (writer.unconfirmed > 0) await sleep(1000);

@@ -83,7 +83,11 @@ export async function copyCluster(backup: Backup, options: CopyOptions): Promise
 /** Refuses if servers have different logs. Without a majority there is no way to choose: the longer log may be obsolete. */
 function refuseTwoLogs(statuses: readonly ServerStatus[]): void {
   const withLogId = statuses.filter(({ logId }) => hasLogId(logId));
-  if (withLogId.every(({ logId, differs }) => logId === withLogId[0]?.logId && !withLogId.some(({ id }) => differs.includes(id))))
+  if (
+    withLogId.every(
+      ({ logId, differs }) => logId === withLogId[0]?.logId && !withLogId.some(({ id }) => differs.includes(id)),
+    )
+  )
     return;
   const logs = withLogId.map(({ id, logId, applied }) => `server ${id} has ${applied} rounds of ${logId}`).join(', ');
   const advice = 'stop those that you do not want, and run this again';
@@ -218,7 +222,10 @@ class Source {
     return (await this.sendRequest({ type: 'StatusRequest' }, 'StatusReply')).status;
   }
 
-  async sendRequest<Type extends Message['type']>(message: Message, type: Type): Promise<Extract<Message, { type: Type }>> {
+  async sendRequest<Type extends Message['type']>(
+    message: Message,
+    type: Type,
+  ): Promise<Extract<Message, { type: Type }>> {
     this.requestId += 1;
     const payload = this.codec.encodePeer({ from: BACKUP, logId: '', requestId: this.requestId, wallMs: 0, message });
     for (let repeats = 0; repeats < MAX_REPEATS; repeats += 1) {

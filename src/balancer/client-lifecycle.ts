@@ -1,12 +1,18 @@
 /** Handles the hello, pings and departure of clients, and clients that stop reading. */
 
+import {
+  type BalancerLimits,
+  FIRST_RETRY_MS,
+  LAST_RETRY_MS,
+  PROBES_PER_TICK,
+  RETRIES_PER_TICK,
+} from '../config/balancer-limits';
 import type { PeerKey } from '../protocol/transport/transport';
 import { type ClientFrame, isSpoken, SPOKEN_VERSIONS } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
 import type { EffectQueue } from './effects';
 import type { FlowControl } from './flow-control';
 import { isChannel } from './gateway-connections';
-import { type BalancerLimits, FIRST_RETRY_MS, LAST_RETRY_MS, PROBES_PER_TICK, RETRIES_PER_TICK } from '../config/balancer-limits';
 import type { Placement } from './placement';
 import type { Startup } from './startup';
 

@@ -1,11 +1,11 @@
 /** The balancer's registry of clients, and the server to which each is assigned. */
 
+import { FIRST_RETRY_MS } from '../config/balancer-limits';
 import { addTo, removeFrom } from '../lib/multimap';
 import type { PeerKey } from '../protocol/transport/transport';
 import type { Assignment, AssignReason } from '../protocol/wire/frames';
 import type { Account } from './flow-control';
 import { isChannel } from './gateway-connections';
-import { FIRST_RETRY_MS } from '../config/balancer-limits';
 
 export interface Client {
   readonly peer: PeerKey;

@@ -8,6 +8,15 @@
  * `startup.ts` decides when assignment may begin.
  */
 
+import {
+  type BalancerLimits,
+  DROPPED_BYTES,
+  DROPS_BEFORE_REST,
+  LONGEST_REST_MS,
+  LONGEST_SLEEP_MS,
+  REST_MS,
+  TICK_MS,
+} from '../config/balancer-limits';
 import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import type { Bundle, Parcel } from '../protocol/wire/bundles';
@@ -20,15 +29,6 @@ import type { BalancerEffect } from './effects';
 import { EffectQueue } from './effects';
 import { FlowControl, FrameLimiter } from './flow-control';
 import { channelKey, GatewayConnections } from './gateway-connections';
-import {
-  type BalancerLimits,
-  DROPPED_BYTES,
-  DROPS_BEFORE_REST,
-  LONGEST_REST_MS,
-  LONGEST_SLEEP_MS,
-  REST_MS,
-  TICK_MS,
-} from '../config/balancer-limits';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
 import { type Beat, type ConnectedServer, Servers } from './servers';

@@ -7,7 +7,7 @@ import type { Addressee, Assignment, ToClientFrame, ToServerFrame } from '../pro
 import { encodeToClient } from '../protocol/wire/frames';
 import type { Client } from './clients';
 import type { Account, FlowControl } from './flow-control';
-import { channelOf, connectionOf, isChannel, type GatewayConnections } from './gateway-connections';
+import { channelOf, connectionOf, type GatewayConnections, isChannel } from './gateway-connections';
 
 export type BalancerEffect =
   | { readonly type: 'toClient'; readonly peer: PeerKey; readonly frame: ToClientFrame }
@@ -76,7 +76,10 @@ export class EffectQueue {
     for (const [{ peer, account }, addressee] of readers) {
       if (!isChannel(peer)) to.push({ peer, addressee });
       else {
-        pushTo(onConnections, account, { channel: channelOf(peer), route: encodeToClient({ type: 'data', ...addressee }) });
+        pushTo(onConnections, account, {
+          channel: channelOf(peer),
+          route: encodeToClient({ type: 'data', ...addressee }),
+        });
       }
     }
     if (to.length > 0) this.effects.push({ type: 'payloadToClients', to, payload });

@@ -9,11 +9,11 @@
  * behind a gateway share the account of its connection.
  */
 
+import { type BalancerLimits, CONNECTION_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from '../config/balancer-limits';
 import { TokenBucket } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import { countedFrames, type Token } from '../protocol/wire/frames';
 import { connectionOf } from './gateway-connections';
-import { type BalancerLimits, CONNECTION_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from '../config/balancer-limits';
 
 export interface Account {
   readonly peer: PeerKey;

@@ -1,10 +1,11 @@
 /** Handles servers that register, leave or die, and moves their clients. */
+
+import type { BalancerLimits } from '../config/balancer-limits';
 import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import { REFUSAL_TEXTS, type RefuseReason } from '../protocol/wire/frames';
 import type { Client } from './clients';
 import type { EffectQueue } from './effects';
-import type { BalancerLimits } from '../config/balancer-limits';
 import type { Placement } from './placement';
 import type { Beat, ConnectedServer, Servers } from './servers';
 import type { Startup } from './startup';

@@ -2,9 +2,10 @@
  * The servers that the balancer knows: which are connected, alive, and able to serve. Only configured servers are
  * accepted, and only one process for each id.
  */
+
+import { CLAIM_SETTLES_MS } from '../config/balancer-limits';
 import type { PeerKey } from '../protocol/transport/transport';
 import { isSpoken, type RefuseReason, type ServerFrame } from '../protocol/wire/frames';
-import { CLAIM_SETTLES_MS } from '../config/balancer-limits';
 
 export type Beat = Extract<ServerFrame, { readonly type: 'beat' }>;
 

@@ -4,8 +4,9 @@
  * wait for a dead server. One serving server is taken as proof of a majority, because only the replicated log says which of the
  * configured servers vote.
  */
-import type { WaitReason } from '../protocol/wire/frames';
+
 import type { BalancerLimits } from '../config/balancer-limits';
+import type { WaitReason } from '../protocol/wire/frames';
 import type { Servers } from './servers';
 
 /** The status sent to clients that wait for a server: why, and how many servers are connected and needed. */

@@ -6,7 +6,7 @@ import type { Erasure } from './erasure';
 import type { Applied, CheckedMessage, Closed, EventRun, Gap, Happening, Opened, Outcome } from './events';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
-import { type EditablePerson, endMembership, ANONYMOUS_MS, isBot, type Person } from './people';
+import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from './people';
 import type { Refusal } from './refusals';
 import { EVENT_BYTES, markBefore } from './retention';
 import { type EditableRoom, listenersOf, newRoom, type Room } from './rooms';

@@ -1,5 +1,6 @@
 /** Opens and resumes sessions in two steps: credentials.ts identifies the person, and this file admits them if the limits allow. */
 
+import { ANONYMOUS_KEY_KIND, auditTerm } from '../lib/legacy-names';
 import type { AccessRules } from './access';
 import type { Application } from './application';
 import { isExempt, payerOf, refuseTreeShare, sessionsInPool } from './budgets';
@@ -23,7 +24,6 @@ import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } 
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
-import { ANONYMOUS_KEY_KIND, auditTerm } from '../lib/legacy-names';
 
 /** This many leading characters of an assignment ID identify the server process. */
 const PROCESS_CHARS = 8;

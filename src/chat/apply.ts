@@ -11,12 +11,12 @@ import {
   carriedBy,
   countOf,
   countOfAll,
-  type Unassign,
   type Entry,
   type Group,
   GroupCommand,
   type PlainCommand,
   type Touch,
+  type Unassign,
 } from './commands';
 import type { CheckedMessage, Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';

@@ -37,7 +37,10 @@ export function messageIn(room: Room, name: string, index: number): number | Ref
 }
 
 export function noSuchMessage({ messages }: Pick<Room, 'messages'>, name: string, index: number): Refusal {
-  return { code: 'no-such-message', message: `${excerpt(name)} has ${messages} messages so far; there is no message ${index}` };
+  return {
+    code: 'no-such-message',
+    message: `${excerpt(name)} has ${messages} messages so far; there is no message ${index}`,
+  };
 }
 
 /** The room that a query names, if the sender may read it. */
@@ -146,9 +149,7 @@ export function requireOwner(state: ChatState, room: Room, key: PersonKey, what:
 
 /** Checks the right to rename, archive or delete a room: moderators and admins have it, but only admins for an auto-join room. */
 export function requireKeeper(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
-  return room.options.includes('auto-join')
-    ? requireAdmin(state, key, what)
-    : requireOwner(state, room, key, what);
+  return room.options.includes('auto-join') ? requireAdmin(state, key, what) : requireOwner(state, room, key, what);
 }
 
 /** Requires a moderator or an admin, unless the room has no moderators. @param what the action, which completes the refusal's `… may` */
@@ -179,7 +180,10 @@ export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refu
   const hasVoice = (one: PersonKey) => moderators.includes(one) || speakers.includes(one) || state.isAdmin(one);
   if (!options.includes('moderated') || hasVoice(key)) return undefined;
   if (owner && state.isWebhook(key) && hasVoice(owner.key)) return undefined;
-  return { code: 'muted', message: `#${name} is moderated: only its moderators and those whom they let speak may post` };
+  return {
+    code: 'muted',
+    message: `#${name} is moderated: only its moderators and those whom they let speak may post`,
+  };
 }
 
 /** Says why a person cannot post in these rooms now; undefined: the person can. */

@@ -34,7 +34,7 @@ import { Active } from './features/push';
 import { UploadedChunk } from './features/uploads';
 import { ID, Name, PersonKey, SessionId } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
-import { LogId, hasLogId } from './log-id';
+import { hasLogId, LogId } from './log-id';
 import { Texts } from './text';
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
@@ -149,7 +149,9 @@ export const Group = checked(
 );
 export type Group = Of<typeof Group>;
 
-const ABOUT_MESSAGE = new Set<string>(GroupCommand.members.flatMap((one) => ('isAboutMessage' in one ? [one.type] : [])));
+const ABOUT_MESSAGE = new Set<string>(
+  GroupCommand.members.flatMap((one) => ('isAboutMessage' in one ? [one.type] : [])),
+);
 
 /** The messages whose authors the server must look up in the history before it proposes this group. */
 export function messagesNeededBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {

@@ -11,7 +11,10 @@ export const NOT_INVITED: Refusal = {
   code: 'not-invited',
   message: 'only people who were invited get in; ask somebody in the chat for a link, and run synod chat LINK',
 };
-export const NO_ANONYMOUS_USERS: Refusal = { code: 'no-anonymous-users', message: 'this cluster has no anonymous users' };
+export const NO_ANONYMOUS_USERS: Refusal = {
+  code: 'no-anonymous-users',
+  message: 'this cluster has no anonymous users',
+};
 const BAD_CODE: Refusal = {
   code: 'bad-code',
   message: 'the link or code is wrong, was used already, was taken back, or is too old; ask for a new one',
@@ -39,7 +42,9 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   if (owner) return refuseRevoked(state, owner, open);
   const refusal = refuseStranger(state, open);
   if (refusal) return refusal;
-  return onlyReads(state, open) ? { kind: 'reader' } : { kind: 'new', role: isAnonymous(open) ? 'anonymous' : 'member' };
+  return onlyReads(state, open)
+    ? { kind: 'reader' }
+    : { kind: 'new', role: isAnonymous(open) ? 'anonymous' : 'member' };
 }
 
 /** Whether the client asked for this person, or for nobody in particular. A former nick matches too, unless somebody else has it now. */
@@ -65,11 +70,18 @@ function refuseStranger(state: ChatState, open: Open): Refusal | undefined {
   const { access } = state;
   if (isGateway(state, open)) return undefined;
   if (isAnonymous(open))
-    return mayStay(access, { role: 'anonymous', cameAs: cameAs(open) }) ? undefined : open.anonymous ? NO_ANONYMOUS_USERS : NOT_INVITED;
+    return mayStay(access, { role: 'anonymous', cameAs: cameAs(open) })
+      ? undefined
+      : open.anonymous
+        ? NO_ANONYMOUS_USERS
+        : NOT_INVITED;
   return access.mode === 'open' || state.isFirstAdmin(open.key) ? undefined : NOT_INVITED;
 }
 
-export function mayStay({ mode, anonymousUsers }: AccessRules, { role, cameAs }: Pick<Person, 'role' | 'cameAs'>): boolean {
+export function mayStay(
+  { mode, anonymousUsers }: AccessRules,
+  { role, cameAs }: Pick<Person, 'role' | 'cameAs'>,
+): boolean {
   return role !== 'anonymous' || anonymousUsers || (mode === 'open' && cameAs === 'passer-by');
 }
 

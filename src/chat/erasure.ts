@@ -91,7 +91,9 @@ export class Erasure {
   }
 
   get isEmpty(): boolean {
-    return this.messageCount + this.floorsByRoom.size + this.filesByKey.size === 0 && !this.hasAuthors && !this.hasCopies;
+    return (
+      this.messageCount + this.floorsByRoom.size + this.filesByKey.size === 0 && !this.hasAuthors && !this.hasCopies
+    );
   }
 
   /** How many of the pending message deletions a person made. @param by the person's number */

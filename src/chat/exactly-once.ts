@@ -56,7 +56,9 @@ export function applyOnce<Inner>(
 ): Result | number {
   if (person.role === 'anonymous') return NO_KEYS;
   const usedKeys = state.table(UsedKeys);
-  const used = usedKeys.get(person.key, key, application.monotonicTime) ?? usedKeys.get(person.key, alias, application.monotonicTime);
+  const used =
+    usedKeys.get(person.key, key, application.monotonicTime) ??
+    usedKeys.get(person.key, alias, application.monotonicTime);
   if (used) {
     // The original may have been erased, and this duplicate has put its text into the log again, so another erasure is needed.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;

@@ -1,8 +1,9 @@
 /** The identifiers of sessions, people and rooms. */
+
+import type { ANONYMOUS_KEY_KIND } from '../lib/legacy-names';
 import { textLike, textTo } from '../lib/schema';
 import { PERSON_KEY } from '../lib/signer';
 import { MAX_NAME_UNITS } from './limits';
-import type { ANONYMOUS_KEY_KIND } from '../lib/legacy-names';
 
 export const ID = /^[0-9a-f]{16}$/;
 

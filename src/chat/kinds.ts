@@ -1,8 +1,9 @@
 /** The event kinds of all features: their wire numbers, their details, and their effect on the message that they refer to. */
+
+import { STORED_DETAIL_KEYS } from '../lib/legacy-names';
 import { count, type Fields, fromJson, type Schema, SchemaError, type ValuesOf } from '../lib/schema';
 import { type Badge, type BadgeReader, type EventDescription, type Happened, numbered } from './feature';
 import { FEATURES } from './features';
-import { STORED_DETAIL_KEYS } from '../lib/legacy-names';
 
 type Described = (typeof FEATURES)[number]['events'][number];
 type WithDetails<One> = One extends Described ? { readonly kind: One['kind'] } & ValuesOf<One['details']> : never;
@@ -79,7 +80,9 @@ export const EventKind: Schema<EventKind> = {
 /** The details of an event as a JSON object; undefined: it has none. */
 export function encodeDetails(happening: Detailed): string | undefined {
   const names = Object.keys(KINDS.get(happening.kind)?.details ?? {});
-  const json = JSON.stringify(Object.fromEntries(names.map((name) => [STORED_DETAIL_KEYS.get(name) ?? name, happening[name as keyof Detailed]])));
+  const json = JSON.stringify(
+    Object.fromEntries(names.map((name) => [STORED_DETAIL_KEYS.get(name) ?? name, happening[name as keyof Detailed]])),
+  );
   return json === '{}' ? undefined : json;
 }
 
@@ -113,7 +116,11 @@ export function outlivesTarget(kind: string): boolean {
 }
 
 /** Applies an event, such as an edit or a reaction, to its target message. @param event with its details decoded */
-export function amended<Message extends Happened & MessageMarks>(message: Message, kind: string, event: Happened): Message {
+export function amended<Message extends Happened & MessageMarks>(
+  message: Message,
+  kind: string,
+  event: Happened,
+): Message {
   if (message.deleted && !outlivesTarget(kind)) return message;
   return { ...message, ...KINDS.get(kind as EventKind)?.onTarget?.(message, event as never) };
 }

@@ -14,7 +14,7 @@ import { Erasure } from './erasure';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
 import { isOverdue } from './forgetting';
 import type { PersonKey } from './ids';
-import { encodeDetails, ALL_MESSAGE_KINDS } from './kinds';
+import { ALL_MESSAGE_KINDS, encodeDetails } from './kinds';
 import { PresentLimits } from './limits';
 import type { Edited } from './log-state';
 import { withoutWording } from './outcomes';
@@ -42,7 +42,18 @@ export class ChatMachine extends ChatState {
     if (!image) return;
     const { head, lists } = image;
     const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = head;
-    Object.assign(this, { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure });
+    Object.assign(this, {
+      logId,
+      position,
+      time,
+      monotonicTime,
+      lastNumber,
+      chain,
+      limits,
+      cluster,
+      access,
+      lastErasure,
+    });
     this.epochs = new Epochs(head.epochs);
     this.unerased = new Erasure(head.unerased);
     for (const id of head.ended) this.endedTable.add(id);
@@ -133,7 +144,8 @@ export class ChatMachine extends ChatState {
    */
   sweepDue(monotonicTime: number): boolean {
     for (const session of this.sessions.values()) if (this.isExpired(session, monotonicTime)) return true;
-    for (const room of this.roomsByKey.values()) if (dueFloor(room, monotonicTime) || isAbandoned(room, monotonicTime)) return true;
+    for (const room of this.roomsByKey.values())
+      if (dueFloor(room, monotonicTime) || isAbandoned(room, monotonicTime)) return true;
     for (const person of this.people.values()) if (isOverdue(this, person, monotonicTime)) return true;
     return this.tables.some((table) => table.isSweepDue?.(monotonicTime));
   }
@@ -173,7 +185,9 @@ function nextChain(
   { round, runs, outcomes, closed }: Applied,
   { people, sessions, rooms, notes }: Edited,
 ): string {
-  const digest = new Digest().row([chain, logId, time, monotonicTime, position, round]).row(toRow(PresentLimits, limits));
+  const digest = new Digest()
+    .row([chain, logId, time, monotonicTime, position, round])
+    .row(toRow(PresentLimits, limits));
   digest.row(toRow(ClusterRecord, cluster));
   for (const run of runs) addRun(digest, run);
   for (const outcome of outcomes) digest.row(toRow(Outcome, outcome));

@@ -224,7 +224,10 @@ export abstract class PeopleState extends LogState {
   setAccess(rules: AccessRules): void {
     this.access = rules;
     this.unlimited = undefined;
-    this.edited.notes.push(`${rules.mode} ${rules.firstAdmin} ${rules.anonymousUsers} ${rules.gatewayKey}`, ...rules.unlimited);
+    this.edited.notes.push(
+      `${rules.mode} ${rules.firstAdmin} ${rules.anonymousUsers} ${rules.gatewayKey}`,
+      ...rules.unlimited,
+    );
   }
 
   // ---- Queries -------------------------------------------------------------------------------------------------------

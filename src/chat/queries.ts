@@ -10,13 +10,15 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
-import { type QueryContext, type DateOf, numbered, type QueryDescription } from './feature';
+import { type DateOf, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
 
 type Described = (typeof FEATURES)[number]['queries'][number];
 export type QueryKind = Described['what'];
 export type RowOf<What extends QueryKind> = ValuesOf<Extract<Described, { readonly what: What }>['row']>;
-export type QueryResult = { [What in QueryKind]: { readonly what: What; readonly rows: readonly RowOf<What>[] } }[QueryKind];
+export type QueryResult = {
+  [What in QueryKind]: { readonly what: What; readonly rows: readonly RowOf<What>[] };
+}[QueryKind];
 
 const BY_NUMBER = numbered(
   FEATURES.map(({ queries }) => queries as readonly unknown[] as QueryDescription<QueryKind, Fields>[]),

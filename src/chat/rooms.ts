@@ -1,4 +1,6 @@
 /** Rooms. A conversation (a direct message among up to eight people) is stored as a room that only its participants can see. */
+
+import { ANONYMOUS_SHARE } from '../lib/legacy-names';
 import { count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import { Digest } from './digest';
 import type { Editable } from './editable';
@@ -7,7 +9,6 @@ import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import { AUDIT_ROOM, fold, isConversation } from './names';
 import type { Person } from './people';
 import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
-import { ANONYMOUS_SHARE } from '../lib/legacy-names';
 
 /**
  * The options that can be turned on in a room. `invite-only`: only invited people can join, and others see neither the room nor
@@ -179,7 +180,9 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
  * @param steady now, on the log's monotonic clock
  */
 export function isAbandoned({ messages, members, options, lastTime }: Room, monotonicTime: number): boolean {
-  return messages === 0 && members.length === 0 && !options.includes('auto-join') && lastTime < monotonicTime - ABANDONED_MS;
+  return (
+    messages === 0 && members.length === 0 && !options.includes('auto-join') && lastTime < monotonicTime - ABANDONED_MS
+  );
 }
 
 /** The case-folded names, current and former, that resolve to a room. */

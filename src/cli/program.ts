@@ -281,10 +281,7 @@ function peopleCommands(people: Command): void {
     .action(async (nick, role, flags) => (await load()).role(nick, role, flags));
   add('recover <nick>', 'after a lost device: end all their devices and passwords, and print a new link; undoes remove')
     .option('--url <address>', URL)
-    .option(
-      '--server-key',
-      'if no admin can get in: use the key of a server on this host, and make them an admin',
-    )
+    .option('--server-key', 'if no admin can get in: use the key of a server on this host, and make them an admin')
     .addOption(bots(['serverKey']))
     .action(async (nick, flags) => (await load()).recover(nick, flags));
   add('remove <nick> [why...]', 'put somebody out at once; their messages and their nick stay')

@@ -3,7 +3,6 @@
  * `checkRelations` asserts what must hold between the limits. relations.ts checks the values that a user sets.
  */
 
-import type { BalancerLimits } from './balancer-limits';
 import {
   CHAT_BOUNDS,
   type ChatLimits,
@@ -12,12 +11,13 @@ import {
   MAX_STRING_BYTES,
   MAX_TAGS_BYTES,
 } from '../chat/limits';
-import type { ClientLimits } from './client-limits';
 import { invariant } from '../lib/assert';
 import { DEFAULT_PAXOS_LIMITS, type PaxosLimits } from '../paxos/options';
 import type { TransportLimits } from '../protocol/transport/limits';
 import type { Intake } from '../protocol/transport/transport';
 import { MAX_FAN_OUT, MAX_REQUEST_BYTES } from '../protocol/wire/limits';
+import type { BalancerLimits } from './balancer-limits';
+import type { ClientLimits } from './client-limits';
 import type { ServerLimits } from './server-limits';
 
 /** A numeric setting: its minimum, maximum and default value. */

@@ -3,13 +3,13 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type * as z from 'zod';
+import { translateConfig } from '../lib/legacy-names';
 import { fileProblem } from '../lib/system-errors';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, suggest } from './problems';
 import { brokenRelations } from './relations';
 import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, keysAt } from './schema';
-import { translateConfig } from '../lib/legacy-names';
 
 /** The size limit for a configuration file, far above any real one. */
 const MAX_FILE_BYTES = 1024 * 1024;

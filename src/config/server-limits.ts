@@ -1,6 +1,5 @@
 /** The limits and intervals of a server: for its clients, the balancer, the store, and peers that restore. */
 
-
 export interface ServerLimits extends RateLimits, PendingLimits {
   /** The interval between heartbeats to each balancer, milliseconds. */
   readonly beatMs: number;

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { type AddressInfo, Server, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Server as TlsServer } from 'node:tls';
+import { ClientAddresses, peerOf } from './client-addresses';
 import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './connections';
-import { peerOf, ClientAddresses } from './client-addresses';
 import type { GatewayTls } from './tls';
 
 /** Where to listen. Port 0: any free one. */

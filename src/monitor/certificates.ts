@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import type { Logger } from '../lib/log';
 import { Alarm, type Machine } from '../lib/machine';
 import type { GatewayFigures } from './metrics';
-import { runsOut, type Validity, formatValidity, validityOf } from './validity';
+import { formatValidity, runsOut, type Validity, validityOf } from './validity';
 import { visit } from './visit';
 
 const LOOK_MS = 3_600_000;

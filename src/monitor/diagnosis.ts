@@ -2,7 +2,7 @@
 import { counted, formatDuration } from '../lib/format';
 import type { Checkup, DiskCheck, Reach } from '../protocol/wire/peer';
 import type { Port } from './checkup';
-import { runsOut, type Validity, formatValidity } from './validity';
+import { formatValidity, runsOut, type Validity } from './validity';
 import type { Visit } from './visit';
 
 /** The tolerated clock skew. A clock that is further off is evidently not synchronized. */

@@ -141,7 +141,8 @@ export class PhaseOne {
   }
 
   tick(): void {
-    for (const [peer, { from, retryAtMs }] of this.awaited) if (this.parts.nowMs >= retryAtMs) this.sendRequest(peer, from);
+    for (const [peer, { from, retryAtMs }] of this.awaited)
+      if (this.parts.nowMs >= retryAtMs) this.sendRequest(peer, from);
   }
 
   private sendRequest(peer: ServerId, from: Round): void {

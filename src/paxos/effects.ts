@@ -1,7 +1,15 @@
 /** The I/O that a replica requests, since it performs none itself. Carry out each call's effects in order, before the next call. */
 import type { Ballot, Round, ServerId } from './ballot';
 import type { Ticket } from './members';
-import type { AcceptedValue, PaxosReply, BroadcastMessage, CrashVector, PaxosRequest, Spoken, Standing } from './messages';
+import type {
+  AcceptedValue,
+  BroadcastMessage,
+  CrashVector,
+  PaxosReply,
+  PaxosRequest,
+  Spoken,
+  Standing,
+} from './messages';
 
 /** What must survive a crash, besides the accepted values. */
 export interface HardState {

@@ -2,7 +2,7 @@
 import type { Round, ServerId } from './ballot';
 import type { Effect, RequestId, StoredState } from './effects';
 import { Memory } from './memory';
-import type { PaxosReply, BroadcastMessage, PaxosRequest, Standing } from './messages';
+import type { BroadcastMessage, PaxosReply, PaxosRequest, Standing } from './messages';
 import type { ReplicaOptions } from './options';
 import { Membership } from './quorum';
 

@@ -3,16 +3,17 @@
 import type { AccessRules } from '../chat/access';
 import type { ChatLimits } from '../chat/limits';
 import type { ChatMachine } from '../chat/machine';
+import type { ServerLimits } from '../config/server-limits';
 import type { Clock } from '../lib/machine';
 import type { Random } from '../lib/prng';
 import type { Ballot, Round } from '../paxos/ballot';
 import type { DurableWrite, Effect, RequestId } from '../paxos/effects';
-import type { PaxosReply, BroadcastMessage, PaxosRequest } from '../paxos/messages';
+import type { BroadcastMessage, PaxosReply, PaxosRequest } from '../paxos/messages';
 import type { PaxosLimits } from '../paxos/options';
 import type { ReplicaView } from '../paxos/replica';
 import type { ServerMessage } from '../protocol/wire/client';
 import type { Addressee, ServerFrame } from '../protocol/wire/frames';
-import type { Declined, RestoreMessage, ServerStatus, StateDigest, Typing, NoLogId } from '../protocol/wire/peer';
+import type { Declined, NoLogId, RestoreMessage, ServerStatus, StateDigest, Typing } from '../protocol/wire/peer';
 import type { Snapshot } from '../store/data-folder/snapshot-file';
 import type { History } from '../store/history/history';
 import type { FileTask } from '../store/journal/work';
@@ -22,7 +23,6 @@ import type { Pending } from './clients/pending';
 import type { QueryQueue } from './clients/query-queue';
 import type { RateLimiter } from './clients/rate-limiter';
 import type { FileWork } from './disk/file-work';
-import type { ServerLimits } from '../config/server-limits';
 import type { LogClock } from './log-clock';
 import type { Counters } from './reports/metrics';
 

@@ -56,7 +56,10 @@ export class Performer {
   /** The number of the last request sent. */
   private requestId: number;
   /** The latest unanswered request of each kind to each peer. */
-  private readonly latest = new Map<string, { readonly message: PeerEnvelope['message']; readonly requestId: number }>();
+  private readonly latest = new Map<
+    string,
+    { readonly message: PeerEnvelope['message']; readonly requestId: number }
+  >();
 
   /** The messages for each balancer from the current list of effects. They are sent as one batch. */
   private readonly toBalancers = new Map<number, Message[]>();

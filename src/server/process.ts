@@ -11,7 +11,7 @@ import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
 import { senderGeneration } from '../paxos/members';
 import type { RefusalReason } from '../protocol/transport/security';
-import type { Closable, Dealer, Frames, ConnectionState, Requester, Transport } from '../protocol/transport/transport';
+import type { Closable, ConnectionState, Dealer, Frames, Requester, Transport } from '../protocol/transport/transport';
 import { unbundled } from '../protocol/wire/bundles';
 import { createClientCodec } from '../protocol/wire/client';
 import { decodeToServer } from '../protocol/wire/frames';

@@ -53,7 +53,11 @@ export function withLastSeen(model: ChatModel, { nick, rooms }: LastSeen): ChatM
   const defaultRoom = names.some(isDefault) ? undefined : model.defaultRoom;
   const filled = rooms.reduce(
     (next, seen) =>
-      changeRoom(next, seen.name, (room) => ({ ...room, ...seen, entries: List.of([...seen.entries, ...room.entries]) })),
+      changeRoom(next, seen.name, (room) => ({
+        ...room,
+        ...seen,
+        entries: List.of([...seen.entries, ...room.entries]),
+      })),
     { ...model, nick, defaultRoom, assumedRooms: [...model.assumedRooms, ...assumed] } as ChatModel,
   );
   const listed = rooms.flatMap(({ name }) => findRoom(filled, name) ?? []);

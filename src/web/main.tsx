@@ -1,10 +1,10 @@
 /** The web app's entry point. It uses the same session and model as the terminal client, and renders with Preact. */
 
 import { render } from 'preact';
-import type { Greeting } from './socket';
 import { linkParts } from '../lib/format';
 import { type Banner, Chat } from './chat';
 import { GatewayCheck } from './gateway-check';
+import type { Greeting } from './socket';
 import { GatewaySocket } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';

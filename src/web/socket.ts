@@ -2,9 +2,9 @@
 
 import { randomBytes } from '#crypto';
 import type { ClientLimits } from '../config/client-limits';
-import type { GatewayGreeting } from '../protocol/wire/greeting';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, Frames, OnConnectionChange } from '../protocol/transport/transport';
+import type { GatewayGreeting } from '../protocol/wire/greeting';
 import { Heartbeat } from './heartbeat';
 
 export type Greeting = GatewayGreeting<ClientLimits>;

@@ -4,8 +4,8 @@ import { fold } from '../chat/names';
 import { answeredBy, changeList } from '../client/model/changes';
 import { sendQuery } from '../client/model/effects';
 import type { ClientEvent, MessageEvent, RoomEvent, ThreadEvent } from '../client/session/events';
-import { MAX_THREAD_MESSAGES } from '../config/client-limits';
 import { isInSameRoom } from '../client/text/recent';
+import { MAX_THREAD_MESSAGES } from '../config/client-limits';
 import type { Chat } from './chat';
 
 export type Thread = Pick<ThreadEvent, 'messages' | 'more'>;
@@ -24,7 +24,10 @@ export class Threads {
 
   /** Whether the thread panel is open and contains the message with this index. */
   has(index: number | undefined): boolean {
-    return this.chat.navigation.panel === 'thread' && this.shown?.messages.some((message) => message.index === index) === true;
+    return (
+      this.chat.navigation.panel === 'thread' &&
+      this.shown?.messages.some((message) => message.index === index) === true
+    );
   }
 
   /** Opens a message's thread: shows the messages that are already loaded, and queries the servers for the rest. */

@@ -11,7 +11,7 @@ import { say, World } from '../chat/world';
 import { createTestTransport } from '../protocol/transport/limits';
 import { PATIENCE_MS } from '../protocol/transport/until';
 import { LocalCluster } from '../server/local-cluster';
-import { backupOf, damage, messagesIn, load, newFolder } from './folders';
+import { backupOf, damage, load, messagesIn, newFolder } from './folders';
 
 type Message = PeerEnvelope['message'];
 /** Stands between the backup and a server. undefined: no answer. */

@@ -68,7 +68,10 @@ export const RIGHT_LOCKS = [
   ['a lock that is handed on before the answer', 'a lock 0-1 7, b lock 2-9 8, a unlock 3-4 ok'],
   ['a lease that runs out', 'a lock 0-1 7, b lock 990-1001 8, a renew 1002-1003 refused'],
   ['a late renewal that comes in time', 'a lock 0-1 7, a renew 5000-5001 7, b lock 5002-5003 waits'],
-  ['a place in the queue that runs out', 'a lock 0-1 7, b lock 2-3 waits, a renew 900-901 7, b renew 1100-1101 refused'],
+  [
+    'a place in the queue that runs out',
+    'a lock 0-1 7, b lock 2-3 waits, a renew 900-901 7, b renew 1100-1101 refused',
+  ],
   ['a renewal that finds the lock handed on', 'a lock 0-1 7, b lock 2-3 waits, b renew 4-9 8, a unlock 5-6 ok'],
   ['tries', 'a try 0-1 7, b try 2-3 refused, a unlock 4-5 ok, c try 6-7 8'],
   ['a late copy of a try', 'a lock 0-1 7, b try 2-3 resent, a unlock 4-5 ok, c lock 6-7 waits'],

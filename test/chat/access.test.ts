@@ -480,7 +480,9 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
         runQuery({ type: 'read', after: 0 }),
       ];
       const ids = kind === 'content' ? (JSON.stringify(answers).match(/[0-9a-f]{32}/g) ?? []) : ['0'.repeat(32)];
-      const got = ids.flatMap((file) => runQuery({ type: 'content', id: 1, file, isPreview: false, offset: 0, length: 99 }));
+      const got = ids.flatMap((file) =>
+        runQuery({ type: 'content', id: 1, file, isPreview: false, offset: 0, length: 99 }),
+      );
       return got.some((one) => one.type === 'content' && (room === '' || Buffer.from(one.bytes).toString() === room));
     }
     case 'chunk':

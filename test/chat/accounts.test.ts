@@ -5,7 +5,7 @@ import { LINK_MS } from '../../src/chat/features/invitations';
 import { auditedMessages } from '../../src/chat/features/people';
 import { MAX_DEVICES_EVER, newPerson } from '../../src/chat/people';
 import { keyFor } from '../people';
-import { runQuery, listMembers } from './queries';
+import { listMembers, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
 
 const [PHONE, NEW] = [id(1), id(2)];
@@ -18,7 +18,11 @@ const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst',
 /** A closed cluster. Alice is its admin. Bob has a second device, a private room, and a conversation with her. */
 function team(): World {
   const world = World.withTwo({ offlineAfterMs: 1e12 }).governedBy(ALICE, { mode: 'closed' });
-  world.does(BOB, { type: 'join', room: 'staff' }, { type: 'set-room-option', room: 'staff', option: 'invite-only', on: true });
+  world.does(
+    BOB,
+    { type: 'join', room: 'staff' },
+    { type: 'set-room-option', room: 'staff', option: 'invite-only', on: true },
+  );
   world.does(BOB, say('staff', 'plans'), direct('alice'), { type: 'invite', code: code('phone') });
   world.open(PHONE, '', { code: code('phone'), device: 'phone' });
   return world;
@@ -239,7 +243,12 @@ describe('the key of a server', () => {
 
 test('undoing a removal lets nobody into a room that was made private meanwhile', () => {
   const world = team();
-  world.does(ALICE, remove('bob'), { type: 'set-room-option', room: 'lobby', option: 'invite-only', on: true }, recover('bob'));
+  world.does(
+    ALICE,
+    remove('bob'),
+    { type: 'set-room-option', room: 'lobby', option: 'invite-only', on: true },
+    recover('bob'),
+  );
   expect(roomsOfBob(world)).toEqual(['staff']);
 });
 

@@ -37,27 +37,35 @@ function chunksOf(state: ChatMachine): readonly unknown[] {
   return chunks;
 }
 
-test.each([true, false])('whoever comes with the same key and nick inherits nothing (as an anonymous user: %s)', (anonymous) => {
-  const world = withAnonymousUsers();
-  const { state } = world;
-  const before = enter(world, ANONYMOUS, 'gus');
-  world.does(ANONYMOUS, { type: 'join', room }, say(room, 'x'), { type: 'read', room, index: 1 }, direct('bob'));
-  const lists = (['set-moderator', 'let-speak', 'silence'] as const).map((type) => ({ type, room, who: 'gus', on: true }));
-  world.does(ALICE, ...lists, { type: 'set-room-option', room, option: 'invite-only', on: true });
-  expect(ChatMachine.restore(chunksOf(state)).personOf(keyFor(ANONYMOUS))).toBe(before);
-  world.does(ANONYMOUS, DEPART);
-  expect(state.roomsByKey.get(room)).toMatchObject({ moderators: [keyFor(ALICE)], speakers: [], quiet: [] });
-  expect(state.table(ReadMarkers).size).toBe(0);
-  expect(JSON.stringify(chunksOf(state))).not.toContain(keyFor(ANONYMOUS));
+test.each([true, false])(
+  'whoever comes with the same key and nick inherits nothing (as an anonymous user: %s)',
+  (anonymous) => {
+    const world = withAnonymousUsers();
+    const { state } = world;
+    const before = enter(world, ANONYMOUS, 'gus');
+    world.does(ANONYMOUS, { type: 'join', room }, say(room, 'x'), { type: 'read', room, index: 1 }, direct('bob'));
+    const lists = (['set-moderator', 'let-speak', 'silence'] as const).map((type) => ({
+      type,
+      room,
+      who: 'gus',
+      on: true,
+    }));
+    world.does(ALICE, ...lists, { type: 'set-room-option', room, option: 'invite-only', on: true });
+    expect(ChatMachine.restore(chunksOf(state)).personOf(keyFor(ANONYMOUS))).toBe(before);
+    world.does(ANONYMOUS, DEPART);
+    expect(state.roomsByKey.get(room)).toMatchObject({ moderators: [keyFor(ALICE)], speakers: [], quiet: [] });
+    expect(state.table(ReadMarkers).size).toBe(0);
+    expect(JSON.stringify(chunksOf(state))).not.toContain(keyFor(ANONYMOUS));
 
-  world.open(ANONYMOUS, 'gus', { anonymous });
-  const now = state.personOf(keyFor(ANONYMOUS));
-  expect([state.conversations(now), missedRanges(state, now, 0)]).toEqual([[], []]);
-  expect(verdicts(world.join(ANONYMOUS, room))).toEqual(['invite-only']);
-  // Bob can still read what was written to him.
-  expect(runQuery(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, messages: 1 }]);
-  expect(verdicts(world.does(BOB, direct(state.nickOf(before))))).toEqual(['no-such-nick']);
-});
+    world.open(ANONYMOUS, 'gus', { anonymous });
+    const now = state.personOf(keyFor(ANONYMOUS));
+    expect([state.conversations(now), missedRanges(state, now, 0)]).toEqual([[], []]);
+    expect(verdicts(world.join(ANONYMOUS, room))).toEqual(['invite-only']);
+    // Bob can still read what was written to him.
+    expect(runQuery(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, messages: 1 }]);
+    expect(verdicts(world.does(BOB, direct(state.nickOf(before))))).toEqual(['no-such-nick']);
+  },
+);
 
 test('an anonymous user who is removed is told so, and forgotten at once', () => {
   const world = withAnonymousUsers();

@@ -8,7 +8,7 @@ import type { Person } from '../../src/chat/people';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { brokenPromises } from './promises';
-import { runQuery, formattedQuery } from './queries';
+import { formattedQuery, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
 
 const [CAROL, BOT, WEBHOOK, NEXT] = [id(0xc), id(0xb07), id(0x400), id(0x401)];
@@ -117,7 +117,10 @@ describe('a bot', () => {
     expect(mayRead(world.state, key, AUDIT_ROOM)).toBe(false);
     for (const what of ['names', 'options', 'invited', 'absent'] as const)
       expect(runQuery(world.state, key, what, 'garden')).toBeUndefined();
-    expect([runQuery(world.state, key, 'rooms', 'garden'), runQuery(world.state, key, 'similar', 'gardn')]).toEqual([[], []]);
+    expect([runQuery(world.state, key, 'rooms', 'garden'), runQuery(world.state, key, 'similar', 'gardn')]).toEqual([
+      [],
+      [],
+    ]);
     expect(runQuery(world.state, key, 'whois', 'bob')).toMatchObject([{ rooms: ['lobby'] }]);
     expect(
       verdicts(world.does(BOT, { type: 'join', room: 'garden' }, { type: 'join', room: 'new' }, say('garden', 'x'))),
@@ -159,7 +162,8 @@ describe('a bot', () => {
     expect(posts()).toEqual(['ok', 'ok']);
   });
 
-  const namesIn = ({ state }: World, room: string) => runQuery(state, keyFor(CAROL), 'names', room)?.map(({ name }) => name);
+  const namesIn = ({ state }: World, room: string) =>
+    runQuery(state, keyFor(CAROL), 'names', room)?.map(({ name }) => name);
 
   test('leaves a private room with its owner, and a webhook stays', () => {
     const world = withStaff();

@@ -418,7 +418,13 @@ describe('a webhook', () => {
 
   test('that is removed with its owner is announced only where somebody is left to read it', () => {
     const team = withPager();
-    team.does('mal', found('own'), { type: 'add-webhook', nick: 'lonely', room: 'own', renew: false, code: code('own') });
+    team.does('mal', found('own'), {
+      type: 'add-webhook',
+      nick: 'lonely',
+      room: 'own',
+      renew: false,
+      code: code('own'),
+    });
     expect(told(team.does('alice', removeTree('mal'))).filter((one) => one.startsWith('notice'))).toEqual([
       expect.stringContaining('notice lobby'),
     ]);

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { GroupCommand, PUBLIC_COMMANDS } from '../../src/chat/commands';
 import { eventsOf, runOf } from '../../src/chat/events';
 import { FEATURES } from '../../src/chat/features';
-import { type Detailed, encodeDetails, KINDS, ALL_MESSAGE_KINDS } from '../../src/chat/kinds';
+import { ALL_MESSAGE_KINDS, type Detailed, encodeDetails, KINDS } from '../../src/chat/kinds';
 import { parseJsonInput } from '../../src/client/commands/input';
 import { eventOf } from '../../src/client/session/rooms';
 import { fromRow, record, toRow } from '../../src/lib/schema';

@@ -2,7 +2,7 @@
 import type { Command, CommandOf, Entry } from '../../src/chat/commands';
 import { Locks, MAX_CLAIMS, MAX_LOCKS, MAX_QUEUE, SHARE_OF_QUEUE } from '../../src/chat/features/locks';
 import { keyFor } from '../people';
-import { runQuery, formattedQuery } from './queries';
+import { formattedQuery, runQuery } from './queries';
 import { ALICE, BOB, code, type Done, id, restored, verdicts, World } from './world';
 
 const [CAROL, BOT] = [id(0xc), id(0xb07)];
@@ -276,7 +276,10 @@ describe('who sees what', () => {
   test('everybody learns who holds a lock that they name, but where and why only who may read that room', () => {
     const world = hidden();
     expect(runQuery(world.state, keyFor(CAROL), 'locks')).toEqual([]);
-    for (const rows of [runQuery(world.state, keyFor(CAROL), 'locks', 'staging'), runQuery(world.state, keyFor(ALICE), 'locks')])
+    for (const rows of [
+      runQuery(world.state, keyFor(CAROL), 'locks', 'staging'),
+      runQuery(world.state, keyFor(ALICE), 'locks'),
+    ])
       expect(rows).toMatchObject([{ nick: 'bob', claim: '', room: '', text: '' }]);
     expect(seen(world.does(CAROL, lock({ text: 'a fix' })))).toEqual(['lobby lock-wanted carol a fix']);
     expect(formattedQuery(world.state, keyFor(BOB), 'locks')).toEqual([

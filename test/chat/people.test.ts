@@ -5,10 +5,10 @@ import type { Command } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
 import { ChatMachine } from '../../src/chat/machine';
 import { mayRead } from '../../src/chat/visibility';
-import { keyFor } from '../people';
-import { runQuery, formattedQuery, listMembers, listRooms } from './queries';
-import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
+import { keyFor } from '../people';
+import { formattedQuery, listMembers, listRooms, runQuery } from './queries';
+import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
 const AUDIT = '!audit';

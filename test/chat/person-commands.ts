@@ -91,7 +91,12 @@ export function personCommands(
       on: fc.boolean(),
     }),
     fc.record({ type: fc.constant('invite-to-room' as const), room, nick: who }),
-    fc.record({ type: fc.constant('set-room-option' as const), room, option: fc.constantFrom(...ROOM_OPTIONS), on: fc.boolean() }),
+    fc.record({
+      type: fc.constant('set-room-option' as const),
+      room,
+      option: fc.constantFrom(...ROOM_OPTIONS),
+      on: fc.boolean(),
+    }),
     fc.record({ type: fc.constant('tags' as const), room, text, next: fc.boolean() }),
     fc.record({
       type: fc.constant('tags' as const),
@@ -218,7 +223,8 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   const numbers = [...state.table(Pushes).byPerson.values()].flatMap((one) =>
     one.subscriptions.map(({ number }) => number),
   );
-  if (command.type === 'add-notification') return { ...command, position: state.position + command.position, to: numbers };
+  if (command.type === 'add-notification')
+    return { ...command, position: state.position + command.position, to: numbers };
   if (command.type === 'pushed')
     return { ...command, subscription: numbers[command.subscription] ?? 0, shown: state.position + command.shown };
   if (command.type !== 'advance') return command;

@@ -39,10 +39,7 @@ export function brokenPromises(state: ChatState): readonly string[] {
     promise(role === 'bot' || rooms.size <= 1, `the webhook ${nick} has one room`);
     for (const room of role === 'bot' && devices.length > 0 ? rooms.keys() : []) {
       const isPrivate = state.roomsByKey.get(room)?.options.includes('invite-only');
-      promise(
-        !isPrivate || owner?.rooms.has(room) || owner?.role === 'admin',
-        `${nick} reads only what its owner may`,
-      );
+      promise(!isPrivate || owner?.rooms.has(room) || owner?.role === 'admin', `${nick} reads only what its owner may`);
     }
   }
   for (const { name, claims } of state.table(Locks).byName.values()) {

@@ -23,10 +23,12 @@ export function formattedQuery(state: ChatState, person: PersonKey, what: QueryK
 
 const memberOf = (state: ChatState, room: string) => state.roomsByKey.get(room)?.members[0] ?? '';
 
-export const listMembers = (state: ChatState, room: string) => runQuery(state, memberOf(state, room), 'names', room) ?? [];
+export const listMembers = (state: ChatState, room: string) =>
+  runQuery(state, memberOf(state, room), 'names', room) ?? [];
 export const listInvited = (state: ChatState, room: string) =>
   invitedTo(state, state.roomsByKey.get(room) as Room).map((key) => ({ name: state.nickOf(key) }));
-export const listRooms = (state: ChatState, person: PersonKey, name = '') => runQuery(state, person, 'rooms', name) ?? [];
+export const listRooms = (state: ChatState, person: PersonKey, name = '') =>
+  runQuery(state, person, 'rooms', name) ?? [];
 export const listDevices = (state: ChatState, person: PersonKey) => runQuery(state, person, 'devices') ?? [];
 
 /** Whether the person was in the room at this position, and the room still keeps the event there. */

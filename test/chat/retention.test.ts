@@ -168,7 +168,9 @@ describe('what the command says', () => {
   test('one message of eight is the last one', () => {
     const world = governed(LIMITS);
     talk(world, 8);
-    expect(sendRequest(world, { count: 1 })).toBe('this would delete 7 of the 8 messages of #lobby for everybody, up to message 7');
+    expect(sendRequest(world, { count: 1 })).toBe(
+      'this would delete 7 of the 8 messages of #lobby for everybody, up to message 7',
+    );
     world.does(ALICE, retain('lobby', { count: 1 }));
     world.sweep(0);
     expect(kept(world).map(({ kind, index }) => `${kind} ${index}`)).toEqual(['message 8', 'retain 8']);

@@ -4,14 +4,19 @@ import type { Command } from '../../src/chat/commands';
 import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomOption } from '../../src/chat/rooms';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { runQuery, listRooms } from './queries';
+import { listRooms, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
 const join = (room: string, create?: boolean): Command => ({ type: 'join', room, create });
 const rename = (room: string, name: string): Command => ({ type: 'rename-room', room, name });
 const erase = (room: string, confirmed = true): Command => ({ type: 'delete-room', room, confirmed });
-const option = (room: string, name: RoomOption, on = true): Command => ({ type: 'set-room-option', room, option: name, on });
+const option = (room: string, name: RoomOption, on = true): Command => ({
+  type: 'set-room-option',
+  room,
+  option: name,
+  on,
+});
 const namesOf = (rows: readonly { readonly name: string }[] = []) => rows.map(({ name }) => name);
 
 test('a join can insist on a room that is there, or on a new one', () => {
@@ -121,7 +126,14 @@ test('in a room without moderators, nobody makes themselves one, or deletes its 
 describe('a deleted room', () => {
   test('that was private is made again only on purpose, as a script would make it public', () => {
     const world = World.withTwo();
-    world.does(BOB, join('keys'), option('keys', 'invite-only'), say('keys', 'x'), rename('keys', 'safe'), erase('safe'));
+    world.does(
+      BOB,
+      join('keys'),
+      option('keys', 'invite-only'),
+      say('keys', 'x'),
+      rename('keys', 'safe'),
+      erase('safe'),
+    );
     const done = world.does(BOB, join('keys'), join('safe'), join('safe', true), join('safe'));
     expect(verdicts(done)).toEqual(['no-such-room', 'no-such-room', 'ok', 'ok']);
   });
@@ -130,7 +142,10 @@ describe('a deleted room', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'topic', room: 'lobby', text: 'secret' }, say('lobby', 'secret'));
     const requested = world.does(ALICE, erase('lobby', false)).outcomes[0]?.refusal;
-    expect(requested).toEqual({ code: 'deletes-messages', message: 'this would delete #lobby with 1 message for everybody' });
+    expect(requested).toEqual({
+      code: 'deletes-messages',
+      message: 'this would delete #lobby with 1 message for everybody',
+    });
     const { audiences } = world.does(ALICE, erase('lobby'));
     const { state } = world;
     expect([audiences[0], audited(world)]).toEqual([[ALICE, BOB].map(keyFor), ['alice deleted #lobby with 1 message']]);

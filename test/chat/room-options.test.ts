@@ -7,7 +7,7 @@ import { matches } from '../../src/chat/names';
 import { ONGOING } from '../../src/chat/people';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { runQuery, formattedQuery, listInvited, listMembers, listRooms } from './queries';
+import { formattedQuery, listInvited, listMembers, listRooms, runQuery } from './queries';
 import { ALICE, BOB, code, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
@@ -123,7 +123,10 @@ test('a private room lets in only whoever was there or is invited, and hides its
   expect(seenBy(CAROL)).toEqual([0, '', false]);
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['ok']);
   expect(seenBy(CAROL)).toEqual([1, 'lobby', true]);
-  expect(verdicts(world.does(ALICE, inviteToRoom('carol'), inviteToRoom('nobody')))).toEqual(['already-in-room', 'no-such-person']);
+  expect(verdicts(world.does(ALICE, inviteToRoom('carol'), inviteToRoom('nobody')))).toEqual([
+    'already-in-room',
+    'no-such-person',
+  ]);
 
   // Whoever is removed needs another invitation.
   world.does(ALICE, kick('carol'));

@@ -1,7 +1,7 @@
 import type { Command } from '../../src/chat/commands';
 import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { runQuery, formattedQuery, listMembers, listRooms, wasIn } from './queries';
+import { formattedQuery, listMembers, listRooms, runQuery, wasIn } from './queries';
 import { ALICE, BOB, id, LIMITS, say, told, verdicts, World } from './world';
 
 const action = (room: string, text: string): Command => ({ type: 'say', room, text, kind: 'action' });
@@ -203,8 +203,26 @@ describe('people can look up', () => {
     const world = World.withTwo();
     world.unassign(ALICE);
     expect(listMembers(world.state, 'lobby')).toEqual([
-      { name: 'alice', online: false, away: '', moderator: true, anonymous: false, bot: false, speaker: false, person: 1 },
-      { name: 'bob', online: true, away: '', moderator: false, anonymous: false, bot: false, speaker: false, person: 2 },
+      {
+        name: 'alice',
+        online: false,
+        away: '',
+        moderator: true,
+        anonymous: false,
+        bot: false,
+        speaker: false,
+        person: 1,
+      },
+      {
+        name: 'bob',
+        online: true,
+        away: '',
+        moderator: false,
+        anonymous: false,
+        bot: false,
+        speaker: false,
+        person: 2,
+      },
     ]);
     expect(listMembers(world.state, 'nowhere')).toEqual([]);
   });

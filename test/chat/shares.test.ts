@@ -94,7 +94,12 @@ describe('rooms and conversations', () => {
 
   test('stay while new people start in them', () => {
     const world = World.withTwo(LASTING).governedBy(ALICE);
-    world.does(ALICE, join('hall'), { type: 'set-room-option', room: 'hall', option: 'auto-join', on: true }, leave('hall'));
+    world.does(
+      ALICE,
+      join('hall'),
+      { type: 'set-room-option', room: 'hall', option: 'auto-join', on: true },
+      leave('hall'),
+    );
     world.sweep(TEN_MINUTES + 1);
     expect(told(world.open(id(1), 'carol'))).toEqual(['join hall carol']);
   });
@@ -152,7 +157,9 @@ describe('anonymous users, of whom anybody can be many,', () => {
 
   test('leave half of the sessions to members', () => {
     const world = withAnonymousUsers({ sessions: 6 });
-    const opens = [true, true, false].map((anonymous, at) => world.open(id(at + 1), `new${at}`, { anonymous }).opened[0]);
+    const opens = [true, true, false].map(
+      (anonymous, at) => world.open(id(at + 1), `new${at}`, { anonymous }).opened[0],
+    );
     expect(opens.map((opened) => opened?.refusal?.code)).toEqual([undefined, 'too-many-sessions', undefined]);
   });
 

@@ -50,7 +50,17 @@ export const BOB = id(0xb);
 type OpenFields = Partial<
   Pick<
     Open,
-    'session' | 'nick' | 'key' | 'device' | 'code' | 'named' | 'anonymous' | 'resume' | 'assignment' | 'visit' | keyof Seen
+    | 'session'
+    | 'nick'
+    | 'key'
+    | 'device'
+    | 'code'
+    | 'named'
+    | 'anonymous'
+    | 'resume'
+    | 'assignment'
+    | 'visit'
+    | keyof Seen
   >
 >;
 
@@ -104,7 +114,11 @@ export class World {
   }
 
   apply(...entries: readonly Entry[]): Done {
-    const applied = this.state.apply(this.round, { time: this.timeMs + this.jumpMs, monotonicTime: this.timeMs, entries });
+    const applied = this.state.apply(this.round, {
+      time: this.timeMs + this.jumpMs,
+      monotonicTime: this.timeMs,
+      entries,
+    });
     this.round += 1;
     const done = doneBy(applied);
     this.runs.push(...applied.runs);

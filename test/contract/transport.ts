@@ -255,7 +255,10 @@ export function transportContract(name: string, prepare: () => TransportFixture)
 
     it('fails what is asked when it is closed', async () => {
       const requester = create().connectRequester(address);
-      const requested = [requester.sendRequest(bytes('a'), PATIENCE_MS), requester.sendRequest(bytes('b'), PATIENCE_MS)];
+      const requested = [
+        requester.sendRequest(bytes('a'), PATIENCE_MS),
+        requester.sendRequest(bytes('b'), PATIENCE_MS),
+      ];
       requester.close();
       expect(await Promise.all([...requested, requester.sendRequest(bytes('c'), PATIENCE_MS)])).toEqual([
         undefined,

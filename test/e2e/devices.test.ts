@@ -120,5 +120,8 @@ test('somebody who has never chatted makes webhooks and bots, and gets only thei
   expect(await run('bot', 'add', 'ci', '--room', 'builds')).toMatch(/^synod_\S+\n$/);
   expect(await run('bot', 'renew', 'ci')).toMatch(/^synod_\S+\n$/);
   await run('webhook', 'remove', 'alerts-webhook');
-  expect(JSON.parse(await run('webhook', 'list', '--json'))).toMatchObject({ name: 'alerts-webhook-2', rooms: ['alerts'] });
+  expect(JSON.parse(await run('webhook', 'list', '--json'))).toMatchObject({
+    name: 'alerts-webhook-2',
+    rooms: ['alerts'],
+  });
 });

@@ -104,7 +104,8 @@ export class JsonClient {
   /** It has joined the room, and history has been read. */
   joined(room = 'lobby'): Promise<ClientEvent> {
     return this.until(
-      (event) => event.type === 'room-event' && event.event === 'join' && event.room === room && event.nick === this.nick,
+      (event) =>
+        event.type === 'room-event' && event.event === 'join' && event.room === room && event.nick === this.nick,
       `joined ${room}`,
     );
   }

@@ -187,9 +187,7 @@ testWith(['caddy'], 'all gets through Caddy, and a guesser slows down only himse
   const ca = () => readFileSync(at('caddy/pki/authorities/local/root.crt'));
   await expectAllGetsThrough(`https://localhost:${ports.caddy}/chat/`, ca, '127.0.0.2');
   const { stdout } = await synod(['doctor', '--config', config]);
-  expect(stdout).toMatch(
-    /^ok +web .* WebSockets get through\n\w+ +tls +the certificate of https.* runs out in 1\d h/m,
-  );
+  expect(stdout).toMatch(/^ok +web .* WebSockets get through\n\w+ +tls +the certificate of https.* runs out in 1\d h/m);
 });
 
 function certify(name: string, days: number): void {
@@ -248,7 +246,7 @@ testWith(
   'SIGHUP takes a new certificate and configuration, and the one process returns when it is killed',
   async () => {
     certify('gateway', 30);
-    configure(({ gateway: gateway }) =>
+    configure(({ gateway }) =>
       Object.assign(gateway, { tlsPort: ports.tlsIrc, tlsCert: '../gateway.pem', tlsKey: '../gateway.key' }),
     );
     expect(await host.stop()).toBe(143);
@@ -265,7 +263,7 @@ testWith(
     host.child.kill('SIGHUP');
     await host.says(/nothing is reloaded/);
     writeFileSync(config, right);
-    configure(({ gateway: gateway }) => Object.assign(gateway, { tlsKey: '../missing.key' }));
+    configure(({ gateway }) => Object.assign(gateway, { tlsKey: '../missing.key' }));
     host.child.kill('SIGHUP');
     await host.says(/missing.key.*nothing is reloaded/);
     writeFileSync(config, right);

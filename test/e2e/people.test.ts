@@ -297,7 +297,10 @@ test('a removal does nothing until the admin has chosen what becomes of the webh
   await does(cleo, '/webhook add watchdog');
   await cluster.client('nephew', await linkFor('nephew', cleo), ...device('nephew')).joined('lobby');
   const requested = await attempt('people', 'remove', 'cleo');
-  expect([requested.status, requested.stderr]).toEqual([2, expect.stringMatching(/the webhook watchdog in #lobby.*--bots/)]);
+  expect([requested.status, requested.stderr]).toEqual([
+    2,
+    expect.stringMatching(/the webhook watchdog in #lobby.*--bots/),
+  ]);
   expect(await rowsOf('people', 'recover', 'cleo', '--bots', 'take-over')).toMatchObject([{ nick: 'cleo' }]);
   const tree = await attempt('people', 'remove', 'cleo', '--with-invitees');
   expect([tree.status, tree.stderr]).toEqual([2, expect.stringMatching(/cleo with 1 invitee, 0 bots.*nephew.*--yes/)]);
@@ -312,7 +315,10 @@ test('erasing somebody asks first, and then leaves nothing that they wrote', asy
   await says(erna, 'my home address');
   await says(erna, 'my diagnosis', '@ann');
   const requested = await attempt('people', 'erase', 'erna');
-  expect([requested.status, requested.stderr]).toEqual([2, expect.stringMatching(/erna has written 2 messages.*add --yes/)]);
+  expect([requested.status, requested.stderr]).toEqual([
+    2,
+    expect.stringMatching(/erna has written 2 messages.*add --yes/),
+  ]);
   expect(await run('history', '--room', 'lobby')).toContain('my home address');
   expect(await run('people', 'erase', 'erna', '--yes')).toContain('erased on 1 of 1 server');
   expect(await run('history', '--room', 'lobby')).toContain('<erna> (deleted)');

@@ -74,7 +74,9 @@ export async function pushChromium(profile: string, pem: string) {
     pushes += 1;
     const to = [field(FIELD.from, registered.get('sender')), field(FIELD.category, registered.get('app'))];
     const how = [pair('subtype', registered.get('X-subtype')), pair('content-encoding', 'aes128gcm')];
-    connection?.write(withLength([PACKET.data], ...to, ...how, field(FIELD.id, `push ${pushes}`), field(FIELD.body, body)));
+    connection?.write(
+      withLength([PACKET.data], ...to, ...how, field(FIELD.id, `push ${pushes}`), field(FIELD.body, body)),
+    );
   };
   return { context, push };
 }

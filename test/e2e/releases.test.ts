@@ -4,12 +4,12 @@
  */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { translateRecord } from '../../src/lib/legacy-names';
 import { ROOT, VERSION } from '../../src/lib/version';
 import { LOCK } from '../../src/store/journal/folder';
 import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
 import type { JsonClient } from './json-client';
-import { translateRecord } from '../../src/lib/legacy-names';
 
 const RELEASES = path.join(__dirname, '../releases');
 const PICTURE = path.join(ROOT, 'src/web/static/icon.png');

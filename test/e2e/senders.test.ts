@@ -144,7 +144,9 @@ testWith(
 
     await Promise.all([cluster.signal(`server ${leader}`, 'SIGKILL'), gate.open(), apprise]);
     const metric = async (name: string) =>
-      Number(new RegExp(`^alertmanager_${name}{integration="slack"} (\\d+)`, 'm').exec(await sendRequest('metrics'))?.[1]);
+      Number(
+        new RegExp(`^alertmanager_${name}{integration="slack"} (\\d+)`, 'm').exec(await sendRequest('metrics'))?.[1],
+      );
     await until('Alertmanager is done', async () => (await metric('notification_requests_total')) >= alerts.length);
 
     expect(await metric('notification_requests_failed_total')).toBe(0);

@@ -20,7 +20,13 @@ test('a message typed at one client is acknowledged there and read by another, a
   alice.post('alice-1', 'alice-1');
   const ack = await alice.until((event) => event.type === 'ack' && event.id === 'alice-1', 'the acknowledgement');
   const message = await bob.until((event) => event.type === 'message' && event.text === 'alice-1', 'the line');
-  expect(message).toMatchObject({ nick: 'alice', room: 'lobby', position: ack.position, round: ack.round, seq: ack.seq });
+  expect(message).toMatchObject({
+    nick: 'alice',
+    room: 'lobby',
+    position: ack.position,
+    round: ack.round,
+    seq: ack.seq,
+  });
   expect(typeof message.time).toBe('number');
   const welcome = await alice.until((event) => event.type === 'welcome', 'the welcome');
   expect(message.session).toBe(welcome.session);

@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import fc from 'fast-check';
+import { ClientAddresses } from '../../src/gateway/client-addresses';
 import { type HttpHandler, listenForWeb } from '../../src/gateway/http/server';
 import { listenForIrc } from '../../src/gateway/irc/sockets';
 import type { Listener, OnClient } from '../../src/gateway/listen';
 import { readProxyHeader } from '../../src/gateway/proxy-header';
-import { ClientAddresses } from '../../src/gateway/client-addresses';
 import { until } from '../protocol/transport/until';
 
 const V1 = Buffer.from('PROXY TCP4 198.51.100.7 192.0.2.1 50000 6697\r\n');

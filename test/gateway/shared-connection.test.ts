@@ -38,7 +38,11 @@ class Scene {
     let token = 0;
     const options = { cluster: 'test', serverIds: [1], hasSiblings: false, instance: '0'.repeat(16), pid: 1, limits };
     this.balancer = new Balancer({ ...options, newToken: () => ++token }, 0);
-    const connectDealer = (_: string, onFrames: (frames: Frames) => unknown, onConnectionChange: OnConnectionChange) => {
+    const connectDealer = (
+      _: string,
+      onFrames: (frames: Frames) => unknown,
+      onConnectionChange: OnConnectionChange,
+    ) => {
       this.toGateway = onFrames;
       this.agenda.push(() => onConnectionChange('up'));
       return { send: (frames: Frames) => this.cross(frames, () => this.toBalancer(frames)), close: () => {} };
@@ -49,7 +53,11 @@ class Scene {
     };
     const timers = { ...thisMachine.timers, every, soon: (act: () => void) => void this.agenda.push(act) };
     const where = { endpoints: [''], cluster: 'test', transport: { connectDealer, keyAt: () => '' } };
-    this.connection = new GatewayConnection({ ...where, machine: { ...thisMachine, timers }, limits: defaultLimits().client });
+    this.connection = new GatewayConnection({
+      ...where,
+      machine: { ...thisMachine, timers },
+      limits: defaultLimits().client,
+    });
     this.pass(1);
   }
 

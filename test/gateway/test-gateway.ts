@@ -207,7 +207,11 @@ export class TestGateway {
       log: cluster.log,
     };
     const files = { url: 'http://gateway/', sessionOf: () => undefined };
-    this.http = new HttpService({ ...where, sharedConnection: fixed.sharedConnection, wayIn: () => files.url }, files, cluster.log);
+    this.http = new HttpService(
+      { ...where, sharedConnection: fixed.sharedConnection, wayIn: () => files.url },
+      files,
+      cluster.log,
+    );
     const protocols = {
       irc: ircService(options).open,
       web: webService(fixed, 0),

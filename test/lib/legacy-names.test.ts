@@ -3,12 +3,11 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { readRecords } from '../../src/backup/export/records';
 import { decodeDetails, encodeDetails } from '../../src/chat/kinds';
-import { checkConfig } from '../../src/config/load';
-import { auditTerm } from '../../src/lib/legacy-names';
-import { ROOT } from '../../src/lib/version';
-import { translateBackupLabel } from '../../src/lib/legacy-names';
-import { createClientCodec } from '../../src/protocol/wire/client';
 import { retentionText } from '../../src/chat/retention';
+import { checkConfig } from '../../src/config/load';
+import { auditTerm, translateBackupLabel } from '../../src/lib/legacy-names';
+import { ROOT } from '../../src/lib/version';
+import { createClientCodec } from '../../src/protocol/wire/client';
 
 describe('a configuration of 0.2.0', () => {
   const key = 'xprZJKagSVvmQUaB26XQp6IkR8GBUzYkeTvwdZexYFM';
@@ -53,7 +52,6 @@ test('the audit log has the terms of 0.2.0 until the cluster is upgraded', () =>
   expect([true, false].map((isLegacy) => auditTerm({ isLegacy }, 'admin'))).toEqual(['operator', 'admin']);
 });
 
-
 test('the log ID in a backup.json of 0.2.0 is read', () => {
   expect(translateBackupLabel({ birth: 'abc', round: 3 })).toEqual({ logId: 'abc', round: 3 });
   for (const other of [{ logId: 'abc' }, null, 7]) expect(translateBackupLabel(other)).toEqual(other);
@@ -76,7 +74,6 @@ test.each([
   expect(bytes.includes(onWire)).toBe(true);
   expect(codec.decodeMessage(bytes)).toEqual(refused);
 });
-
 
 test('the details of a reply keep their stored key', () => {
   expect(encodeDetails({ kind: 'reply', replyIndex: 7 })).toBe('{"line":7}');

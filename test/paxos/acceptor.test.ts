@@ -96,7 +96,9 @@ describe('the acceptor', () => {
       const effects = bench.flush();
       expect(sent(bench.done, 'Accepted')).toEqual([]);
       expect(sent(effects, 'Promise')).toMatchObject([{ granted: false }]);
-      expect(bench.sendRequest(3, { type: 'PreVote', ballot: ballot(5, 3), committed: 0 })).toMatchObject({ granted: false });
+      expect(bench.sendRequest(3, { type: 'PreVote', ballot: ballot(5, 3), committed: 0 })).toMatchObject({
+        granted: false,
+      });
       expect(bench.replica.parts.memory.log.get(0)).toBeUndefined();
     },
   );

@@ -1,4 +1,4 @@
-import { accepted, requestsTo, Bench, ballot, ofType, sent } from './bench';
+import { accepted, Bench, ballot, ofType, requestsTo, sent } from './bench';
 
 const heartbeat = (committed: number) =>
   ({ type: 'Heartbeat', ballot: ballot(1, 2), committed, beat: 1, clients: 0 }) as const;

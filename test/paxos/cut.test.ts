@@ -1,7 +1,7 @@
 /** One replica whose log is cut, or that installs a snapshot. */
 import type { Round } from '../../src/paxos/ballot';
 import { Log } from '../../src/paxos/log';
-import { accepted, requestsTo, Bench, ballot, bytes, ofType, sent } from './bench';
+import { accepted, Bench, ballot, bytes, ofType, requestsTo, sent } from './bench';
 
 const LED = ballot(3, 2);
 const held = (from: Round, count: number, inBallot = ballot(1, 2)) =>
@@ -88,7 +88,8 @@ describe('a log that is cut', () => {
   });
 
   test('gives no pre-vote to a candidate that lacks the cut rounds, even within the window', () => {
-    const sendRequest = (bench: Bench, committed: Round) => bench.sendRequest(3, { type: 'PreVote', ballot: ballot(9, 3), committed });
+    const sendRequest = (bench: Bench, committed: Round) =>
+      bench.sendRequest(3, { type: 'PreVote', ballot: ballot(9, 3), committed });
     expect(sendRequest(short(), 2)).toMatchObject({ granted: false, committed: 5 });
     expect(sendRequest(short(), 3)).toMatchObject({ granted: true });
     expect(sendRequest(full(), 0)).toMatchObject({ granted: true });

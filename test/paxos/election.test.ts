@@ -1,6 +1,6 @@
 import { NO_BALLOT } from '../../src/paxos/ballot';
 import type { PreVoteReply } from '../../src/paxos/messages';
-import { accepted, requestsTo, Bench, ballot, bytes, ofType, sent } from './bench';
+import { accepted, Bench, ballot, bytes, ofType, requestsTo, sent } from './bench';
 
 const heartbeat = (counter: number, server: number, committed = 0, beat = 1) =>
   ({ type: 'Heartbeat', ballot: ballot(counter, server), committed, beat, clients: 0 }) as const;
@@ -105,7 +105,11 @@ describe('a follower', () => {
 describe('a pre-vote', () => {
   test('is granted if no leader is known, and promises nothing', () => {
     const bench = new Bench();
-    expect(bench.sendRequest(3, preVote(5, 3))).toMatchObject({ granted: true, ballot: ballot(5, 3), leader: NO_BALLOT });
+    expect(bench.sendRequest(3, preVote(5, 3))).toMatchObject({
+      granted: true,
+      ballot: ballot(5, 3),
+      leader: NO_BALLOT,
+    });
     expect(bench.unwritten).toBe(0);
     expect(bench.replica.parts.memory.promised).toEqual(NO_BALLOT);
   });
@@ -114,7 +118,11 @@ describe('a pre-vote', () => {
     const held = [accepted(0, ballot(1, 2), 'a')];
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 1 }, accepted: held });
     bench.step(2, heartbeat(1, 2, 1));
-    expect(bench.sendRequest(3, preVote(5, 3, 1))).toMatchObject({ granted: false, leader: ballot(1, 2), committed: 1 });
+    expect(bench.sendRequest(3, preVote(5, 3, 1))).toMatchObject({
+      granted: false,
+      leader: ballot(1, 2),
+      committed: 1,
+    });
     bench.jump(390);
     expect(bench.sendRequest(3, preVote(5, 3, 1))).toMatchObject({ granted: false });
     bench.jump(10);

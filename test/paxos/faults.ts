@@ -49,7 +49,10 @@ export const actions: fc.Arbitrary<Action[]> = fc.array(
         fate: fc.constantFrom<CopyFate>('install', 'crash before', 'crash after'),
       }),
     },
-    { weight: 1, arbitrary: fc.record({ kind: fc.constant('connection' as const), who, other: who, up: fc.boolean() }) },
+    {
+      weight: 1,
+      arbitrary: fc.record({ kind: fc.constant('connection' as const), who, other: who, up: fc.boolean() }),
+    },
     { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('heal', 'doubt', 'doubt') }) },
     {
       weight: 2,
@@ -85,7 +88,11 @@ export function act(cluster: Cluster, action: Action): void {
     case 'cut':
       return cluster.cut(pick(cluster, action.who).id, pick(cluster, action.other).id);
     case 'connection':
-      return cluster.setConnection(pick(cluster, action.who).id, pick(cluster, action.other).id, action.up ? 'up' : 'down');
+      return cluster.setConnection(
+        pick(cluster, action.who).id,
+        pick(cluster, action.other).id,
+        action.up ? 'up' : 'down',
+      );
     case 'cutLog':
       return cluster.cutLog(pick(cluster, action.who).id, action.snapshotShare, action.cutShare);
     case 'copySnapshot':

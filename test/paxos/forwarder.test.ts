@@ -1,5 +1,5 @@
 import { NO_BALLOT } from '../../src/paxos/ballot';
-import { requestsTo, Bench, ballot, bytes, ofType, sent } from './bench';
+import { Bench, ballot, bytes, ofType, requestsTo, sent } from './bench';
 
 const heartbeat = (counter: number, server: number) =>
   ({ type: 'Heartbeat', ballot: ballot(counter, server), committed: 0, beat: 1, clients: 0 }) as const;

@@ -174,7 +174,9 @@ describe('with connections that are cut in one direction', () => {
       const { servers } = cluster;
       const cuts = new Set<Cut>();
       for (let more = randomInt(random, 1, servers.length + 1); more > 0; more -= 1) {
-        cuts.add(`${pick(random, ['published', 'requested'] as const)} ${pick(random, servers)}>${pick(random, servers)}`);
+        cuts.add(
+          `${pick(random, ['published', 'requested'] as const)} ${pick(random, servers)}>${pick(random, servers)}`,
+        );
       }
       cutOff(cluster, cuts);
       cluster.run(5000);

@@ -53,7 +53,10 @@ test('a ticket is given out once it is durable', () => {
 test('a member of a later generation gets no promise and no vote', () => {
   const bench = server('first');
   const later = { ...NEW, server: 2 };
-  expect(bench.sendRequest(2, { type: 'Prepare', ballot: later, from: 1 })).toMatchObject({ type: 'Values', committed: 0 });
+  expect(bench.sendRequest(2, { type: 'Prepare', ballot: later, from: 1 })).toMatchObject({
+    type: 'Values',
+    committed: 0,
+  });
   bench.step(2, { type: 'Accept', ballot: later, round: 1, value: bytes('x'), committed: 1 });
   expect(bench.flush()).toEqual([]);
   expect(bench.replica.view().behind).toBe(1);

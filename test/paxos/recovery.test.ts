@@ -1,6 +1,6 @@
 import type { CrashVector, RecoverReply, Standing } from '../../src/paxos/messages';
 import { seeds } from '../seeds';
-import { accepted, requestsTo, Bench, ballot, bytes, ofType, sent } from './bench';
+import { accepted, Bench, ballot, bytes, ofType, requestsTo, sent } from './bench';
 import { Cluster } from './harness';
 
 const told = (incarnation: number, vector: CrashVector, more: Partial<RecoverReply> = {}): RecoverReply => ({

@@ -81,7 +81,9 @@ test('the first client of a closed cluster is refused, unless it is the first ad
   ]);
   // The rules came with the log ID, and not after it.
   server.request(1, { type: 'history', id: 1, room: '!audit', before: 0, limit: 10 });
-  expect(eventsIn(server.toldTo(1, 'history')).map(({ text }) => text)).toEqual([expect.stringMatching(/^is the first /)]);
+  expect(eventsIn(server.toldTo(1, 'history')).map(({ text }) => text)).toEqual([
+    expect.stringMatching(/^is the first /),
+  ]);
 });
 
 test('a rescue is done once, however often it is asked for, or says why it cannot be', () => {

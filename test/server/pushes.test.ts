@@ -166,7 +166,8 @@ describe('who may read', () => {
     const { notifications } = story.sendQuery();
     const { position } = story.server.core.status();
     expect(notifications).toHaveLength(1);
-    for (const notification of notifications) story.does(GATEWAY, { type: 'add-notification', ...notification, room: 'den', position });
+    for (const notification of notifications)
+      story.does(GATEWAY, { type: 'add-notification', ...notification, room: 'den', position });
     expect(story.pushes()).toEqual([]);
   });
 

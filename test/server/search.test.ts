@@ -166,7 +166,10 @@ describe('in a cluster', () => {
     await cluster.say(leader, 1, 2, 20);
     await cluster.pass(20_000);
     expect(tasks).not.toHaveBeenCalled();
-    expect(await cluster.sendQuery(leader, 1, searchRequest('"21"'), 'found')).toMatchObject({ indexed: 100, runs: [{}] });
+    expect(await cluster.sendQuery(leader, 1, searchRequest('"21"'), 'found')).toMatchObject({
+      indexed: 100,
+      runs: [{}],
+    });
   });
 
   test('on a busy machine, a search waits for the latest messages', async () => {
@@ -175,7 +178,10 @@ describe('in a cluster', () => {
     cluster.indexMs = 1500;
     await cluster.enter(leader, 1);
     await cluster.say(leader, 1, 2, 1);
-    expect(await cluster.sendQuery(leader, 1, searchRequest('line'), 'found')).toMatchObject({ indexed: 100, runs: [{}] });
+    expect(await cluster.sendQuery(leader, 1, searchRequest('line'), 'found')).toMatchObject({
+      indexed: 100,
+      runs: [{}],
+    });
   });
 
   test('while an index cannot be built, answers say so, and posts go on', async () => {

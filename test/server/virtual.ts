@@ -7,6 +7,7 @@ import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, toGroupCommands } from '../../src/chat/commands';
 import type { ChatLimits } from '../../src/chat/limits';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
+import type { ServerLimits } from '../../src/config/server-limits';
 import { seededRandom } from '../../src/lib/prng';
 import { encodeEntry } from '../../src/protocol/wire/batch';
 import type { ServerMessage } from '../../src/protocol/wire/client';
@@ -14,7 +15,6 @@ import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/protocol/wire/frames
 import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer';
 import { NONCE_BYTES } from '../../src/protocol/wire/proof';
 import { ServerCore } from '../../src/server/core';
-import type { ServerLimits } from '../../src/config/server-limits';
 import type { ServerCoreOptions, ServerEffect } from '../../src/server/parts';
 import { isOfTools } from '../../src/server/reports/tool-requests';
 import { loadStored } from '../../src/store/data-folder/stored';

@@ -106,7 +106,8 @@ const ACTS = {
   kick: (s, { person }, room) =>
     s.does('ann', { type: 'kick', room: room.name, who: person, text: '' }) && room.members.delete(person),
   invite: (s, { person }, room) =>
-    s.does('ann', { type: 'invite-to-room', room: room.name, nick: person }) && s.model.known.get(person)?.add(room.name),
+    s.does('ann', { type: 'invite-to-room', room: room.name, nick: person }) &&
+    s.model.known.get(person)?.add(room.name),
   privacy: (s, { on }, room) =>
     s.does('ann', { type: 'set-room-option', room: room.name, option: 'invite-only', on }) &&
     Object.assign(room, { isPrivate: on }),

@@ -2,7 +2,7 @@
  * A connecting socket on the virtual network. A connection keeps the order of what it carries, unless the weather is such
  * that it does not; that it is gone is noticed some time after it is, and it is made again some time after it can be.
  */
-import type { Closable, Frames, ConnectionState } from '../../src/protocol/transport/transport';
+import type { Closable, ConnectionState, Frames } from '../../src/protocol/transport/transport';
 import type { Network } from './network';
 import type { VirtualProcess } from './process';
 import type { Channel } from './weather';

@@ -67,7 +67,11 @@ const bad: readonly (readonly [string, Partial<History>, string])[] = [
     { transcripts: [seen('a', message(6, 1, 'b1'), message(5, 2, 'a1'), message(7, 3, 'a2'))] },
     'a went back from position 6 to 5',
   ],
-  ['a message of nobody', { transcripts: [seen('a', ...shown, message(8, 4, 'ghost'))] }, 'a saw ghost, which nobody posted'],
+  [
+    'a message of nobody',
+    { transcripts: [seen('a', ...shown, message(8, 4, 'ghost'))] },
+    'a saw ghost, which nobody posted',
+  ],
   [
     'a message in another room',
     { transcripts: [seen('a', ...shown, message(8, 1, 'b2', { room: 'attic' }))] },

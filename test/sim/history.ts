@@ -181,7 +181,8 @@ function checkAcks(
   for (const { text, acked, room } of posts) {
     if (!acked) continue;
     const message = order.get(acked.position);
-    if (message && message.text !== text) wrong.push(`${text} was acknowledged at ${acked.position}, where ${message.text} is`);
+    if (message && message.text !== text)
+      wrong.push(`${text} was acknowledged at ${acked.position}, where ${message.text} is`);
     const isSeen = acked.position >= (seenFrom.get(room) ?? Number.POSITIVE_INFINITY);
     if (!message && isSeen) wrong.push(`${text} was acknowledged at ${acked.position}, and nobody saw it`);
   }

@@ -74,7 +74,8 @@ export class KeptFiles {
   /** All servers are done: they list the same segments, and files are what their names say. */
   atEnd(servers: readonly Watched[]): void {
     const lists = servers.map(({ core }) => segmentsOf(core).join(' '));
-    if (new Set(lists).size > 1) throw new Violation('equal files', `servers have other segments: ${lists.join(' | ')}`);
+    if (new Set(lists).size > 1)
+      throw new Violation('equal files', `servers have other segments: ${lists.join(' | ')}`);
     for (const { id, disk } of servers) if (disk) checkNames(id, disk);
   }
 }

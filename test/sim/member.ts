@@ -144,10 +144,13 @@ export class Member {
   }
 
   /** Whoever saw more than the log has after it was rolled back is told that it is another one. */
-  knowsOfOtherLog(log: { hasMessage(message: { readonly position: number; readonly text: string }): boolean }): boolean {
+  knowsOfOtherLog(log: {
+    hasMessage(message: { readonly position: number; readonly text: string }): boolean;
+  }): boolean {
     // The copies may have had votes for more rounds, which were then chosen again.
     const isKept = (message: (typeof this.shown)[number]) =>
-      message.position <= (this.keptThrough ?? message.position) || (this.keptThrough !== -1 && log.hasMessage(message));
+      message.position <= (this.keptThrough ?? message.position) ||
+      (this.keptThrough !== -1 && log.hasMessage(message));
     return this.isToldOfOtherLog || this.shown.every(isKept);
   }
 
@@ -310,7 +313,9 @@ export class Member {
         this.pages.push({ room: firstNick(event.room), messages, more: event.more });
         for (const { text } of messages) this.texts.add(text);
         if (event.id?.startsWith(WHOLE) && event.more && messages[0]) this.readAll(event.room, messages[0].index);
-        this.options.note(`gets ${messages.length} messages of ${event.room}, from ${messages[0]?.index ?? 'nowhere'} on`);
+        this.options.note(
+          `gets ${messages.length} messages of ${event.room}, from ${messages[0]?.index ?? 'nowhere'} on`,
+        );
         break;
       }
       case 'ended':

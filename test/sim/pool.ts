@@ -5,7 +5,7 @@ import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { PlanOptions } from './plan';
 import type { RunResult } from './simulation';
-import type { JobResult, Job } from './worker';
+import type { Job, JobResult } from './worker';
 
 const LOADER = path.join(__dirname, 'loader.js');
 /** A run takes a second or less. One that takes this long never ends. Milliseconds. */

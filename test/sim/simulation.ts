@@ -217,7 +217,9 @@ class Run {
     await this.until(isHeard, cluster.nowMs + CALM_WITHIN_MS);
     if (cluster.violation || isHeard()) return;
     const texts = unheard().map(([, text]) => text);
-    cluster.violate(new Violation('old copies', `${texts.join(' ') || 'nothing'} is unheard after all were rolled back`));
+    cluster.violate(
+      new Violation('old copies', `${texts.join(' ') || 'nothing'} is unheard after all were rolled back`),
+    );
   }
 
   private async goOnFromBackup(): Promise<void> {

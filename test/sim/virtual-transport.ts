@@ -1,9 +1,9 @@
 /** The sockets that a process has on the virtual network. */
 import type {
   Closable,
+  ConnectionState,
   Dealer,
   Frames,
-  ConnectionState,
   PeerKey,
   Publisher,
   Replier,
@@ -37,7 +37,9 @@ export class VirtualTransport implements Transport {
     });
     const publish = (payload: Uint8Array) => {
       const frames = copyOf([payload]);
-      const sent = [...subscribers].filter((established) => established.connection.isOf(established) && established.connection.sendBack(frames));
+      const sent = [...subscribers].filter(
+        (established) => established.connection.isOf(established) && established.connection.sendBack(frames),
+      );
       // The checks must also see a vote that goes to no subscriber, because its sender counts it (ADR 15).
       if (sent.length === 0) this.network.tap.sent(this.process, 'nobody', 'publish', frames, 'lost');
     };

@@ -16,7 +16,7 @@ import { readSegment } from '../../store/history/segment';
 import { isIndex } from '../../store/history/targets';
 import { finish } from '../../store/journal/work';
 import type { Backup } from '../folder';
-import { isExported, EXPORTED_MESSAGE_KINDS, VERSION, type WrittenRecord } from './records';
+import { EXPORTED_MESSAGE_KINDS, isExported, VERSION, type WrittenRecord } from './records';
 
 /** @throws ExitError before the first record if the backup is damaged */
 export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {

@@ -9,8 +9,8 @@ import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';
-import { PERSON_KEY } from '../../lib/signer';
 import { translateRecord } from '../../lib/legacy-names';
+import { PERSON_KEY } from '../../lib/signer';
 
 export const VERSION = 1;
 export const EXPORTED_MESSAGE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;

@@ -43,7 +43,8 @@ export async function importFiles(place: string, backup: Backup, options: Import
     const add = (record: RecordOf<'message' | 'event'>, key: number) => {
       const name = nameOfMessage(record, record.type === 'message' ? record.id : undefined);
       const target = record.target === undefined ? undefined : targets.get(nameOfMessage(record, record.target));
-      const runs = record.type === 'message' ? chat.addMessage(record, key, target) : chat.addEvent(record, key, target);
+      const runs =
+        record.type === 'message' ? chat.addMessage(record, key, target) : chat.addEvent(record, key, target);
       if (record.type === 'message' && targets.has(name)) targets.set(name, runs[0]?.index);
       else if (record.type === 'event' && runs.length === 0) strays += 1;
       return runs;
@@ -56,7 +57,8 @@ export async function importFiles(place: string, backup: Backup, options: Import
       await backup.flush(history);
       bytes = 0;
     }
-    if (strays > 0) options.tell(`left out ${counted(strays, 'event')}, as the target is no earlier message of its room`);
+    if (strays > 0)
+      options.tell(`left out ${counted(strays, 'event')}, as the target is no earlier message of its room`);
     return await backup.commit(chat.finish(), history, IMPORT_ROUND + 1);
   } finally {
     rmSync(scratch, { recursive: true, force: true });

@@ -10,7 +10,7 @@ import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
-import { PERSON_ROW, personRow, formatPerson } from './membership';
+import { formatPerson, PERSON_ROW, personRow } from './membership';
 
 /** Sets the away text. An empty text clears the away status. */
 const setAway = command('away', { text }, ({ application, state, person }, { text }): Result => {

@@ -2,6 +2,8 @@
  * Bots and webhooks (ADR 43). Both are stored as people whose only device is a token, and whose `inviter` is their owner. A bot
  * reads only the rooms that it was added to. A webhook only posts into its one room, and reads nothing.
  */
+
+import { auditTerm } from '../../lib/legacy-names';
 import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { OwnBudgets } from '../budgets';
@@ -15,7 +17,17 @@ import {
   requireModerator,
   roomOf,
 } from '../checks';
-import { type QueryContext, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
+import {
+  command,
+  type DateOf,
+  feature,
+  internal,
+  listed,
+  type QueryContext,
+  query,
+  type Result,
+  since,
+} from '../feature';
 import { HOST_ADMIN, madeUpKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { formatRooms, kindOfBot, nickName } from '../names';
@@ -28,9 +40,8 @@ import type { ChatState } from '../state';
 import { excerpt } from '../text';
 import { mayRead } from '../visibility';
 import { refuseBotName, refuseOneMore } from './invitations';
-import { anyRoom, type Done, adminCommand } from './moderation';
+import { adminCommand, anyRoom, type Done } from './moderation';
 import { lockOut, remove } from './people';
-import { auditTerm } from '../../lib/legacy-names';
 
 /** How many revoked tokens of a bot the state remembers. */
 const KEPT_TOKENS = 16;
@@ -126,7 +137,10 @@ const setBudget = adminCommand(
 function findBot(state: ChatState, nick: string): Person | Refusal {
   const found = findPerson(state, nick);
   if (found && isBot(found) && found.state !== 'removed') return found;
-  return { code: 'no-such-person', message: `there is no bot or webhook ${excerpt(nick)}; /bot and /webhook list them` };
+  return {
+    code: 'no-such-person',
+    message: `there is no bot or webhook ${excerpt(nick)}; /bot and /webhook list them`,
+  };
 }
 
 /** Removes a bot or webhook: its token is revoked and it leaves its rooms. Its messages stay. */
@@ -186,7 +200,10 @@ const BOT_ROW = {
 
 type BotRow = ValuesOf<typeof BOT_ROW>;
 
-function botRow({ state, person }: QueryContext, { key, nick: name, inviter, rooms, devices: [token] }: Person): BotRow {
+function botRow(
+  { state, person }: QueryContext,
+  { key, nick: name, inviter, rooms, devices: [token] }: Person,
+): BotRow {
   const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => mayRead(state, person, room));
   return {
     name,

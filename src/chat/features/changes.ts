@@ -75,7 +75,12 @@ function hasRoomToDelete({ application, state, person }: Request): boolean {
 }
 
 /** The message that a command names, as the session's server looked it up before proposing the command. */
-function checkedMessage({ state, checked }: Request, room: Room, name: string, index: number): CheckedMessage | Refusal {
+function checkedMessage(
+  { state, checked }: Request,
+  room: Room,
+  name: string,
+  index: number,
+): CheckedMessage | Refusal {
   if (index === 0) return { code: 'no-such-message', message: 'name the message by its index, from 1 on' };
   const kept = messageIn(room, name, index);
   if (typeof kept !== 'number') return kept;

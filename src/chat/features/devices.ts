@@ -31,24 +31,28 @@ function addSecret<const Type extends string>(type: Type, usualName: string) {
 }
 
 /** Removes a device, by its name or the beginning of its key. */
-const remove = command('remove-device', { device: text }, ({ application, state, person }, { device: requested }): Result => {
-  const hasKey = ({ key }: Device) => requested.length >= MIN_KEY && key.startsWith(requested);
-  const named = person.devices.filter(({ name }) => name === requested);
-  const [meant, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
-  if (!meant || others.length > 0)
-    return { code: 'no-such-device', message: 'you have no such device; /devices lists them' };
-  const { key } = meant;
-  if (person.devices.length === 1) {
-    return { code: 'last-device', message: 'this is your only device: add another one first' };
-  }
-  state.revokeDevices(person, [key]);
-  // Cancel the person's outstanding links and codes: whoever had the removed device may have created them.
-  endLinksOf(application, person.key);
-  const message = `${person.nick} has removed this device; /devices add lets it in again`;
-  for (const { id, device } of state.sessionsOf(person.key)) {
-    if (device === key) application.end(state.edit(id), { code: 'device-removed', message });
-  }
-});
+const remove = command(
+  'remove-device',
+  { device: text },
+  ({ application, state, person }, { device: requested }): Result => {
+    const hasKey = ({ key }: Device) => requested.length >= MIN_KEY && key.startsWith(requested);
+    const named = person.devices.filter(({ name }) => name === requested);
+    const [meant, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
+    if (!meant || others.length > 0)
+      return { code: 'no-such-device', message: 'you have no such device; /devices lists them' };
+    const { key } = meant;
+    if (person.devices.length === 1) {
+      return { code: 'last-device', message: 'this is your only device: add another one first' };
+    }
+    state.revokeDevices(person, [key]);
+    // Cancel the person's outstanding links and codes: whoever had the removed device may have created them.
+    endLinksOf(application, person.key);
+    const message = `${person.nick} has removed this device; /devices add lets it in again`;
+    for (const { id, device } of state.sessionsOf(person.key)) {
+      if (device === key) application.end(state.edit(id), { code: 'device-removed', message });
+    }
+  },
+);
 
 /** `since`: when the device was added. `lastUse`: when it last connected or disconnected; 0 if never. */
 export const DEVICE_ROW = { name: text, key: PersonKey, since: count, lastUse: count, online: flag };

@@ -59,8 +59,7 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
     return { code: 'no-such-person', message: `you have not invited ${excerpt(nick)}` };
   }
   if (invited.code === '' || (invited.codeBy !== person.key && !state.isAdmin(person.key))) {
-    const what =
-      invited.devices.length === 0 ? 'has no link of yours' : 'has joined already; an admin can remove them';
+    const what = invited.devices.length === 0 ? 'has no link of yours' : 'has joined already; an admin can remove them';
     return { code: 'bad-code', message: `${invited.nick} ${what}` };
   }
   application.audit(author, `took back the link for ${invited.nick}`);
@@ -100,7 +99,10 @@ export const invitations = feature({ commands: [internal(invitePerson), uninvite
 
 function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undefined {
   if (role !== 'anonymous' && !isBot({ role })) return refuseMuted(state, key);
-  return { code: 'missing-role', message: `${role === 'anonymous' ? 'an anonymous user' : `a ${role}`} cannot invite people` };
+  return {
+    code: 'missing-role',
+    message: `${role === 'anonymous' ? 'an anonymous user' : `a ${role}`} cannot invite people`,
+  };
 }
 
 /** The creator of a link can use it to take the account. So a non-admin may renew a link only for a plain member whom they invited. */

@@ -16,7 +16,17 @@ import {
   refuseTakeover,
   roomOf,
 } from '../checks';
-import { type QueryContext, command, event, feature, type Happened, internal, listed, query, type Result } from '../feature';
+import {
+  command,
+  event,
+  feature,
+  type Happened,
+  internal,
+  listed,
+  type QueryContext,
+  query,
+  type Result,
+} from '../feature';
 import { forget } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
@@ -230,7 +240,8 @@ export const membership = feature({
   events: [
     event('join', {
       details: { anonymous: optional(flag), bot: optional(flag) },
-      format: ({ nick, anonymous, bot }) => `${nick} has joined${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : ''}`,
+      format: ({ nick, anonymous, bot }) =>
+        `${nick} has joined${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : ''}`,
     }),
     event('leave', { format: hasLeft }),
     // `quit` is emitted in each room of a person who left the chat: an anonymous user who is gone, or a person who was removed.

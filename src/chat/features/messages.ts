@@ -4,7 +4,7 @@ import { checked, count, countFrom, flag, type Of, oneOf, optional, text, textTo
 import { type Application, roomOfKey } from '../application';
 import { Attachment } from '../attachments';
 import { noSuchMessage, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../checks';
-import { command, event, feature, internal, messageKind, listed, query, type Result } from '../feature';
+import { command, event, feature, internal, listed, messageKind, query, type Result } from '../feature';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { isConversation, nicksIn, numberIn } from '../names';
 import { isBot, type Person } from '../people';
@@ -159,7 +159,11 @@ export interface MessagesResult {
  * Adds a batch of messages to a room, with the same result as adding them one by one. Consecutive accepted messages become one
  * run of events. The first message has the session's next sequence number.
  */
-export function applyMessages(application: Application, session: EditableSession, messages: Messages): readonly MessagesResult[] {
+export function applyMessages(
+  application: Application,
+  session: EditableSession,
+  messages: Messages,
+): readonly MessagesResult[] {
   const { state } = application;
   const { texts, kind } = messages;
   const person = state.people.get(session.person) as Person;

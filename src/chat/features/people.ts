@@ -2,6 +2,7 @@
 
 import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
+import { auditTerm } from '../../lib/legacy-names';
 import {
   count,
   flag,
@@ -20,7 +21,7 @@ import { OwnBudgets, treeOf } from '../budgets';
 import { refuseCode } from '../checks';
 import { HAS_ADMIN } from '../events';
 import { setConsumers } from '../exactly-once';
-import { type QueryContext, event, feature, internal, listed, query, since } from '../feature';
+import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
 import { addHostToken } from '../host-admin';
 import { CODE_HASH, HOST_ADMIN, madeUpKey, Name, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
@@ -44,8 +45,7 @@ import { excerpt, withReason } from '../text';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
-import { type Done, adminCommand, reason } from './moderation';
-import { auditTerm } from '../../lib/legacy-names';
+import { adminCommand, type Done, reason } from './moderation';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
 const MAX_TOLD_ROOMS = 768;
@@ -272,7 +272,10 @@ const erasePerson = adminCommand(
   },
 );
 
-const erased = event('erased', { details: { person: count }, format: ({ nick }) => `all messages of ${nick} were erased` });
+const erased = event('erased', {
+  details: { person: count },
+  format: ({ nick }) => `all messages of ${nick} were erased`,
+});
 
 /** A request authorized by a server's key: make `nick` an admin with a new one-time code, or issue a host admin token (host-admin.ts). */
 export const Rescue = record({
@@ -307,7 +310,10 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   const found = findPerson(state, rescue.nick);
   const key = found?.key ?? madeUpKey('link', rescue.code.slice(0, 16), round, audited);
   if (!found)
-    state.addPerson({ ...newPerson(key, nickName(rescue.nick, state.limits) as string), until: monotonicTime + LINK_MS });
+    state.addPerson({
+      ...newPerson(key, nickName(rescue.nick, state.limits) as string),
+      until: monotonicTime + LINK_MS,
+    });
   const person = state.editPerson(key);
   const done = recoverPerson(application, person, rescue.code, author);
   state.setRights(person, 'admin');

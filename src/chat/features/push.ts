@@ -185,7 +185,8 @@ export class Pushes implements Table<Subscriber> {
   /** Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. */
   subscribe({ state, person, author }: Request, wanted: ValuesOf<typeof WANTED>): Result {
     const { endpoint, p256dh, auth, form, ignored, vapid } = wanted;
-    if (person.role === 'anonymous' || isBot(person)) return { code: 'not-allowed', message: 'only members get pushes' };
+    if (person.role === 'anonymous' || isBot(person))
+      return { code: 'not-allowed', message: 'only members get pushes' };
     if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth))
       return { code: 'bad-text', message: 'a subscription needs an https address, and the keys p256dh and auth' };
     if (vapid === '' || vapid !== this.sender.vapid)
@@ -198,7 +199,13 @@ export class Pushes implements Table<Subscriber> {
     if (others.length === before.length && this.size >= MAX_SUBSCRIPTIONS && person.role !== 'admin')
       return { code: 'list-full', message: `the chat has ${MAX_SUBSCRIPTIONS} subscriptions, the most allowed` };
     if (this.size === 0) this.setSender({ ...this.sender, position: state.position });
-    const kept = same ?? { number: state.newNumber(), through: state.position, failures: 0, retryAt: 0, notifications: [] };
+    const kept = same ?? {
+      number: state.newNumber(),
+      through: state.position,
+      failures: 0,
+      retryAt: 0,
+      notifications: [],
+    };
     const subscription = { ...kept, device, endpoint, p256dh, auth, form, ignored };
     this.set({ person: person.key, active, subscriptions: [...others, subscription] });
   }
@@ -272,7 +279,12 @@ const addNotification = command('add-notification', NEW_NOTIFICATION, ofPerson);
 /** Reports a push's result. `shown`: the position of the message shown, or 0. `ended`: the positions of notifications now finished. */
 const pushed = command(
   'pushed',
-  { subscription: count, result: oneOf(['done', 'failed', 'gone']), shown: count, ended: listOf(count, MAX_NOTIFICATIONS) },
+  {
+    subscription: count,
+    result: oneOf(['done', 'failed', 'gone']),
+    shown: count,
+    ended: listOf(count, MAX_NOTIFICATIONS),
+  },
   ofPerson,
 );
 
@@ -302,7 +314,13 @@ const ownPush = query(
 );
 
 export const push = feature({
-  commands: [internal(subscribe), internal(unsubscribe), internal(sendPushes), internal(addNotification), internal(pushed)],
+  commands: [
+    internal(subscribe),
+    internal(unsubscribe),
+    internal(sendPushes),
+    internal(addNotification),
+    internal(pushed),
+  ],
   queries: [ownPush],
   tables: [Pushes],
 });
@@ -346,14 +364,21 @@ function withNotification(subscription: Subscription, added: Of<typeof addNotifi
   const { room, index, position, time, isDeleted } = added;
   const { notifications: before, through } = subscription;
   if (isDeleted)
-    return { ...subscription, notifications: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)) };
+    return {
+      ...subscription,
+      notifications: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)),
+    };
   if (position <= through) return subscription;
   // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
   const ofRoom = before.filter((one) => one.room === room);
   const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : before.length >= MAX_NOTIFICATIONS ? before : [];
   const dropped = crowd.find(({ isShown }) => isShown) ?? crowd[0];
   const notification = { room, index, position, time, isShown: false, isDeleted };
-  return { ...subscription, through: position, notifications: [...before.filter((one) => one !== dropped), notification] };
+  return {
+    ...subscription,
+    through: position,
+    notifications: [...before.filter((one) => one !== dropped), notification],
+  };
 }
 
 function afterPush(subscription: Subscription, report: Of<typeof pushed>, time: number): Subscription | undefined {
@@ -364,7 +389,8 @@ function afterPush(subscription: Subscription, report: Of<typeof pushed>, time: 
     const retryAt = time + Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** failures);
     return { ...subscription, failures: failures + 1, retryAt };
   }
-  const left = result === 'failed' ? [] : subscription.notifications.filter(({ position }) => !ended.includes(position));
+  const left =
+    result === 'failed' ? [] : subscription.notifications.filter(({ position }) => !ended.includes(position));
   const notifications = left.map((one) => (one.position === shown ? { ...one, isShown: true } : one));
   return { ...subscription, failures: 0, retryAt: 0, notifications };
 }

@@ -18,24 +18,28 @@ import { mayRead } from '../visibility';
 const MAX_SUGGESTED = 3;
 
 /** Renames a room. The old name stays an alias until another room takes it, so that links and in-flight posts still work. */
-const rename = command('rename-room', { room: text, name: text }, (request, { room: named, name: requested }): Result => {
-  const { application, state, author } = request;
-  const room = ownRoom(request, named, 'rename it');
-  if ('code' in room) return room;
-  const name = roomName(requested, state.limits);
-  if (name === undefined) return badRoom(requested, state.limits);
-  if (name === room.name) return undefined;
-  const other = state.roomNamed(name);
-  if (other && other.key !== room.key) {
-    const refusal =
-      fold(other.name) === fold(name) ? nameTaken(name) : refuseTakeover(state, other, request.person.key, name);
-    if (refusal) return refusal;
-  }
-  const before = room.name;
-  request.emit(room, { kind: 'renamed', text: name });
-  state.renameRoom(room, name);
-  application.audit(author, `renamed #${before} to #${name}`);
-});
+const rename = command(
+  'rename-room',
+  { room: text, name: text },
+  (request, { room: named, name: requested }): Result => {
+    const { application, state, author } = request;
+    const room = ownRoom(request, named, 'rename it');
+    if ('code' in room) return room;
+    const name = roomName(requested, state.limits);
+    if (name === undefined) return badRoom(requested, state.limits);
+    if (name === room.name) return undefined;
+    const other = state.roomNamed(name);
+    if (other && other.key !== room.key) {
+      const refusal =
+        fold(other.name) === fold(name) ? nameTaken(name) : refuseTakeover(state, other, request.person.key, name);
+      if (refusal) return refusal;
+    }
+    const before = room.name;
+    request.emit(room, { kind: 'renamed', text: name });
+    state.renameRoom(room, name);
+    application.audit(author, `renamed #${before} to #${name}`);
+  },
+);
 
 /** Deletes a room. If it has messages, the command is refused without `confirmed`, and the refusal says how many. */
 const deleteRoom = command(
@@ -80,7 +84,10 @@ const similar = query(
       const people = [...state.people.values()]
         .filter(
           (one) =>
-            one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN && isLike(requested, fold(one.nick)),
+            one.state !== 'removed' &&
+            one.key !== person &&
+            one.key !== HOST_ADMIN &&
+            isLike(requested, fold(one.nick)),
         )
         .map(({ nick }) => `@${nick}`);
       const rooms = [...state.roomsByKey.values()]

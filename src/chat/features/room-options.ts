@@ -22,7 +22,7 @@ import {
   requireOwner,
   roomOf,
 } from '../checks';
-import { command, event, feature, messageKind, listed, query, type Result } from '../feature';
+import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
 import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
@@ -33,7 +33,7 @@ import type { Refusal } from '../refusals';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
 import type { ChatState } from '../state';
-import { MEMBER_ROW, memberRow, formatPerson } from './membership';
+import { formatPerson, MEMBER_ROW, memberRow } from './membership';
 
 /** The maximum length of each of a room's lists: moderators, muted people and speakers. */
 const MAX_LISTED = 64;
@@ -50,7 +50,12 @@ export const BY = { by: text };
  * refusal's `… may`. `kinds`: the events for adding and for removing a person.
  */
 const LISTS = {
-  'set-moderator': { list: 'moderators', name: 'moderators', what: 'name others', kinds: ['moderator', 'no-moderator'] },
+  'set-moderator': {
+    list: 'moderators',
+    name: 'moderators',
+    what: 'name others',
+    kinds: ['moderator', 'no-moderator'],
+  },
   silence: { list: 'quiet', name: 'muted people', what: 'mute people', kinds: ['mute', 'unmute'] },
   'let-speak': { list: 'speakers', name: 'speakers', what: 'do that', kinds: ['speaker', 'no-speaker'] },
 } as const;
@@ -82,21 +87,25 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
 }
 
 /** Turns a room option on or off. Changing `invite-only` clears the room's open invitations. */
-const setRoomOption = command('set-room-option', { room: text, option: RoomOption, on }, (request, { room: name, option, on }): Result => {
-  const { application, state, person } = request;
-  const room = roomOf(state, person, name);
-  if (!room) return notInRoom(name);
-  const options = ROOM_OPTIONS.filter((one) => (one === option ? on : room.options.includes(one)));
-  const refusal = refuseOption(state, room, person.key, option) ?? refuseAutoJoin(state, room, options);
-  if (refusal) return refusal;
-  if (room.options.includes(option) === on) return undefined;
-  const announceMuted = watchRoom(request, room, option === 'moderated' && on ? room.members : []);
-  state.setRoomOptions(room, options);
-  if (option === 'invite-only') room.invited = [];
-  request.emit(room, { kind: on ? 'option' : 'no-option', option });
-  announceMuted();
-  if (option === 'invite-only') removeStrayBots(application, [room.key]);
-});
+const setRoomOption = command(
+  'set-room-option',
+  { room: text, option: RoomOption, on },
+  (request, { room: name, option, on }): Result => {
+    const { application, state, person } = request;
+    const room = roomOf(state, person, name);
+    if (!room) return notInRoom(name);
+    const options = ROOM_OPTIONS.filter((one) => (one === option ? on : room.options.includes(one)));
+    const refusal = refuseOption(state, room, person.key, option) ?? refuseAutoJoin(state, room, options);
+    if (refusal) return refusal;
+    if (room.options.includes(option) === on) return undefined;
+    const announceMuted = watchRoom(request, room, option === 'moderated' && on ? room.members : []);
+    state.setRoomOptions(room, options);
+    if (option === 'invite-only') room.invited = [];
+    request.emit(room, { kind: on ? 'option' : 'no-option', option });
+    announceMuted();
+    if (option === 'invite-only') removeStrayBots(application, [room.key]);
+  },
+);
 
 /** `watchForMuting` for one room. The work of checking the accounts is charged to the sender's rate limit. */
 function watchRoom(
@@ -262,11 +271,20 @@ export const roomOptions = feature({
   commands: [changeList('set-moderator'), changeList('silence'), changeList('let-speak'), setRoomOption, inviteToRoom],
   events: [
     event('moderator', { details: BY, format: ({ nick, by }) => `${nick} was made a moderator here by ${by}` }),
-    event('no-moderator', { details: BY, format: ({ nick, by }) => `${by} took back that ${nick} is a moderator here` }),
+    event('no-moderator', {
+      details: BY,
+      format: ({ nick, by }) => `${by} took back that ${nick} is a moderator here`,
+    }),
     event('speaker', { details: BY, format: ({ nick, by }) => `${by} gave ${nick} voice` }),
     event('no-speaker', { details: BY, format: ({ nick, by }) => `${by} took voice from ${nick}` }),
-    event('option', { details: { option: RoomOption }, format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][0]}` }),
-    event('no-option', { details: { option: RoomOption }, format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][1]}` }),
+    event('option', {
+      details: { option: RoomOption },
+      format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][0]}`,
+    }),
+    event('no-option', {
+      details: { option: RoomOption },
+      format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][1]}`,
+    }),
     // The text of an `invitation` is the name of the room.
     messageKind('invitation', 'posted', {}),
   ],

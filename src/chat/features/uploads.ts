@@ -5,6 +5,7 @@
  */
 
 import { formatBytes } from '../../lib/format';
+import { ANONYMOUS_SHARE } from '../../lib/legacy-names';
 import { addCount } from '../../lib/multimap';
 import {
   bytes,
@@ -35,7 +36,6 @@ import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { refuseText } from '../text';
 import { conversationFor, refuseTarget } from './messages';
-import { ANONYMOUS_SHARE } from '../../lib/legacy-names';
 
 /** An upload that was never posted is dropped this long after its last chunk. */
 export const UPLOAD_MS = 3_600_000;
@@ -297,7 +297,14 @@ export function beginFile(
   sender: Person | undefined,
 ): void {
   const whose = { number: state.newNumber(), author: sender?.number ?? 0, share: shareOf(sender) };
-  const empty = { chunks: 0, type: DOWNLOAD, after: state.position, room: '', messageIndex: 0, until: monotonicTime + UPLOAD_MS };
+  const empty = {
+    chunks: 0,
+    type: DOWNLOAD,
+    after: state.position,
+    room: '',
+    messageIndex: 0,
+    until: monotonicTime + UPLOAD_MS,
+  };
   state.table(Files).set({ ...file, ...whose, ...empty });
 }
 
@@ -306,7 +313,10 @@ export const UploadedChunk = typed('chunk', { file: FileId, number: count, index
 export type UploadedChunk = Of<typeof UploadedChunk>;
 
 /** Accepts only the next expected chunk of a file, so a duplicate or out-of-order chunk is ignored. */
-export function applyChunk(application: Application, { file: id, number, index, bytes }: Omit<UploadedChunk, 'type'>): void {
+export function applyChunk(
+  application: Application,
+  { file: id, number, index, bytes }: Omit<UploadedChunk, 'type'>,
+): void {
   const { state, monotonicTime } = application;
   const file = state.table(Files).get(id);
   // The file may have been erased, and this late chunk has put its bytes into the log again, so another erasure is needed.

@@ -48,7 +48,9 @@ export function addWebhook(requested: string, flags: BotFlags & { readonly name?
 
 export function list(kind: Kind, flags: BotFlags): Promise<void> {
   return asMember(targetOf(flags), flags, 'reading', async ({ session, done }) => {
-    const { rows } = (await done(session.sendQuery({ type: 'query', what: `${kind}s`, name: '' }))) as AnswerEvent<'bots'>;
+    const { rows } = (await done(
+      session.sendQuery({ type: 'query', what: `${kind}s`, name: '' }),
+    )) as AnswerEvent<'bots'>;
     if (flags.json) return print(...rows.map((row) => JSON.stringify(row)));
     if (rows.length === 0) return tell(`you have no ${kind}s; synod ${kind} add makes one`);
     const cells = rows.map(({ name, rooms, owner, hasToken, online, lastUse }) => {

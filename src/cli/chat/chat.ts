@@ -215,7 +215,10 @@ async function keepKey(key: KeyFile | undefined): Promise<string> {
 }
 
 /** The options that only --plain has. They depend on the person's preferences. */
-function plainOptions(preferences: Preferences, file: string): Pick<HeadlessOptions, 'format' | 'notify' | 'highlights'> {
+function plainOptions(
+  preferences: Preferences,
+  file: string,
+): Pick<HeadlessOptions, 'format' | 'notify' | 'highlights'> {
   let now = preferences;
   const change = (ignored: readonly string[]) => {
     const changed = changePreference(file, now, 'ignored', ignored.join(' '));

@@ -55,7 +55,11 @@ export async function history(flags: HistoryFlags): Promise<number> {
 async function printFound({ session, done }: OwnSession, text: string, room: string, json = false): Promise<void> {
   const isStyled = process.stdout.isTTY && !process.env.NO_COLOR;
   const shown = (message: FoundMessage) =>
-    json ? JSON.stringify(message) : isStyled ? foundLine(message, (match) => `\u001b[7m${match}\u001b[0m`) : datedLine(message);
+    json
+      ? JSON.stringify(message)
+      : isStyled
+        ? foundLine(message, (match) => `\u001b[7m${match}\u001b[0m`)
+        : datedLine(message);
   let [before, tries, built] = [0, 0, -1];
   for (;;) {
     const found = await done(session.sendQuery({ type: 'search', room, text, before, limit: MAX_HISTORY }));
@@ -120,7 +124,9 @@ class RoomReader {
   /** Fetches up to `limit` messages just before `index`. With index 0, fetches the room's latest messages. */
   private async before(index: number, limit: number): Promise<readonly MessageEvent[]> {
     const answer = await this.sendQuery({ type: 'history', room: this.room, before: index, limit });
-    return answer.messages.filter((message) => message.type === 'message').filter((message) => index === 0 || message.index < index);
+    return answer.messages
+      .filter((message) => message.type === 'message')
+      .filter((message) => index === 0 || message.index < index);
   }
 
   private async sendQuery<Sent extends Exclude<Query, { readonly type: 'query' }>>(

@@ -105,7 +105,9 @@ export async function restore(folder: string, flags: RestoreFlags): Promise<stri
       const snapshot = await restoreServer(from, server.dataDir, identityOf(config, server), flags.fenceAbove);
       ({ time, lastNumber } = snapshot.chat);
       if (messages.length === 0) messages.push(`${folder}: ${contentOf(snapshot)}`);
-      messages.push(`server ${server.id}: restored into ${server.dataDir}, from backup ${originOf(snapshot.chat.logId)}`);
+      messages.push(
+        `server ${server.id}: restored into ${server.dataDir}, from backup ${originOf(snapshot.chat.logId)}`,
+      );
     }
   });
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';

@@ -1,7 +1,7 @@
 /** `synod people`: lists accounts, sets roles, recovers an account after a lost device, and removes or erases people. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { needsConfirmation, type Command } from '../../chat/commands';
+import { type Command, needsConfirmation } from '../../chat/commands';
 import { PEOPLE_ROWS } from '../../chat/limits';
 import type { RowOf } from '../../chat/queries';
 import type { AnswerEvent } from '../../client/session/events';

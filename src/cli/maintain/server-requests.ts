@@ -37,7 +37,9 @@ export async function requestMembers(
 ): Promise<readonly MemberReport[]> {
   const requested = config.servers.filter(({ id }) => ids.includes(id));
   const answers = await Promise.all(
-    requested.map((server) => withServer(config, server, transport, (sendRequest) => sendRequest({ type: 'MembersRequest', change }))),
+    requested.map((server) =>
+      withServer(config, server, transport, (sendRequest) => sendRequest({ type: 'MembersRequest', change })),
+    ),
   );
   return answers.flatMap((answer) =>
     typeof answer !== 'string' && answer.message.type === 'MembersReply' ? [answer.message.report] : [],

@@ -17,7 +17,7 @@ import { type ConfigFlags, configOf, tell, transportOf } from '../context';
 import { refuseOtherMembers } from '../folders';
 import { idsOf } from '../run/follow-servers';
 import { type SecurityFlags, type StatusKeys, statusKeys } from '../security';
-import { ANSWER_TIMEOUT_MS, withServer, requestMembers } from './server-requests';
+import { ANSWER_TIMEOUT_MS, requestMembers, withServer } from './server-requests';
 
 /** The polling interval of --watch. */
 const WATCH_MS = 1000;
@@ -105,7 +105,9 @@ export async function look(
   };
   const [balancers, servers] = await Promise.all([
     Promise.all(config.balancers.map(sendRequest)),
-    who.servers ? requestStatuses(config, transport) : config.servers.map(({ id }) => ({ id, state: 'not-queried' }) as const),
+    who.servers
+      ? requestStatuses(config, transport)
+      : config.servers.map(({ id }) => ({ id, state: 'not-queried' }) as const),
   ]);
   const best = balancers.find(({ phase }) => phase === 'serving') ?? balancers.find((one) => 'pid' in one);
   const balancer = best ?? (balancers[0] as BalancerReport);
@@ -293,7 +295,9 @@ class Watch {
   private async trafficOf({ id }: ServerStatus): Promise<Look['traffic']> {
     const server = this.config.servers.find((one) => one.id === id);
     if (!server) return undefined;
-    const answer = await withServer(this.config, server, this.transport, (sendRequest) => sendRequest({ type: 'TrafficRequest' }));
+    const answer = await withServer(this.config, server, this.transport, (sendRequest) =>
+      sendRequest({ type: 'TrafficRequest' }),
+    );
     if (typeof answer === 'string' || answer.message.type !== 'TrafficReply') return undefined;
     return { server: id, ...answer.message.traffic };
   }
@@ -349,7 +353,12 @@ export function problemsOf(
 }
 
 /** How a server differs from the one that has committed the most. */
-function differences(server: ServerStatus, newestServer: ServerStatus, leader: number, lagRounds: number): readonly string[] {
+function differences(
+  server: ServerStatus,
+  newestServer: ServerStatus,
+  leader: number,
+  lagRounds: number,
+): readonly string[] {
   if (areOtherLogs(server.logId, newestServer.logId)) return [`has another log than server ${newestServer.id}`];
   const lag = newestServer.committed - server.committed;
   const { clockAheadMs } = server;

@@ -2,20 +2,15 @@
 import { HAS_ADMIN } from '../../chat/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import type { ClusterConfig } from '../../config/schema';
+import { LEGACY_HAS_ADMIN } from '../../lib/legacy-names';
 import type { Logger } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
 import { printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
 import { rescue } from '../maintain/rescue';
-import { LEGACY_HAS_ADMIN } from '../../lib/legacy-names';
 
 /** Creates and prints the link. Never rejects: a failure is logged, and the chat keeps running. */
-export async function inviteFirstAdmin(
-  config: ClusterConfig,
-  nick: string,
-  json: boolean,
-  log: Logger,
-): Promise<void> {
+export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json: boolean, log: Logger): Promise<void> {
   const onFailure = (why: string) =>
     log.warn(`no link for the first admin: ${why}. Get one with synod people recover NICK --server-key`);
   try {

@@ -50,7 +50,11 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const http =
     flags.webPort === undefined
       ? undefined
-      : new (await import('../../gateway/http/service')).HttpService(connection, { url, sessionOf: irc.sessionOf }, log);
+      : new (await import('../../gateway/http/service')).HttpService(
+          connection,
+          { url, sessionOf: irc.sessionOf },
+          log,
+        );
   return {
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,

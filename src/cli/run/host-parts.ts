@@ -24,7 +24,7 @@ const KINDS = ['server', 'balancer', 'gateway'] as const;
 /** Lists the parts to run on this host. The gateway runs on the first balancer's host. @throws ConfigError if there are none */
 export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostPart[] {
   const isHere = belongsHere(config);
-  const { servers, balancers, gateway: gateway } = config;
+  const { servers, balancers, gateway } = config;
   const offsets = new Set<number>();
   const common = (kind: HostPart['kind']) => {
     const usual = KINDS.indexOf(kind);

@@ -1,7 +1,7 @@
 /** Slash commands for the admins of the whole chat. */
 
 import { AUDIT_ROOM } from '../../chat/names';
-import { sendQuery, problem } from './actions';
+import { problem, sendQuery } from './actions';
 import type { CommandEntry } from './entry';
 import { MAX_HISTORY } from './queries';
 

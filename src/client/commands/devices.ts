@@ -1,5 +1,5 @@
 /** `/devices`: manages the user's own devices, passwords and tokens. */
-import { type Action, sendQuery, invite, post, problem } from './actions';
+import { type Action, invite, post, problem, sendQuery } from './actions';
 import type { CommandEntry } from './entry';
 
 export const DEVICES: readonly CommandEntry[] = [

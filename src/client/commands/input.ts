@@ -2,12 +2,12 @@
 
 import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
-import { type Action, sendQuery, needs, post, problem, say } from './actions';
+import { type Action, needs, post, problem, say, sendQuery } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_ADMINS, PEOPLE_JSON } from './people';
 import { PROGRAMS_JSON } from './programs';
 import { HISTORY_JSON } from './queries';
-import { COMMANDS, findCommand, helpOf, meaningOf, ADMINS, unknown } from './table';
+import { ADMINS, COMMANDS, findCommand, helpOf, meaningOf, unknown } from './table';
 
 /** Arguments that may be many words. */
 const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE|PATH)$/;
@@ -148,10 +148,7 @@ export function helpLines(about: string, mode: Mode): readonly string[] {
 export function helpOn(admins: boolean, mode: Mode): { readonly rows: readonly HelpRow[]; readonly last: string } {
   const shown = COMMANDS.filter((each) => (each.admins ?? false) === admins && !absence(each, mode));
   return {
-    rows: [
-      ...(admins ? PEOPLE_FOR_ADMINS : []),
-      ...shown.map((entry) => [withUsage(entry), helpOf(entry)] as const),
-    ],
+    rows: [...(admins ? PEOPLE_FOR_ADMINS : []), ...shown.map((entry) => [withUsage(entry), helpOf(entry)] as const)],
     last: admins
       ? 'Admins can also /mute NICK everywhere, and do what moderators can in any room that they join.'
       : 'Anything else is posted in the current room, also a /path/to/a/file; //text posts "/text".',

@@ -2,7 +2,9 @@
 import { bareNick, needs, onOrOff, window } from './actions';
 import { type CommandEntry, onlyInWindow } from './entry';
 
-const NOT_FOR_SCRIPTS = { missing: { in: ['json'], instead: 'leave out the messages of a nick in your script' } } as const;
+const NOT_FOR_SCRIPTS = {
+  missing: { in: ['json'], instead: 'leave out the messages of a nick in your script' },
+} as const;
 const NO_SETTINGS = onlyInWindow('lines have no colours; config.json has nick, room, history, ignored and notify');
 
 export const LOCAL: readonly CommandEntry[] = [

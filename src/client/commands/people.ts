@@ -2,7 +2,7 @@
 
 import { optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
-import { type Action, sendQuery, bareNick, invite, needs, post } from './actions';
+import { type Action, bareNick, invite, needs, post, sendQuery } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
 const here = (mask: string) => sendQuery({ type: 'query', what: 'people', name: mask });
@@ -41,7 +41,8 @@ export function reviewBefore(action: Action): { readonly query: Query; readonly 
   const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;
   const nick = sent?.type === 'remove-person' ? sent.who : sent?.type === 'recover' ? sent.nick : undefined;
   if (nick === undefined) return undefined;
-  const keep = '/webhook take-over NAME keeps one with the same URL, /webhook renew NAME with a new one; /bot does the same';
+  const keep =
+    '/webhook take-over NAME keeps one with the same URL, /webhook renew NAME with a new one; /bot does the same';
   return {
     query: { type: 'query', what: 'owned-bots', name: nick },
     advice: `Nothing was changed yet: enter it again to confirm. The webhooks and bots of ${nick} then stop working. ${keep}`,

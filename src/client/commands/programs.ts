@@ -1,6 +1,6 @@
 /** Commands for bots, webhooks and locks. */
 import { flag, text, withDefault } from '../../lib/schema';
-import { type Action, sendQuery, bareNick, invite, needs, ofRoom, post, problem } from './actions';
+import { type Action, bareNick, invite, needs, ofRoom, post, problem, sendQuery } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
 export const PROGRAMS: readonly CommandEntry[] = [
@@ -24,7 +24,9 @@ export const PROGRAMS: readonly CommandEntry[] = [
     usage: '[NAME]',
     help: 'list who holds which lock, and who waits',
     action: (name) => sendQuery({ type: 'query', what: 'locks', name }),
-    json: jsonForm('locks', { name: withDefault(text, '') }, ({ name }) => sendQuery({ type: 'query', what: 'locks', name })),
+    json: jsonForm('locks', { name: withDefault(text, '') }, ({ name }) =>
+      sendQuery({ type: 'query', what: 'locks', name }),
+    ),
   },
   entryOf('webhook', 'list your webhooks; add gives an address that posts into this room'),
   entryOf('bot', 'list your bots; add gives the token of a new one, which starts in this room'),

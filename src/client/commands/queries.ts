@@ -2,7 +2,7 @@
 
 import { count, optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
-import { type Action, sendQuery, bareNick, inRoom, problem, window } from './actions';
+import { type Action, bareNick, inRoom, problem, sendQuery, window } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 import { PEOPLE } from './people';
 

@@ -3,7 +3,7 @@
 import { isConversation } from '../../chat/names';
 import type { RoomOption } from '../../chat/rooms';
 import { text } from '../../lib/schema';
-import { type Action, sendQuery, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem } from './actions';
+import { type Action, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem, sendQuery } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
 /** Maps the room option names that users type to their internal names. */
@@ -21,12 +21,15 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[NICK]',
     help: 'invite somebody into this room; without a nick: list who may join this private room and is not in it',
     action: (nick, _, room) => {
-      if (nick === '') return ofRoom('invitations', room, (name) => sendQuery({ type: 'query', what: 'invited', name }));
+      if (nick === '')
+        return ofRoom('invitations', room, (name) => sendQuery({ type: 'query', what: 'invited', name }));
       if (isConversation(room))
         return problem('a conversation takes nobody else in; /msg with all their nicks begins another one');
       return inRoom(room, (name) => post({ type: 'invite-to-room', room: name, nick: bareNick(nick) }));
     },
-    json: jsonForm('invite', { room: text, nick: text }, ({ room, nick }) => post({ type: 'invite-to-room', room, nick })),
+    json: jsonForm('invite', { room: text, nick: text }, ({ room, nick }) =>
+      post({ type: 'invite-to-room', room, nick }),
+    ),
   },
   {
     name: 'options',
@@ -38,7 +41,9 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
       const option = OPTIONS.get(word) ?? [...OPTIONS.values()].find((one) => one === word);
       if (!option) return needs('options', `one of ${[...OPTIONS.keys()].join(', ')}, and on or off`);
       if ((on !== 'on' && on !== 'off') || more) return needs(`options ${word}`, 'on or off');
-      return ofRoom('options', room, (place) => post({ type: 'set-room-option', room: place, option, on: on === 'on' }));
+      return ofRoom('options', room, (place) =>
+        post({ type: 'set-room-option', room: place, option, on: on === 'on' }),
+      );
     },
   },
   ofRoomModerators('voice', 'let-speak', 'let somebody post here while the room is moderated'),

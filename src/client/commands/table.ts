@@ -38,7 +38,9 @@ export const COMMANDS: readonly CommandEntry[] = [
 ];
 
 /** The commands that the interactive clients offer as actions on a message. */
-export const MESSAGE_COMMANDS = COMMANDS.flatMap(({ onMessage, action }) => (onMessage ? [{ ...onMessage, action }] : []));
+export const MESSAGE_COMMANDS = COMMANDS.flatMap(({ onMessage, action }) =>
+  onMessage ? [{ ...onMessage, action }] : [],
+);
 export type MessageCommand = (typeof MESSAGE_COMMANDS)[number];
 
 /** Finds a message action by its button's label. */

@@ -5,7 +5,19 @@ import { LEVELS } from '../../chat/levels';
 import { isConversation } from '../../chat/names';
 import { count, optional, text } from '../../lib/schema';
 import { emojiOf, withEmoji } from '../text/emoji';
-import { type Action, sendQuery, bareNick, bareRoom, inRoom, needs, ofRoom, post, problem, say, window } from './actions';
+import {
+  type Action,
+  bareNick,
+  bareRoom,
+  inRoom,
+  needs,
+  ofRoom,
+  post,
+  problem,
+  say,
+  sendQuery,
+  window,
+} from './actions';
 import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
 
 const MESSAGE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
@@ -82,7 +94,9 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[#INDEX] TEXT',
     help: 'replace the text of your last message, or of one that you picked; s/old/new/ replaces a part',
     action: (typed, _, room) =>
-      withMessage('edit', typed, (index, text) => inRoom(room, (name) => post({ type: 'edit', room: name, index, text }))),
+      withMessage('edit', typed, (index, text) =>
+        inRoom(room, (name) => post({ type: 'edit', room: name, index, text })),
+      ),
     onMessage: { title: 'Edit', key: 'e', of: 'own', start: ({ index, text }) => `/edit #${index} ${text}` },
   },
   {
@@ -98,7 +112,8 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[#INDEX]',
     ...onlyInWindow('synod history --json has the exact text'),
     help: 'copy the code of the message that you picked, or of the last one; without code, all of it',
-    action: (reference, _, room) => ofMessage('copy', reference, room, (_room, index) => window({ type: 'copy', index })),
+    action: (reference, _, room) =>
+      ofMessage('copy', reference, room, (_room, index) => window({ type: 'copy', index })),
     onMessage: { title: 'Copy', key: 'w' },
   },
   {
@@ -123,7 +138,8 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[#INDEX]',
     ...onlyInWindow('long messages are printed whole'),
     help: 'show all of a long message, or fold it again',
-    action: (reference, _, room) => ofMessage('more', reference, room, (_room, index) => window({ type: 'fold', index })),
+    action: (reference, _, room) =>
+      ofMessage('more', reference, room, (_room, index) => window({ type: 'fold', index })),
     onMessage: { title: 'More', key: 'm' },
   },
   {
@@ -192,8 +208,14 @@ function withMessage(name: string, typed: string, action: (index: number, text: 
 }
 
 /** Parses the arguments of a command that takes only `[#INDEX]`. @param action receives the index 0 if none was given */
-function ofMessage(name: string, reference: string, room: string, action: (room: string, index: number) => Action): Action {
-  if (!MESSAGE_NUMBER.test(reference)) return problem(`/${name} takes the number of a message, such as #12, or nothing`);
+function ofMessage(
+  name: string,
+  reference: string,
+  room: string,
+  action: (room: string, index: number) => Action,
+): Action {
+  if (!MESSAGE_NUMBER.test(reference))
+    return problem(`/${name} takes the number of a message, such as #12, or nothing`);
   return inRoom(room, (where) => action(where, Number(reference.replace('#', ''))));
 }
 
@@ -201,7 +223,8 @@ function ofMessage(name: string, reference: string, room: string, action: (room:
 function react(words: string, room: string): Action {
   const [typed = '', ...rest] = words.split(/\s+/);
   const reference = rest.filter((word) => word !== 'off').join(' ');
-  if (typed === '' || !MESSAGE_NUMBER.test(reference)) return needs('react', 'EMOJI, and maybe the number of a message: #12');
+  if (typed === '' || !MESSAGE_NUMBER.test(reference))
+    return needs('react', 'EMOJI, and maybe the number of a message: #12');
   const [, short] = /^:?([\w+-]*):?$/.exec(typed) ?? [];
   const emoji = short === undefined ? withEmoji(typed) : emojiOf(`:${short.toLowerCase()}:`);
   if (short !== undefined && emoji.startsWith(':') && (emoji !== typed || short === '')) {
@@ -219,7 +242,8 @@ function setTopic(room: string, text: string): Action {
 /** @param limits the limits as they are typed: `30d, 10MB` */
 function setRetention(room: string, limits: string): Action {
   const retention = parseRetention(limits);
-  if (!retention) return needs('retain', '30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever');
+  if (!retention)
+    return needs('retain', '30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever');
   return ofRoom('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
 }
 

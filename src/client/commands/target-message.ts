@@ -1,7 +1,7 @@
 /** Resolves the target of a command that does not name a message, using the messages that the client has displayed. */
 import type { MessageEvent } from '../session/events';
 import { correctionIn, isCorrection } from '../text/correction';
-import { type Action, sendQuery, post, problem } from './actions';
+import { type Action, post, problem, sendQuery } from './actions';
 
 export const NO_MESSAGE = 'there is no message here yet';
 export const UNCONFIRMED = 'your last message is not confirmed yet; try again when it is';
@@ -37,7 +37,9 @@ export function withMessageMeant(action: Action, typed: string, messagesIn: (roo
     const { picked, isPosting, lastOwn } = messagesIn(command.room);
     if (isPosting && !picked) return problem(UNCONFIRMED);
     const index = picked ?? lastOwn()?.index;
-    return index ? post({ ...command, index }) : problem(`no message of yours is in view; name one: /${command.type} #12`);
+    return index
+      ? post({ ...command, index })
+      : problem(`no message of yours is in view; name one: /${command.type} #12`);
   }
   if (command.type !== 'say' && command.type !== 'direct') return action;
   const room = command.type === 'say' ? command.room : `@${command.nick}`;

@@ -18,7 +18,7 @@ import {
   threadLines,
 } from '../text/events';
 import type { RecentMessages } from '../text/recent';
-import { ignoredAfter, formatIgnored, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
+import { formatIgnored, ignoredAfter, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 
 /** How lines are read and printed. Each returned text includes its line breaks; '' prints nothing. */

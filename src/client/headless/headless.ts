@@ -3,7 +3,7 @@
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
-import { needsConfirmation, type Command } from '../../chat/commands';
+import { type Command, needsConfirmation } from '../../chat/commands';
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation } from '../../chat/names';
 import { EXIT } from '../../lib/exit';
@@ -383,7 +383,8 @@ class Headless {
     const { notify, machine, highlights = [] } = this.options;
     if (!notify || event.type !== 'message' || event.earlier) return;
     const level = this.levels.get(fold(event.room)) ?? usualLevel(event.room);
-    const isNotifying = event.nick !== this.nick && notifies(event, { nick: this.nick, highlights, onlineAfter: 0 }, level);
+    const isNotifying =
+      event.nick !== this.nick && notifies(event, { nick: this.nick, highlights, onlineAfter: 0 }, level);
     const nowMs = machine.clock.monotonicMs();
     if (!isNotifying || nowMs - this.notifiedAtMs < NOTIFY_PAUSE_MS) return;
     this.notifiedAtMs = nowMs;

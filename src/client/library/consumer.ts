@@ -171,7 +171,8 @@ class Gathered {
     const lasting = (room: string) =>
       room === event.room && event.conversation ? numberedName(event.conversation) : room;
     this.methods = {
-      reply: (text, options) => this.add(messageCommandOf(lasting(event.room), text, { ...options, ...(target && { target }) })),
+      reply: (text, options) =>
+        this.add(messageCommandOf(lasting(event.room), text, { ...options, ...(target && { target }) })),
       post: (room, text, options) => this.add(messageCommandOf(lasting(room), text, options)),
       send: (command) => this.add(commandOf({ ...command, room: lasting(command?.room) })),
     };

@@ -5,6 +5,7 @@ import { type Attachment, safeName } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/limits';
 import { isQueryKind, type QueryKind, type RowOf } from '../../chat/queries';
+import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { KeyTarget } from '../../config/keys/key-file';
 import type { Limits } from '../../config/limits';
 import { type Cancel, freshRandom, settledWithin, thisMachine } from '../../lib/machine';
@@ -14,7 +15,6 @@ import { ChatSession, type SessionHooks } from '../session/chat-session';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, isOtherLog, type UploadEvent } from '../session/events';
 import { DEFAULT_LEASE_MS, Lease } from '../session/lease';
-import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { TransferError } from '../session/transfers';
 import { badOption, checkNumber, checkSignal, checkTexts, commandOf, messageCommandOf } from './arguments';
 import type {
@@ -210,7 +210,9 @@ class OpenChat implements Chat {
 
   async history(room: string, { before = 0, limit = 20 } = {}): Promise<readonly Message[]> {
     checkTexts({ room });
-    const { messages } = await this.answer(() => this.session.sendQuery({ type: 'history', room, ...pageOf(before, limit) }));
+    const { messages } = await this.answer(() =>
+      this.session.sendQuery({ type: 'history', room, ...pageOf(before, limit) }),
+    );
     return messages.filter((message) => message.type === 'message').map((message) => messageOf(message, this.session));
   }
 
@@ -218,7 +220,10 @@ class OpenChat implements Chat {
     checkTexts({ text });
     const query = { type: 'search', room: '', text, ...pageOf(before, limit) } as const;
     const found = await this.answer(() => this.session.sendQuery(query));
-    const messages = found.messages.map((message) => ({ ...messageOf(message, this.session), matches: message.matches }));
+    const messages = found.messages.map((message) => ({
+      ...messageOf(message, this.session),
+      matches: message.matches,
+    }));
     return { messages, before: found.before, isComplete: found.indexed === undefined };
   }
 

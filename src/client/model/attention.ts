@@ -1,12 +1,12 @@
 /** Notification levels of rooms, the inbox, and typing indicators. Pure. */
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation, nicksIn } from '../../chat/names';
+import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/place';
 import type { AnswerEvent, InboxEvent, MessageEvent, TypingEvent } from '../session/events';
-import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { latestOf } from '../session/mentions';
 import { isIgnored, isMention, withoutIgnored } from '../text/relevance';
-import { sendQuery, type Effect, noEffects, type Updated } from './effects';
+import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -80,7 +80,9 @@ export function onInbox(model: ChatModel, { conversations, messages: found }: In
   const loaded = rooms.flatMap(({ entries }) =>
     [...entries].filter((entry): entry is MessageEvent => entry.type === 'message' && isMention(entry, viewer)),
   );
-  const all = new Map([...loaded, ...withoutIgnored(viewer.ignored, found)].map((message) => [message.position, message]));
+  const all = new Map(
+    [...loaded, ...withoutIgnored(viewer.ignored, found)].map((message) => [message.position, message]),
+  );
   // Prefer the local read position, because the servers' read markers may lag behind it.
   const messages = Array.from(all.values(), ({ unread, ...message }: InboxEvent['messages'][number]) => {
     const read = findRoom(model, message.room)?.readThrough;

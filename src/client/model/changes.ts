@@ -4,9 +4,16 @@ import type { HistoryEvent, MessageEvent, RoomEvent, ThreadEvent } from '../sess
 import { afterLater, changesText } from '../session/rooms';
 import { threadLines } from '../text/events';
 import { isInSameRoom } from '../text/recent';
-import { sendQuery, type Effect, noEffects, type Updated } from './effects';
+import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { List } from './list';
-import { appendNotice, findMessage, type RoomEntry, lastLoggedEntry, type NoticeEntry, replaceMessage } from './messages';
+import {
+  appendNotice,
+  findMessage,
+  lastLoggedEntry,
+  type NoticeEntry,
+  type RoomEntry,
+  replaceMessage,
+} from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
@@ -31,7 +38,10 @@ export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
   const listed = changeRooms(changed, (one) => changeListings(one, event, model));
   return {
     ...listed,
-    search: search && { ...search, messages: search.messages.filter((message) => changeList([message], event)[0] === message) },
+    search: search && {
+      ...search,
+      messages: search.messages.filter((message) => changeList([message], event)[0] === message),
+    },
     inbox: inbox && { ...inbox, messages: changeList(inbox.messages, event) },
   };
 }
@@ -76,13 +86,18 @@ function changeListings(room: RoomModel, event: RoomEvent, model: ChatModel): Ro
   const next = withEntries(room, (entry) => {
     if (entry.type !== 'notice' || !entry.listing) return entry;
     const messages = changeList(entry.listing.messages, event);
-    return messages === entry.listing.messages ? entry : listingEntry({ ...entry.listing, messages }, model, entry.time);
+    return messages === entry.listing.messages
+      ? entry
+      : listingEntry({ ...entry.listing, messages }, model, entry.time);
   });
   return next === room ? room : { ...next, scrolled: next.scrolled && { ...next.scrolled, notices: [] } };
 }
 
 /** Applies an event to a list of messages from any rooms. @returns the same list if nothing changes */
-export function changeList(messages: readonly MessageEvent[], event: MessageEvent | RoomEvent): readonly MessageEvent[] {
+export function changeList(
+  messages: readonly MessageEvent[],
+  event: MessageEvent | RoomEvent,
+): readonly MessageEvent[] {
   const isErased = event.type === 'room-event' && event.event === 'erased';
   const isConcerned = (message: MessageEvent) => isErased || isInSameRoom(message, event);
   const changed = messages.map((message) => (isConcerned(message) ? afterLater(message, event) : message));

@@ -12,7 +12,7 @@ import { COMMANDS, meaningOf } from '../commands/table';
 import type { AnswerEvent } from '../session/events';
 import { emojiNamed } from '../text/emoji';
 import { setDraft } from './drafts';
-import { sendQuery, type Effect, noEffects, type Updated } from './effects';
+import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { findRoom, roomsOf } from './rooms';
 

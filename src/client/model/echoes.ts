@@ -99,7 +99,11 @@ export function failEcho(room: RoomModel, { id, nick, text, ...how }: Echo, reas
 /** Removes the failed entries that are being retried, and scrolls to the end of the room, where their new echoes appear. */
 export function withoutFailed(room: RoomModel, retried: readonly FailedEntry[]): RoomModel {
   const isLeft = (entry: RoomEntry) => entry.type !== 'failed' || !retried.includes(entry);
-  return { ...scrollToEnd(room), entries: List.of([...room.entries].filter(isLeft)), failed: room.failed.filter(isLeft) };
+  return {
+    ...scrollToEnd(room),
+    entries: List.of([...room.entries].filter(isLeft)),
+    failed: room.failed.filter(isLeft),
+  };
 }
 
 /** @param change returns the updated echo, or undefined to remove it */

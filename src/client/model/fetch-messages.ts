@@ -2,7 +2,7 @@
 
 import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
-import { andThen, sendQuery, noEffects, type Updated } from './effects';
+import { andThen, noEffects, sendQuery, type Updated } from './effects';
 import { arrive, isArrival } from './goto';
 import { findAfter, firstLoggedEntry, gapBefore, isLoggedEntry, messagesBefore, scrollToEnd } from './messages';
 import type { ChatModel } from './model';

@@ -5,9 +5,9 @@
 
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/actions';
-import { linkedRoom, type HistoryLocation, parsePlace, placeProblem } from '../commands/place';
+import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/place';
 import type { HistoryEvent, PlaceEvent } from '../session/events';
-import { sendQuery, joinRoom, noEffects, type Updated } from './effects';
+import { joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { findAfter, findMessage, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -108,7 +108,8 @@ export function onPlace(model: ChatModel, event: PlaceEvent): Updated | undefine
   if (index > 0) return goToIndex(withRemark(model, remarkOn(model, event)), name, index);
   const room = findRoom(model, name);
   const isEmpty = !room || (lastLoggedEntry(room)?.index ?? 0) === 0;
-  const when = model.destination.position === undefined ? 'since then' : 'up to there: /goto #1 shows its first message';
+  const when =
+    model.destination.position === undefined ? 'since then' : 'up to there: /goto #1 shows its first message';
   return noEffects(notice(model, `${roomLabel(name)} has no messages ${isEmpty ? 'yet' : when}`));
 }
 
@@ -188,7 +189,10 @@ export function arrive(model: ChatModel, event: HistoryEvent): Updated {
   // The page may have been truncated before the destination, because its messages are long or have many reactions.
   const isCut = event.more && event.messages.some((one) => one.index > index);
   if (isCut)
-    return { model, effects: [sendQuery({ type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE }, event.id)] };
+    return {
+      model,
+      effects: [sendQuery({ type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE }, event.id)],
+    };
   const remark = `message #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
   if (event.messages.length > 0) return reveal(withRemark(arrived, `${remark} #${entry.index}`), room, at);
   // Query the server for the oldest remaining message.

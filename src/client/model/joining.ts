@@ -3,7 +3,7 @@ import { fold, isConversation, roomLabel } from '../../chat/names';
 import type { RoomEvent, WelcomeEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
 import { takeDraftAlong } from './drafts';
-import { sendQuery, type Effect, joinRoom, noEffects, type Updated } from './effects';
+import { type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeRoom, closeRoom, findRoom, inOrder, NO_ROOM, notIn, notice, roomsOf, showRoom } from './rooms';
@@ -24,7 +24,10 @@ export const TOPIC_ID = 'topic';
 
 /** The queries for a room's members and topic. */
 export function queriesAbout(name: string): readonly Effect[] {
-  return [sendQuery({ type: 'query', what: 'names', name }), sendQuery({ type: 'query', what: 'rooms', name }, TOPIC_ID)];
+  return [
+    sendQuery({ type: 'query', what: 'names', name }),
+    sendQuery({ type: 'query', what: 'rooms', name }, TOPIC_ID),
+  ];
 }
 
 /** Handles the user's join of a room, on this or another device: switches to the room, or else adds a notice. */

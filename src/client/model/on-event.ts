@@ -20,7 +20,7 @@ import { onAllRooms } from './completion';
 import { onAlarm, onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostNews, failEcho, roomOfPost } from './echoes';
-import { sendQuery, joinId, noEffects, type Updated } from './effects';
+import { joinId, noEffects, sendQuery, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onPlace } from './goto';
 import { onWelcome, TOPIC_ID } from './joining';

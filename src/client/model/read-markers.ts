@@ -1,7 +1,7 @@
 /** Syncs read markers across the user's devices: sends the servers what was read here, and polls for what was read elsewhere. Pure. */
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
-import { sendQuery, type Effect, noEffects, type Updated } from './effects';
+import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { loggedEntryBefore } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel, Scrolled } from './room';

@@ -16,10 +16,10 @@ import {
   firstLoggedEntry,
   insertEntries,
   isLoggedEntry,
-  type RoomEntry,
   lastLoggedEntry,
-  messagesBefore,
   MAX_ENTRIES_SCROLLED,
+  messagesBefore,
+  type RoomEntry,
 } from './messages';
 import { afterNewMessage, recountUnread } from './unread';
 

@@ -19,7 +19,7 @@ import { copiedOf } from '../text/markdown';
 import { ignoredAfter, isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
-import { andThen, sendQuery, type Effect, joinRoom, noEffects, type Updated } from './effects';
+import { andThen, type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
 import { findMessage, lastMessageOf, loggedEntryBefore, scrollToEnd } from './messages';
@@ -196,7 +196,8 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
 
 /** Posts a command. A message is shown at once, as an echo. */
 function post(model: ChatModel, requested: Command): Updated {
-  const command = requested.type === 'direct' ? { ...requested, nick: ownNameFor(model, `@${requested.nick}`).slice(1) } : requested;
+  const command =
+    requested.type === 'direct' ? { ...requested, nick: ownNameFor(model, `@${requested.nick}`).slice(1) } : requested;
   const id = String(model.posts + 1);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
@@ -273,7 +274,9 @@ function queryServer(model: ChatModel, query: Query): Updated {
     return { model, effects: [sendQuery(isOpen && highlighted ? { ...query, index: highlighted } : query)] };
   }
   const isAboutPeople = query.type === 'query' && query.what === 'names' && findRoom(model, query.name);
-  const requested = isAboutPeople ? changeRoom(model, query.name, (room) => ({ ...room, namesRequested: true })) : model;
+  const requested = isAboutPeople
+    ? changeRoom(model, query.name, (room) => ({ ...room, namesRequested: true }))
+    : model;
   return { model: requested, effects: [sendQuery(query)] };
 }
 
@@ -369,7 +372,11 @@ function save(model: ChatModel, requested: number, path: string): Updated {
 }
 
 /** The given or selected message, or else the last one up to the bottom of the view. It must satisfy the predicate. */
-function namedOrLast(room: RoomModel, requested: number, is: (message: MessageEvent) => boolean): MessageEvent | undefined {
+function namedOrLast(
+  room: RoomModel,
+  requested: number,
+  is: (message: MessageEvent) => boolean,
+): MessageEvent | undefined {
   const { entries, scrolled, highlighted } = room;
   const named = requested || highlighted;
   const candidates = named ? [messageAt(room, named)] : [...entries.first(entries.length - (scrolled?.below ?? 0))];

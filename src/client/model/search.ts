@@ -4,7 +4,7 @@ import { linkTo } from '../commands/place';
 import { searchFor } from '../commands/queries';
 import type { FoundEvent, FoundMessage } from '../session/events';
 import { withoutIgnored } from '../text/relevance';
-import { sendQuery, noEffects, type Updated } from './effects';
+import { noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 
@@ -41,7 +41,10 @@ export function searchOn(model: ChatModel): Updated {
 export function onFound(model: ChatModel, { type, id, ...found }: FoundEvent): ChatModel {
   const { search } = model;
   if (!search?.isRequested || id !== idOf(search)) return model;
-  return { ...model, search: { ...search, ...found, messages: [...search.messages, ...found.messages], isRequested: false } };
+  return {
+    ...model,
+    search: { ...search, ...found, messages: [...search.messages, ...found.messages], isRequested: false },
+  };
 }
 
 /** Ends the search if the error is about it. */

@@ -18,10 +18,10 @@ import { fetchFirstMessages } from './fetch-messages';
 import { countAfterArrival, goToPlace } from './goto';
 import type { ChatModel } from './model';
 import {
-  queryMarkersAgain,
-  queryMarkersTwice,
   markVisibleRead,
   NO_MARKERS,
+  queryMarkersAgain,
+  queryMarkersTwice,
   tellRead,
   tellReadNow,
   type VisibleMessages,

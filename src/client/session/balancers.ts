@@ -6,7 +6,13 @@
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { randomInt } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
-import type { ClientTransport, Dealer, Frames, ConnectionState, OnConnectionChange } from '../../protocol/transport/transport';
+import type {
+  ClientTransport,
+  ConnectionState,
+  Dealer,
+  Frames,
+  OnConnectionChange,
+} from '../../protocol/transport/transport';
 import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 
 /** Silence is measured in ticks, so that a pause of this process does not count. The timer stops while no reply is expected. */
@@ -42,7 +48,11 @@ export interface SharedConnection {
 type OnFrames = (frames: Frames) => Promise<void> | undefined;
 
 /** Like `connectDealer` of a transport. The owner says hello at the start, and whenever the connection opens again. */
-export function connectBalancers(balancers: Balancers, onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer {
+export function connectBalancers(
+  balancers: Balancers,
+  onFrames: OnFrames,
+  onConnectionChange: OnConnectionChange,
+): Dealer {
   if (balancers.sharedConnection) return balancers.sharedConnection.open(onFrames, onConnectionChange);
   const [first = '', second] = balancers.endpoints;
   if (second === undefined) return balancers.transport.connectDealer(first, onFrames, onConnectionChange, 'tcp');

@@ -139,7 +139,9 @@ export class ChatSession {
 
   /** @param name the room or person to query @returns undefined if it does not exist or the query fails */
   async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[] | undefined> {
-    const answer = await this.requests.withId((id) => this.client.sendQuery({ type: 'query', what, name }, { id, line: 0 }));
+    const answer = await this.requests.withId((id) =>
+      this.client.sendQuery({ type: 'query', what, name }, { id, line: 0 }),
+    );
     const rows = answer.type === 'answer' ? answer.rows : answer.type === 'markers' ? answer.markers : undefined;
     return rows as readonly RowOf<What>[] | undefined;
   }

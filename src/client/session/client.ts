@@ -12,7 +12,7 @@ import { balancerKeyOf, connectBalancers, type SharedConnection } from './balanc
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
 import { formOf, type Invitation, newCode } from './invitations';
-import type { Query, Queries } from './queries';
+import type { Queries, Query } from './queries';
 import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
 import { Transfers } from './transfers';
@@ -269,7 +269,9 @@ export class Client {
     const { wayIn } = this.options;
     if (wayIn && event.type === 'message' && event.file)
       return { ...event, file: { ...event.file, url: urlOfFile(wayIn(), event.file) } };
-    return wayIn && 'messages' in event ? { ...event, messages: event.messages.map((message) => this.withUrls(message)) } : event;
+    return wayIn && 'messages' in event
+      ? { ...event, messages: event.messages.map((message) => this.withUrls(message)) }
+      : event;
   }
 
   private send(frame: ClientFrame, request: ClientRequest | undefined): void {

@@ -2,6 +2,8 @@
  * The connection to a server: contacts the balancer, which assigns the client to a server, and detects when either is gone. The
  * session decides what is sent.
  */
+
+import type { ClientLimits } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
 import type { ConnectionState } from '../../protocol/transport/transport';
@@ -9,7 +11,6 @@ import type { ClientRequest } from '../../protocol/wire/client';
 import { type Assignment, OLDEST_VERSION, type ToClientFrame, type Token } from '../../protocol/wire/frames';
 import { formatRefusal } from '../text/refusal';
 import type { EffectQueue } from './effects';
-import type { ClientLimits } from '../../config/client-limits';
 import { Retry } from './retry';
 
 type FrameOf<Type extends ToClientFrame['type']> = Extract<ToClientFrame, { readonly type: Type }>;

@@ -1,7 +1,7 @@
 /** The side effects that a session returns to its owner: frames to send, events to emit and state to save. */
 import type { ClientRequest } from '../../protocol/wire/client';
 import type { ClientFrame } from '../../protocol/wire/frames';
-import { type ClientEvent, idOf, type ConnectionState, NO_ORIGIN } from './events';
+import { type ClientEvent, type ConnectionState, idOf, NO_ORIGIN } from './events';
 import type { SavedSession } from './saved-session';
 
 /** `client.ts` performs these effects in order. */

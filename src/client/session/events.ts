@@ -6,7 +6,7 @@
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { DetailedOther, MessageMarks } from '../../chat/kinds';
-import type { QueryResult, QueryKind } from '../../chat/queries';
+import type { QueryKind, QueryResult } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
 import type { ServerGlance } from '../../protocol/wire/client';
 import type { Invitation } from './invitations';

@@ -4,9 +4,9 @@
  */
 import { isPostedMessage } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
+import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { DiscontinuityEvent } from './events';
-import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { QueryHistory } from './queries';
 
 /** A gap between the indexes of two consecutively delivered messages. */

@@ -4,8 +4,8 @@ import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { hasWord, withoutCode } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
 import { ANYTHING } from '../../chat/search-query';
-import { type FoundMessage, type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
 import { MAX_NAME_UNITS, MAX_QUERIES } from '../../config/client-limits';
+import { type FoundMessage, type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
 import type { Queries } from './queries';
 import { findMessages } from './searches';
 
@@ -53,7 +53,10 @@ export class Mentions {
       const query = { ...ANYTHING, text: `"${nick}"`, onlyJoined: true, before: 0, limit: INBOX_FOUND };
       const tell = (found: readonly FoundMessage[]) => {
         const mentions = found
-          .filter((message) => readIn.has(message.room) && (message.nickNow ?? message.nick) !== nick && hasWord(message.text, [nick]))
+          .filter(
+            (message) =>
+              readIn.has(message.room) && (message.nickNow ?? message.nick) !== nick && hasWord(message.text, [nick]),
+          )
           .map(({ matches, ...message }) =>
             message.index > (readIn.get(message.room) ?? 0) ? { ...message, unread: true as const } : message,
           );

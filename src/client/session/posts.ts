@@ -12,6 +12,13 @@ import { isPostedMessage } from '../../chat/kinds';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { isService, nicksIn } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';
+import {
+  type ClientLimits,
+  MAX_NAME_UNITS,
+  MAX_REMEMBERED_POSTS,
+  MAX_SAVED_BYTES,
+  MAX_SAVED_COMMANDS,
+} from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';
 import { fromRow, SchemaError, toRow } from '../../lib/schema';
@@ -19,7 +26,6 @@ import type { AckRun, WireEvent, WireRun } from '../../protocol/wire/client';
 import { countedFrames } from '../../protocol/wire/frames';
 import type { EffectQueue } from './effects';
 import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, UNCONFIRMED } from './events';
-import { type ClientLimits, MAX_NAME_UNITS, MAX_REMEMBERED_POSTS, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from '../../config/client-limits';
 import { Outstanding, type OutstandingCommand, type SavedCommands } from './outstanding';
 import { Retry } from './retry';
 

@@ -8,6 +8,7 @@
 
 import { eventsOf } from '../../chat/events';
 import type { RowOf } from '../../chat/queries';
+import { type ClientLimits, MAX_NAME_UNITS, MAX_QUERIES, MAX_THREAD_MESSAGES } from '../../config/client-limits';
 import { WIRE_TOO_MANY_QUERIES } from '../../lib/legacy-names';
 import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
@@ -28,7 +29,6 @@ import {
   NO_ORIGIN,
   type Origin,
 } from './events';
-import { type ClientLimits, MAX_NAME_UNITS, MAX_QUERIES, MAX_THREAD_MESSAGES } from '../../config/client-limits';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
 import type { SearchQuery } from './searches';
@@ -154,7 +154,10 @@ export class Queries {
     this.sendQuery({ type: 'query', what: 'absent', name }, { onAnswer, onError: () => {} });
   }
 
-  queryUnread(options: Pick<QueryOptions, 'after' | 'origin'>, onRooms: (rooms: readonly RowOf<'unread'>[]) => void): void {
+  queryUnread(
+    options: Pick<QueryOptions, 'after' | 'origin'>,
+    onRooms: (rooms: readonly RowOf<'unread'>[]) => void,
+  ): void {
     const onAnswer = (answer: QueryReply) =>
       onRooms(answer.type === 'answer' && answer.what === 'unread' ? answer.rows : []);
     this.sendQuery({ type: 'query', what: 'unread', name: '' }, { ...options, onAnswer });
@@ -175,7 +178,8 @@ export class Queries {
         }
         const { done, value } = indexes.next();
         if (!done && found.length < MAX_THREAD_MESSAGES) return queryAt(value);
-        if (found.length === 0) return this.out.emitError('no-such-message', 'there is no such message', options.origin);
+        if (found.length === 0)
+          return this.out.emitError('no-such-message', 'there is no such message', options.origin);
         const messages = found.sort((a, b) => a.index - b.index);
         this.out.emit({ type: 'thread', room, messages, more: !done, ...idOf(options.origin) });
       };

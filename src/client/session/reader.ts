@@ -4,10 +4,10 @@
  */
 
 import { eventsOf } from '../../chat/events';
+import type { ClientLimits } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { rememberingLast } from '../../lib/remembering';
 import type { ServerMessage, WireEvent, WireRun } from '../../protocol/wire/client';
-import type { ClientLimits } from '../../config/client-limits';
 import { Retry } from './retry';
 
 type Page = Extract<ServerMessage, { readonly type: 'page' }>;

@@ -5,11 +5,11 @@
 
 import type { Command } from '../../chat/commands';
 import type { MessageKind } from '../../chat/features/messages';
-import { amended, decodeDetails, type EventKind, isPostedMessage, ALL_MESSAGE_KINDS } from '../../chat/kinds';
+import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind, isPostedMessage } from '../../chat/kinds';
 import { fold, isConversation } from '../../chat/names';
+import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { MessageEvent, RoomEvent } from './events';
-import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { QueryHistory } from './queries';
 
 /** A synthetic join: this client opens a room of which the user is already a member, so the log has no join event for it. */
@@ -284,7 +284,19 @@ function keyOf(room: string): string {
 export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
   const { kind, position, room, index, round, nick, text, time, session, seq, target, conversation, nickNow } = event;
   const author = event.author || undefined;
-  const message: MessageEvent = { type: 'message', position, room, index, round, nick, author, text, time, session, seq };
+  const message: MessageEvent = {
+    type: 'message',
+    position,
+    room,
+    index,
+    round,
+    nick,
+    author,
+    text,
+    time,
+    session,
+    seq,
+  };
   if (kind === 'message' && event.details === undefined && !target && !conversation && !nickNow) return message;
   const details = decodeDetails(kind, event.details);
   const more = {

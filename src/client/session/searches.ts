@@ -1,11 +1,11 @@
 /** Runs a search. A server may return early to be fair to other clients; the search then continues with older messages. */
 
 import { eventsOf } from '../../chat/events';
-import { ANYTHING, parseQuery, type ParsedQuery } from '../../chat/search-query';
+import { ANYTHING, type ParsedQuery, parseQuery } from '../../chat/search-query';
 import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/search-words';
 import type { EffectQueue } from './effects';
 import { type FoundEvent, type FoundMessage, idOf } from './events';
-import type { QueryReply, QueryOptions, Queries } from './queries';
+import type { Queries, QueryOptions, QueryReply } from './queries';
 import { eventOf } from './rooms';
 
 /** `text`: the search as typed, including filters. `room`: '' for all rooms. `before`: a log position; 0 for the end. */
@@ -41,7 +41,8 @@ export function findMessages(
   const onAnswer = (answer: QueryReply) => {
     if (answer.type !== 'found') return;
     for (const message of eventsOf(answer.runs).map(eventOf)) {
-      if (message?.type === 'message') messages.push({ ...message, matches: apart(placesOf(terms, message.text).flat()) });
+      if (message?.type === 'message')
+        messages.push({ ...message, matches: apart(placesOf(terms, message.text).flat()) });
     }
     const { before } = answer;
     indexed = Math.min(indexed, answer.indexed);
@@ -49,7 +50,10 @@ export function findMessages(
     else then({ messages, before, ...(indexed < 100 && { indexed }) });
   };
   const queryBefore = (before: number) =>
-    queries.sendQuery({ type: 'search', ...query, before, limit: query.limit - messages.length }, { ...options, onAnswer });
+    queries.sendQuery(
+      { type: 'search', ...query, before, limit: query.limit - messages.length },
+      { ...options, onAnswer },
+    );
   queryBefore(query.before);
 }
 

@@ -152,7 +152,8 @@ export class Transfers {
   /** Uploads the chunks. A server accepts them only in order, so after a lost chunk all later ones are resent. */
   private async sendChunks(upload: Upload, id: string): Promise<void> {
     const { file } = upload;
-    const send = (index: number, bytes: Uint8Array) => this.sendQuery<'stored'>({ type: 'chunk', file: id, index, bytes });
+    const send = (index: number, bytes: Uint8Array) =>
+      this.sendQuery<'stored'>({ type: 'chunk', file: id, index, bytes });
     const { chunkBytes, previewBytes } = await send(0, new Uint8Array(0));
     const whole = Math.ceil(file.bytes / chunkBytes);
     const all = whole + (previewBytes > 0 ? 1 : 0);

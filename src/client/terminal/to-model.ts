@@ -64,7 +64,8 @@ export function pickNext(state: WindowState, by: -1 | 1): WindowUpdated {
   const { chat } = state;
   const { entries, highlighted, scrolled = { below: 0, hidden: 0, notices: [] } } = chat.current;
   const pane = paneOf(state);
-  const canBePicked = (entry?: RoomEntry) => entry === undefined || (entry.type === 'message' && !isHidden(entry, pane));
+  const canBePicked = (entry?: RoomEntry) =>
+    entry === undefined || (entry.type === 'message' && !isHidden(entry, pane));
   let at = (findMessage(entries, highlighted ?? 0) ?? entries.length - scrolled.below) + by;
   while (at >= 0 && !canBePicked(entries.at(at))) at += by;
   if (at < 0) return scroll(state, 1);

@@ -21,7 +21,7 @@ import { onMouse } from './input/on-mouse';
 import type { Size, WindowState, WindowUpdated } from './state';
 import { visibleIn, withChat, withNotice } from './to-model';
 import { paneOf } from './view/layout';
-import { queryCluster, onCluster, onClusterError } from './view/overlay';
+import { onCluster, onClusterError, queryCluster } from './view/overlay';
 import { noticeWidth } from './view/room-view';
 
 export type WindowEvent =

@@ -13,13 +13,13 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../../config/client-limits';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, xdgFolder } from '../../lib/files';
 import { thisMachine } from '../../lib/machine';
 import { processMark, stateOfProcess } from '../../lib/processes';
 import { checked, fromRow, isCount, listOf, record, type Schema, SchemaError, textTo, toRow } from '../../lib/schema';
 import { type Drafts, MAX_DRAFTS } from '../model/drafts';
-import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../../config/client-limits';
 import { SavedSession } from '../session/saved-session';
 import { MAX_DRAFT_UNITS } from './input/draft';
 

@@ -176,7 +176,10 @@ export function missingText({ room, after, before, missing }: DiscontinuityEvent
 }
 
 /** The headline of search results: their count, and what was not searched. @param shown the count without ignored people */
-export function formatFound({ room, text, messages, before, indexed }: Omit<FoundEvent, 'type'>, shown: number): string {
+export function formatFound(
+  { room, text, messages, before, indexed }: Omit<FoundEvent, 'type'>,
+  shown: number,
+): string {
   const many = shown === 0 ? 'no message' : counted(shown, 'message');
   const rest = [
     before > 0 && ', and maybe earlier ones',
@@ -184,7 +187,9 @@ export function formatFound({ room, text, messages, before, indexed }: Omit<Foun
   ];
   const partial =
     indexed === undefined ? '' : `the index is only ${indexed} % built, so the latest messages are left out: `;
-  return sanitizeLine(`${partial}${many}${room && ` in ${roomLabel(room)}`} for ${text}${rest.filter(Boolean).join('')}`);
+  return sanitizeLine(
+    `${partial}${many}${room && ` in ${roomLabel(room)}`} for ${text}${rest.filter(Boolean).join('')}`,
+  );
 }
 
 /** A sanitized one-line excerpt of a search result around its first match, in parts. Those at odd indexes are the matches. */
@@ -216,7 +221,10 @@ export function foundLine(message: FoundMessage, mark = (match: string) => `«${
 export function foundLines(found: FoundEvent, ignored: readonly string[]): readonly string[] {
   const messages = withoutIgnored(ignored, found.messages);
   // Each result starts with its log position, which the user can pass to /why.
-  return [formatFound(found, messages.length), ...messages.map((message) => `  ${message.position}: ${foundLine(message)}`)];
+  return [
+    formatFound(found, messages.length),
+    ...messages.map((message) => `  ${message.position}: ${foundLine(message)}`),
+  ];
 }
 
 /** Formats a file's name and size. @param text the message's text; the name is omitted if it is the same */
@@ -239,7 +247,8 @@ export function datedLine(message: MessageEvent): string {
 
 /** The answer to a query, such as `/names`. */
 export function answerLines(answer: AnswerEvent): readonly string[] {
-  const formatTime = (time: number, withClock = false) => (withClock ? `${dateOf(time)} ${clockOf(time)}` : dateOf(time));
+  const formatTime = (time: number, withClock = false) =>
+    withClock ? `${dateOf(time)} ${clockOf(time)}` : dateOf(time);
   return formatQueryResult(answer, answer.name, formatTime).map(sanitizeLine);
 }
 

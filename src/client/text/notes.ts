@@ -44,7 +44,8 @@ export function noteOf(message: MessageEvent, reader: string): Note {
   const { room, index, position, time, nick, text, file, action, invitation } = message;
   const others = nicksIn(room).filter((one) => one !== nick);
   const place = isGroup(room) ? ` with ${others.join(', ')}` : isConversation(room) ? '' : ` in #${room}`;
-  const description = invitation === undefined ? plainOf(clipped(text, 2 * BODY_UNITS)) : `invites you to #${invitation}`;
+  const description =
+    invitation === undefined ? plainOf(clipped(text, 2 * BODY_UNITS)) : `invites you to #${invitation}`;
   const said = clipped(`${action ? `${nick} ` : ''}${description || file?.name || ''}`, BODY_UNITS);
   const link = linkTo(room, position, reader);
   return {

@@ -11,7 +11,9 @@ const KEPT_UNITS = 4096;
 export type RecentMessage = MessageEvent & { readonly isCut?: true };
 
 function kept(message: MessageEvent): RecentMessage {
-  return message.text.length > KEPT_UNITS ? { ...message, text: clipped(message.text, KEPT_UNITS), isCut: true } : message;
+  return message.text.length > KEPT_UNITS
+    ? { ...message, text: clipped(message.text, KEPT_UNITS), isCut: true }
+    : message;
 }
 
 export class RecentMessages {
@@ -26,7 +28,9 @@ export class RecentMessages {
       if (this.messages.length >= 2 * this.max) this.messages = this.messages.slice(this.max);
       this.messages.push(kept(event));
     } else if (changesText(event)) {
-      this.messages = this.messages.map((message) => (isInSameRoom(message, event) ? kept(afterLater(message, event)) : message));
+      this.messages = this.messages.map((message) =>
+        isInSameRoom(message, event) ? kept(afterLater(message, event)) : message,
+      );
     } else if (event.event === 'renamed' || event.event === 'room-deleted') {
       // Drop the room's messages, because another room may reuse the name.
       this.messages = this.messages.filter((message) => !isInSameRoom(message, event));

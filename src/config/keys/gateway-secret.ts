@@ -2,13 +2,13 @@
 import { createECDH, hkdfSync, randomBytes } from 'node:crypto';
 import { existsSync, linkSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { GATEWAY_KEY_LABEL } from '../../lib/legacy-names';
 import { keyOfSeed, signerOfKey } from '../../lib/secret-keys';
 import { keyText, type Signer } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
 import { ConfigError } from '../problems';
 import type { ClusterConfig } from '../schema';
 import { OWNER_ONLY, requireOwnerOnly, textOf } from './text-file';
-import { GATEWAY_KEY_LABEL } from '../../lib/legacy-names';
 
 const SECRET_BYTES = 32;
 

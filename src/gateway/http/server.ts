@@ -3,8 +3,8 @@ import { createServer as createHttpServer, type IncomingMessage, type ServerResp
 import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
-import { type ListenAddress, Listener, type OnClient } from '../listen';
 import { KEEP_ALIVE_MS } from '../client-addresses';
+import { type ListenAddress, Listener, type OnClient } from '../listen';
 import { acceptWebSockets, WebRequest } from '../websockets';
 import { FairBudget } from './fairness';
 

@@ -3,7 +3,6 @@
  * gateway's cluster key, only registered or invited devices are admitted. docs/PROTOCOL.md describes the protocol.
  */
 
-import type { GatewayGreeting } from '../../protocol/wire/greeting';
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
 import type { ClientLimits } from '../../config/client-limits';
 import { TokenBucket } from '../../lib/rate';
@@ -12,6 +11,7 @@ import { keyText } from '../../lib/signer';
 import type { Dealer, Frames } from '../../protocol/transport/transport';
 import { createClientCodec } from '../../protocol/wire/client';
 import { decodeClient, decodeToClient, encodeClient, encodeToClient } from '../../protocol/wire/frames';
+import type { GatewayGreeting } from '../../protocol/wire/greeting';
 import type { ClusterConnection } from '../cluster-connection';
 import type { Handler, OpenHandler } from '../connections';
 import { LoginThrottle } from '../login-throttle';

@@ -75,7 +75,11 @@ export function linesOfMessage(
   const isOwn = message.author === recipient.me.author;
   const target = addresseeOf(message, recipient);
   const { account, isBot } = cache.profileOf(message);
-  const shared = { time: timeText(time), ...(account !== '' && { account }), ...((message.bot || isBot) && { bot: '' }) };
+  const shared = {
+    time: timeText(time),
+    ...(account !== '' && { account }),
+    ...((message.bot || isBot) && { bot: '' }),
+  };
   const first = { msgid: idOfMessage(message, message.index), ...shared, ...tags };
   if (invitation !== undefined) {
     // The inviter has already got RPL_INVITING.

@@ -2,7 +2,7 @@
 import { eventsOf } from '../../chat/events';
 import type { MessageEvent } from '../../client/session/events';
 import { eventOf } from '../../client/session/rooms';
-import { isOfSafari, noteOf, type WebAppPush, tagOf } from '../../client/text/notes';
+import { isOfSafari, noteOf, tagOf, type WebAppPush } from '../../client/text/notes';
 import type { DuePush, EndedNotification } from '../../protocol/wire/pushes';
 import type { PushMessage } from './sender';
 

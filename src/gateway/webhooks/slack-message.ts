@@ -37,7 +37,18 @@ const EMOJI_OR_NOT = /```.*?```|`[^`\n]*`|<[^<>|\s]*[|>]|https?:\/\/[^\s>]*|((?:
 const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
 const STYLES = { code: '`', strike: '~', italic: '_', bold: '**' } as const;
 /** The fields in which any type of block may have text, in display order. */
-const TEXT_KEYS = ['title', 'subtitle', 'caption', 'label', 'name', 'text', 'body', 'description', 'fields', 'author_name'];
+const TEXT_KEYS = [
+  'title',
+  'subtitle',
+  'caption',
+  'label',
+  'name',
+  'text',
+  'body',
+  'description',
+  'fields',
+  'author_name',
+];
 /** Block fields that are not displayed: settings, and content that appears only after a click. */
 const UNSEEN = /^(?:style|confirm|fallback|filter|workflow|icon|slack_icon|slack_file|\w+_(?:config|settings|ids))$/;
 

@@ -3,7 +3,7 @@
  * thread, and block all sockets of the process.
  */
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
-import type { LookupResult, LookUp } from './lookup';
+import type { LookUp, LookupResult } from './lookup';
 import type { NameTrouble } from './security';
 
 /** How long the result of a lookup is cached before the name is looked up again. */

@@ -76,7 +76,11 @@ export interface RouterHandlers {
 export interface Transport {
   /** @throws TransportError if the address is in use or not allowed */
   bindPublisher(address: string): Promise<Publisher>;
-  connectSubscriber(address: string, onMessage: (payload: Uint8Array) => void, onConnectionChange: OnConnectionChange): Closable;
+  connectSubscriber(
+    address: string,
+    onMessage: (payload: Uint8Array) => void,
+    onConnectionChange: OnConnectionChange,
+  ): Closable;
   /** The callback must send exactly one response to each request. The next request is read only after that. */
   bindReplier(
     address: string,

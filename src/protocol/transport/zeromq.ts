@@ -5,8 +5,8 @@ import { type Random, randomInt } from '../../lib/prng';
 import {
   Binding,
   Connection,
-  disconnectEvents,
   connectionEvents,
+  disconnectEvents,
   type OnEvent,
   readMonitor,
   refusalEvents,
@@ -122,7 +122,11 @@ class ZeroMqTransport implements Transport {
     return publisher;
   }
 
-  connectSubscriber(address: string, onMessage: (payload: Uint8Array) => void, onConnectionChange: OnConnectionChange): ZeroMqSubscriber {
+  connectSubscriber(
+    address: string,
+    onMessage: (payload: Uint8Array) => void,
+    onConnectionChange: OnConnectionChange,
+  ): ZeroMqSubscriber {
     const socket = new Subscriber({ ...this.connectingToServer(), ...this.receiving });
     socket.subscribe();
     const wrapper = new ZeroMqSubscriber(socket, this.guard(address));
@@ -173,7 +177,12 @@ class ZeroMqTransport implements Transport {
     return router;
   }
 
-  connectDealer(address: string, onMessage: OnFrames, onConnectionChange: OnConnectionChange, liveness?: Liveness): ZeroMqDealer {
+  connectDealer(
+    address: string,
+    onMessage: OnFrames,
+    onConnectionChange: OnConnectionChange,
+    liveness?: Liveness,
+  ): ZeroMqDealer {
     const byTcp = liveness === 'tcp' && {
       ...this.keepalive(),
       tcpMaxRetransmitTimeout: this.options.limits.zmtpTimeoutMs,

@@ -19,7 +19,7 @@ import { FileId } from '../../chat/attachments';
 import { Visit } from '../../chat/commands';
 import { Name, SessionId } from '../../chat/ids';
 import { LogId } from '../../chat/log-id';
-import { QueryResult, QueryKind } from '../../chat/queries';
+import { QueryKind, QueryResult } from '../../chat/queries';
 import { QUERY_FIELDS } from '../../chat/search-query';
 import { sessionCodeFromWire, sessionCodeToWire } from '../../lib/legacy-names';
 import {

@@ -6,7 +6,7 @@
 
 import type { ChatEvent } from '../../chat/events';
 import { SessionId } from '../../chat/ids';
-import { EventKind, ALL_MESSAGE_KINDS } from '../../chat/kinds';
+import { ALL_MESSAGE_KINDS, EventKind } from '../../chat/kinds';
 import { Texts, textsTo } from '../../chat/text';
 import { checked, converted, count, countTo, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 

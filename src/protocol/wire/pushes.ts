@@ -1,5 +1,5 @@
 /** The messages between a server and the gateway that sends push notifications, the *sender* (ADR 46). */
-import { NOTIFIED_MESSAGE, DESTINATION, MAX_NOTIFICATIONS, NEW_NOTIFICATION } from '../../chat/features/push';
+import { DESTINATION, MAX_NOTIFICATIONS, NEW_NOTIFICATION, NOTIFIED_MESSAGE } from '../../chat/features/push';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 

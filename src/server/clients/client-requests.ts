@@ -16,8 +16,8 @@ import { withoutErased } from '../../chat/scrub';
 import { refuseQuery } from '../../chat/search-query';
 import { utf8Length } from '../../chat/text';
 import { mayRead, missedRanges } from '../../chat/visibility';
-import { WIRE_TOO_MANY_QUERIES } from '../../lib/legacy-names';
 import { unreachable } from '../../lib/assert';
+import { WIRE_TOO_MANY_QUERIES } from '../../lib/legacy-names';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';
 import {
@@ -363,7 +363,8 @@ export class ClientRequests {
       return { ...query, type: 'find', rooms, author, before: query.before || position + 1, limit };
     };
     this.indexer.find(task, (result) => {
-      const cost = SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.nowMs() - requestedAtMs, MAX_PAID_MS);
+      const cost =
+        SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.nowMs() - requestedAtMs, MAX_PAID_MS);
       if (!this.isOpen(client, session)) return done(cost);
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);

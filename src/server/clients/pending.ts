@@ -11,8 +11,8 @@
  * wait (rate-limiter.ts).
  */
 
-import type { PendingLimits } from '../../config/server-limits';
 import type { PersonKey, SessionId } from '../../chat/ids';
+import type { PendingLimits } from '../../config/server-limits';
 import { addCount } from '../../lib/multimap';
 import type { RateLimiter } from './rate-limiter';
 import { type Payer, TREE_RATE_FACTOR } from './tree-rate';

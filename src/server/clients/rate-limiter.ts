@@ -6,9 +6,9 @@
  * commands, and later for fan-out (chat/work.ts). The same cost counts against the person's invitation tree (tree-rate.ts).
  */
 
-import type { RateLimits } from '../../config/server-limits';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { COMMAND_BYTES } from '../../chat/work';
+import type { RateLimits } from '../../config/server-limits';
 import { TokenBucket } from '../../lib/rate';
 import { type Payer, TreeRate } from './tree-rate';
 

@@ -59,7 +59,8 @@ export class Eraser {
     const { chat, logClock, options, view, propose } = this.parts;
     const { erasePauseMs, retryMs } = options.limits.server;
     if (chat.unerased.isEmpty || nowMs < this.proposeAtMs || this.checkpoints.isErasing) return;
-    const isEarly = chat.lastErasure.round > 0 && logClock.now.monotonicTime < chat.lastErasure.monotonicTime + erasePauseMs;
+    const isEarly =
+      chat.lastErasure.round > 0 && logClock.now.monotonicTime < chat.lastErasure.monotonicTime + erasePauseMs;
     if (isEarly || view().role !== 'leader') return;
     this.proposeAtMs = nowMs + retryMs;
     propose([encodeEntry({ type: 'erase' })]);

@@ -4,9 +4,10 @@
  * Work that needs a damaged file waits until a peer has sent the file again, and then restarts from the beginning. If no peer has
  * the file, the work gets the error.
  */
+
+import type { ServerLimits } from '../../config/server-limits';
 import { isDamagedFile, type StorageError } from '../../store/journal/storage';
 import type { FileTask, Work } from '../../store/journal/work';
-import type { ServerLimits } from '../../config/server-limits';
 import type { ServerEffect } from '../parts';
 
 /** Restarts work that waits for a file. */

@@ -2,9 +2,10 @@
  * Group commit: batches writes while the disk is busy, so that they share one sync.
  * Writes become durable in the order in which they were added, and the effects that wait for them run in the same order.
  */
+
+import type { ServerLimits } from '../../config/server-limits';
 import type { DurableWrite, Effect } from '../../paxos/effects';
 import { type Storage, StorageError, valueBytesOf } from '../../store/journal/storage';
-import type { ServerLimits } from '../../config/server-limits';
 
 interface Waiting {
   readonly write: DurableWrite;

@@ -3,7 +3,7 @@
  * bad. Several files are fetched concurrently from different peers.
  */
 
-import type { FileInfo, FileChunk } from '../../protocol/wire/peer';
+import type { FileChunk, FileInfo } from '../../protocol/wire/peer';
 import { call } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 

@@ -12,7 +12,7 @@
  * Files that are already on disk are not fetched again: the hash in a file's name verifies its content.
  */
 import { areOfOneLog } from '../../chat/log-id';
-import type { FileInfo, FileChunk, LatestSnapshot } from '../../protocol/wire/peer';
+import type { FileChunk, FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, type Snapshot } from '../../store/data-folder/snapshot-file';
 import type { Checkpoints } from '../disk/checkpoints';
 import type { ServerParts } from '../parts';
@@ -111,7 +111,8 @@ export class Restoring {
     const isOver = this.active ? this.parts.view().committed > (job.committed ?? 0) : this.damaged.size === 0;
     if (isOver) return this.stop();
     const { requestTimeoutMs } = this.parts.options.limits.paxos;
-    if (job.requested && job.requested.atMs <= this.nowMs() - 2 * requestTimeoutMs) this.setAside(job, job.requested.peer);
+    if (job.requested && job.requested.atMs <= this.nowMs() - 2 * requestTimeoutMs)
+      this.setAside(job, job.requested.peer);
     if (!job.file || (job.snapshot && job.missing.size === 0)) this.findSnapshot(job);
   }
 

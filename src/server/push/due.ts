@@ -1,6 +1,12 @@
 /** Computes the next push for a subscription. It depends only on the replicated state, so all servers and senders agree. */
 
-import { ACTIVE_MS, type PushNotification, MAX_RETRY_MS, type Subscriber, type Subscription } from '../../chat/features/push';
+import {
+  ACTIVE_MS,
+  MAX_RETRY_MS,
+  type PushNotification,
+  type Subscriber,
+  type Subscription,
+} from '../../chat/features/push';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
@@ -32,13 +38,19 @@ export function dueOf(
     return why ? endedNotification(chat, subscriber, notification, why) : [];
   });
   const notification = notifications.find(({ isShown }) => !isShown);
-  const due: Due | undefined = ended.length > 0 ? { type: 'ended', notifications: ended } : notification && { type: 'message', notification };
+  const due: Due | undefined =
+    ended.length > 0 ? { type: 'ended', notifications: ended } : notification && { type: 'message', notification };
   const heldMs = due?.type === 'message' ? activeMs(chat, subscriber, time) : 0;
   const afterMs = Math.max(heldMs, leftOf(retryAt - time, MAX_RETRY_MS));
   return due && afterMs > 0 ? { type: 'later', afterMs } : due;
 }
 
-export function endedNotification(chat: ChatState, { person }: Subscriber, notification: PushNotification, why: EndedNotification['why']): EndedNotification {
+export function endedNotification(
+  chat: ChatState,
+  { person }: Subscriber,
+  notification: PushNotification,
+  why: EndedNotification['why'],
+): EndedNotification {
   const { room, index, position, time } = notification;
   const conversation = isConversation(room) ? conversationNumber(room) : undefined;
   // Somebody who can no longer read the room must not learn its new name.

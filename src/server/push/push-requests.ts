@@ -5,9 +5,9 @@
 import { type Applied, type EventRun, eventsOf, runOf } from '../../chat/events';
 import {
   ACTIVE_MS,
-  type PushNotification,
   MAX_SUBSCRIPTIONS_OF_ONE,
   Pushes,
+  type PushNotification,
   presentSender,
   type Subscriber,
   type Subscription,
@@ -32,7 +32,7 @@ import { type AssignedClient, address } from '../clients/assigned';
 import { presentViewOf } from '../clients/delivery';
 import type { ServerParts } from '../parts';
 import { type Due, dueOf, endedNotification, isLost } from './due';
-import { notifyingRanges, findNotifications } from './recipients';
+import { findNotifications, notifyingRanges } from './recipients';
 
 /** The maximum number of pushes in one response. */
 const MAX_PUSHES = 32;
@@ -125,7 +125,10 @@ export class PushRequests {
     for (const one of chosen) {
       const notification = one.due.type === 'message' ? one.due.notification : undefined;
       if (notification && !messages.has(notification.position))
-        messages.set(notification.position, yield* unlessDamaged(editedMessage(history, notification.room, notification.index)));
+        messages.set(
+          notification.position,
+          yield* unlessDamaged(editedMessage(history, notification.room, notification.index)),
+        );
       withMessages.push({ ...one, message: notification && messages.get(notification.position) });
     }
     return { missed, chosen: withMessages, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };

@@ -1,6 +1,6 @@
 /** Finds the subscriptions to notify of new messages. It applies the rule of client/text/relevance.ts to many people at once. */
 import type { ChatEvent } from '../../chat/events';
-import { MAX_NOTIFIED, MAX_NOTIFICATIONS, Pushes, type Subscription } from '../../chat/features/push';
+import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
 import { isPostedMessage } from '../../chat/kinds';
 import { type Level, usualLevel } from '../../chat/levels';
 import { isForAllHere, wordsIn } from '../../chat/mentions';
@@ -74,7 +74,9 @@ export function findNotifications(chat: ChatState, { events, through }: Missed) 
     const audience = audiences.get(room.key) ?? audienceOf(chat, room);
     audiences.set(room.key, audience);
     const listeners = isDeletion ? audience.everybody : notifiedBy(chat, event, room, audience);
-    notifications.push(...(isDeletion ? endedNotifications(event, listeners) : newNotifications(chat, event, listeners)));
+    notifications.push(
+      ...(isDeletion ? endedNotifications(event, listeners) : newNotifications(chat, event, listeners)),
+    );
     lookedAt += listeners.length;
     units += event.text.length;
     if (lookedAt >= MAX_LOOKED_AT || units >= MAX_UNITS) return { notifications, through: event.position, lookedAt };
@@ -106,7 +108,11 @@ function notifiedBy(chat: ChatState, message: ChatEvent, room: Room, audience: A
   return [...new Set([...ofAll, ...named, ...here])];
 }
 
-function newNotifications(chat: ChatState, message: ChatEvent, listeners: readonly Listener[]): readonly NewNotification[] {
+function newNotifications(
+  chat: ChatState,
+  message: ChatEvent,
+  listeners: readonly Listener[],
+): readonly NewNotification[] {
   const { position, author } = message;
   const nick = fold(message.nick);
   const to = listeners
@@ -117,7 +123,8 @@ function newNotifications(chat: ChatState, message: ChatEvent, listeners: readon
 }
 
 function endedNotifications({ room, target }: ChatEvent, listeners: readonly Listener[]): readonly NewNotification[] {
-  const notificationOf = ({ notifications }: Subscription) => notifications.find((one) => one.index === target && one.room === room);
+  const notificationOf = ({ notifications }: Subscription) =>
+    notifications.find((one) => one.index === target && one.room === room);
   const to = listeners.flatMap(({ subscriptions }) => subscriptions.filter(notificationOf));
   const message = to[0] && notificationOf(to[0]);
   return message ? inParts(message, true, to) : [];

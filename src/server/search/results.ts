@@ -27,7 +27,12 @@ export interface Found {
 }
 
 /** Reads the index's hits, and keeps the messages whose current text still matches. Stops after about `mostBytes` of text. */
-export function* readFound(history: History, places: readonly SearchHit[], text: string, maxBytes: number): Work<Found> {
+export function* readFound(
+  history: History,
+  places: readonly SearchHit[],
+  text: string,
+  maxBytes: number,
+): Work<Found> {
   const terms = termsOf(text);
   const runs: EventRun[] = [];
   let bytes = 0;

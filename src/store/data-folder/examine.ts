@@ -168,7 +168,8 @@ export function lostMessagesOf({ chat }: Snapshot, { holes }: HistoryCheck): rea
   return holes.map(({ room, from, to, after, before }) => {
     const file = files.get(room);
     const times = { sinceMs: after.time, untilMs: before.time };
-    if (file) return { room: chat.nameOf(file.room), from: file.messageIndex, to: file.messageIndex, ...times, isFile: true };
+    if (file)
+      return { room: chat.nameOf(file.room), from: file.messageIndex, to: file.messageIndex, ...times, isFile: true };
     return { room: chat.nameOf(room), from, to, ...times };
   });
 }

@@ -10,7 +10,7 @@
 
 import { areUtf8 } from '#utf8';
 import type { EventRun } from '../../chat/events';
-import { BINARY, kindOfNumber, ALL_MESSAGE_KINDS, numberOfKind } from '../../chat/kinds';
+import { ALL_MESSAGE_KINDS, BINARY, kindOfNumber, numberOfKind } from '../../chat/kinds';
 import { Texts } from '../../chat/text';
 import { invariant } from '../../lib/assert';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
@@ -86,7 +86,10 @@ export class BlockWriter {
       this.start = this.position = position;
       this.messagesBefore = this.messages = messagesBefore;
     }
-    invariant(messagesBefore === this.messages && position >= this.position, `${room}: position ${position} is out of order`);
+    invariant(
+      messagesBefore === this.messages && position >= this.position,
+      `${room}: position ${position} is out of order`,
+    );
     const { writer } = this;
     const author = this.authorOf(run);
     const { target = 0, details = '' } = run;

@@ -54,7 +54,8 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
   /** Records a hole if more messages precede the room's next event than have been seen so far. */
   const onNext = (room: string, messagesBefore: number, next: Moment) => {
     const after = reachedIn(room);
-    if (messagesBefore > after.messages) holes.push({ room, from: after.messages + 1, to: messagesBefore, after, before: next });
+    if (messagesBefore > after.messages)
+      holes.push({ room, from: after.messages + 1, to: messagesBefore, after, before: next });
   };
   const onBlock = (block: Block) => {
     const { room, position, last } = block;

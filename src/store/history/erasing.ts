@@ -79,7 +79,11 @@ function scrubbed(block: Block, erasure: Erasure): Block[] {
 }
 
 /** The segments that an erasure may affect: those with its messages, later events about them, or chunks of its files. */
-function* touchedBy(erasure: Erasure, history: History, segments: readonly SegmentInfo[]): Work<ReadonlySet<SegmentInfo>> {
+function* touchedBy(
+  erasure: Erasure,
+  history: History,
+  segments: readonly SegmentInfo[],
+): Work<ReadonlySet<SegmentInfo>> {
   if (erasure.hasAuthors) return new Set(segments);
   const touched = new Set<SegmentInfo>();
   const firstWith = (position: number) => lowest(segments.length, (at) => (segments[at]?.through ?? 0) >= position);
@@ -112,7 +116,11 @@ function* touchedBy(erasure: Erasure, history: History, segments: readonly Segme
 }
 
 /** The segments that are damaged, or have events of the room at or below its retention floor. */
-function* belowFloor({ room, to }: MovedFloor, history: History, segments: readonly SegmentInfo[]): Work<SegmentInfo[]> {
+function* belowFloor(
+  { room, to }: MovedFloor,
+  history: History,
+  segments: readonly SegmentInfo[],
+): Work<SegmentInfo[]> {
   const found: SegmentInfo[] = [];
   for (const info of segments) {
     const blocks = yield* unlessDamaged(firstBlocks(room, history, info));

@@ -5,7 +5,7 @@
  * represented by a `reply` event, and all events have the message index 0.
  */
 import { changeMessages, type EventRun } from '../../chat/events';
-import { encodeDetails, ALL_MESSAGE_KINDS } from '../../chat/kinds';
+import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/kinds';
 import { Texts } from '../../chat/text';
 
 /** The number of consecutive messages of a room that one target index covers. */

@@ -13,12 +13,12 @@ import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
 import { Digest } from '../../chat/digest';
 import { Erasure, type StoredErasure } from '../../chat/erasure';
 import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/events';
-import { decodeDetails, ALL_MESSAGE_KINDS, SEARCHED } from '../../chat/kinds';
+import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/kinds';
 import { fold } from '../../chat/names';
 import { withoutErased } from '../../chat/scrub';
 import { searchedText, termsOf, wordsOf } from '../../chat/search-words';
 import { blocksIn, runsOf } from '../history/block';
-import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type SearchHit, type Progress } from './tasks';
+import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
 
 /** The schema version. An index with a different version is rebuilt. */
 const VERSION = 2;
@@ -126,7 +126,8 @@ class Opened {
       const version = this.db.get('PRAGMA user_version')?.user_version;
       if (version === 0) this.db.exec(`BEGIN; ${TABLES}; COMMIT`);
       else if (version !== VERSION) throw new Error('it is of another version');
-      this.progress = this.rows<Progress>('SELECT log_id AS logId, position, epoch, erased FROM progress')[0] ?? NO_PROGRESS;
+      this.progress =
+        this.rows<Progress>('SELECT log_id AS logId, position, epoch, erased FROM progress')[0] ?? NO_PROGRESS;
       this.rooms = new Map(
         this.rows<{ id: number; key: string }>('SELECT * FROM rooms').map(({ id, key }) => [key, id]),
       );
@@ -194,7 +195,8 @@ class Opened {
       .sort((a, b) => a.position - b.position);
     const { length } = this.parts;
     for (const event of events)
-      if (ALL_MESSAGE_KINDS.has(event.kind) && event.kind !== 'deleted' && event.kind !== 'lost') this.addMessage(event);
+      if (ALL_MESSAGE_KINDS.has(event.kind) && event.kind !== 'deleted' && event.kind !== 'lost')
+        this.addMessage(event);
     for (const event of events) if (event.kind === 'edit') this.edit(event);
     for (const { first, size, earliest, latest } of this.parts.slice(Math.max(0, length - 1)))
       this.execute('REPLACE INTO parts VALUES (?, ?, ?, ?)', first, size, earliest, latest);
@@ -222,7 +224,11 @@ class Opened {
   }
 
   private edit({ room, target = 0, text }: ChatEvent): void {
-    const [row] = this.rows<Row>('SELECT * FROM messages WHERE room = ? AND message_index = ?', this.idOf(room), target);
+    const [row] = this.rows<Row>(
+      'SELECT * FROM messages WHERE room = ? AND message_index = ?',
+      this.idOf(room),
+      target,
+    );
     const part = row && this.parts.findLast(({ first }) => first <= row.position);
     if (part) this.execute(`UPDATE ${tableOf(part)} SET words = ? WHERE rowid = ?`, indexed(row, text), row.position);
   }
@@ -283,7 +289,9 @@ class Opened {
          ORDER BY ${table}.rowid DESC LIMIT ?`,
         ...[match, before, since, until, rooms, limit - places.length],
       );
-      places.push(...rows.map(({ position, id, messageIndex }) => ({ position, room: keys.get(id) as string, messageIndex })));
+      places.push(
+        ...rows.map(({ position, id, messageIndex }) => ({ position, room: keys.get(id) as string, messageIndex })),
+      );
       if (places.length === limit) return { places, before: places.at(-1)?.position ?? 0 };
       if (part !== this.parts[0] && this.options.nowMs() > endMs) return { places, before: part.first };
     }

@@ -39,6 +39,11 @@ export function formatPresence({ online, away, bot }: { online: boolean; away: s
 }
 
 /** The label of a person's role; '' for an ordinary member. */
-export function roleOf({ admin, moderator, anonymous, bot }: Partial<Record<'admin' | 'moderator' | 'anonymous' | 'bot', boolean>>): string {
+export function roleOf({
+  admin,
+  moderator,
+  anonymous,
+  bot,
+}: Partial<Record<'admin' | 'moderator' | 'anonymous' | 'bot', boolean>>): string {
   return admin ? 'admin' : moderator ? 'moderator' : anonymous ? 'anonymous' : bot ? 'bot' : '';
 }

@@ -23,7 +23,8 @@ export function Invite() {
     if (invited.type === 'error' || !findRoom(model, room)?.isPrivate) return invited;
     // The invitation link is already valid, so it is shown even if the invitation to the private room fails.
     const letIn = await requests.post({ type: 'invite-to-room', room, nick });
-    if (letIn.type === 'error') chat.toast(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, 'error');
+    if (letIn.type === 'error')
+      chat.toast(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, 'error');
     return invited;
   };
   return (

@@ -18,7 +18,9 @@ export function Members() {
   const invited = useRows('invited', model.current.isPrivate ? model.current.name : undefined).rows ?? [];
   const sorted = useMemo(
     () =>
-      members.rows?.toSorted((a, b) => Number(b.moderator) - Number(a.moderator) || Number(b.online) - Number(a.online)),
+      members.rows?.toSorted(
+        (a, b) => Number(b.moderator) - Number(a.moderator) || Number(b.online) - Number(a.online),
+      ),
     [members.rows],
   );
   if (!settings) return <Missing refusal={refusal} />;

@@ -203,7 +203,9 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           >
             <Button
               label="Recover"
-              confirmText={devices.length > 0 ? `All devices, passwords and tokens of ${who} stop working at once.` : undefined}
+              confirmText={
+                devices.length > 0 ? `All devices, passwords and tokens of ${who} stop working at once.` : undefined
+              }
               details={affected}
               deed={() => requests.invite({ type: 'recover', nick: who })}
             />

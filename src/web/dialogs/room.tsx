@@ -203,7 +203,9 @@ function Life({ room, settings }: { room: string; settings: Settings | undefined
         <Button
           label="Leave"
           look="danger"
-          confirmText={model.current.isPrivate ? `#${room} is private. You may need a new invitation to come back.` : undefined}
+          confirmText={
+            model.current.isPrivate ? `#${room} is private. You may need a new invitation to come back.` : undefined
+          }
           deed={() => requests.post({ type: 'leave', room, text: '' }).then(closing)}
         />
       </Entry>

@@ -162,7 +162,9 @@ function statusOf({ connection, troubleSince = 0, time, connecting, current }: C
   if (connecting && current.entries.at(0)?.type === 'past')
     return 'No connection yet. These are the last messages that you had. What you write is sent later.';
   if (connection.state === 'online' || time - troubleSince < MOMENT_MS) return '';
-  return connection.state === 'connecting' ? 'No connection. What you write is sent when it is back.' : connection.reason;
+  return connection.state === 'connecting'
+    ? 'No connection. What you write is sent when it is back.'
+    : connection.reason;
 }
 
 /** The banner shown after a kick. The room's messages stay visible until the user closes the room. */

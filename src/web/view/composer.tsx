@@ -10,7 +10,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
 import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
 import { isTouch } from '../screen';
-import { type Draft, type ComposerKind, withDraft } from '../writing';
+import { type ComposerKind, type Draft, withDraft } from '../writing';
 import { Avatar } from './avatar';
 import { focusInput } from './focus';
 import { Icon, IconButton } from './icon';

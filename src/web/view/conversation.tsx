@@ -7,7 +7,7 @@ import { Component, createRef, type VNode } from 'preact';
 import { answeredBy } from '../../client/model/changes';
 import { andThen, noEffects, type Updated } from '../../client/model/effects';
 import { fetchGap, scrollTo } from '../../client/model/fetch-messages';
-import { gapBefore, isHidden, isLoggedEntry, type RoomEntry, messagesBefore } from '../../client/model/messages';
+import { gapBefore, isHidden, isLoggedEntry, messagesBefore, type RoomEntry } from '../../client/model/messages';
 import type { ChatModel } from '../../client/model/model';
 import { earlierMessages, type RoomModel } from '../../client/model/room';
 import { changeCurrent, NO_ROOM, viewerOf } from '../../client/model/rooms';

@@ -58,7 +58,11 @@ function spanOf({ text, bold, italic, code, href }: Span, at: number, all: reado
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
   let drawn: ComponentChildren =
-    href !== undefined && !isMasked ? linkTo(href, sanitizeWithTabs(text)) : code ? sanitizeWithTabs(text) : withLinks(text);
+    href !== undefined && !isMasked
+      ? linkTo(href, sanitizeWithTabs(text))
+      : code
+        ? sanitizeWithTabs(text)
+        : withLinks(text);
   if (code) drawn = <code>{drawn}</code>;
   if (italic) drawn = <em>{drawn}</em>;
   if (bold) drawn = <strong>{drawn}</strong>;

@@ -27,7 +27,9 @@ interface Props {
 
 /** The current version of the message with this index, from the room or the open thread; undefined if it is not loaded. */
 export function messageAt({ model, threads }: Chat, index: number): MessageEvent | undefined {
-  return answeredBy(model.current, { target: index }) ?? threads.shown?.messages.find((message) => message.index === index);
+  return (
+    answeredBy(model.current, { target: index }) ?? threads.shown?.messages.find((message) => message.index === index)
+  );
 }
 
 export function showThread(chat: Chat, message: MessageEvent): void {
@@ -122,7 +124,11 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const [copied, author] = [copiedOf(message.text), shownNick(message)];
   const all: readonly (Choice | false)[] = [
     isThere && { icon: 'reply', label: 'Reply', act: () => beginReply(chat, message) },
-    !chat.threads.has(message.index) && { icon: 'thread', label: 'Open the thread', act: () => showThread(chat, message) },
+    !chat.threads.has(message.index) && {
+      icon: 'thread',
+      label: 'Open the thread',
+      act: () => showThread(chat, message),
+    },
     isThere && isOwn && { icon: 'edit', label: 'Edit', act: () => beginEdit(chat, message) },
     isThere && { icon: 'copy', label: 'Copy text', act: () => chat.copy(message.text) },
     copied !== message.text && { icon: 'code', label: 'Copy code', act: () => chat.copy(copied) },

@@ -3,7 +3,7 @@
 import { linkTo } from '../../client/commands/place';
 import { answeredBy } from '../../client/model/changes';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
-import { type FailedEntry, type RoomEntry, type PastEntry, type Said, shownNick } from '../../client/model/messages';
+import { type FailedEntry, type PastEntry, type RoomEntry, type Said, shownNick } from '../../client/model/messages';
 import { changeCurrent } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';

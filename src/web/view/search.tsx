@@ -89,7 +89,9 @@ export class Search extends Component<{ chat: Chat }> {
               </button>
             ))}
           </div>
-          <small role="status">{search && (search.isRequested ? 'Searching…' : formatFound(search, messages.length))}</small>
+          <small role="status">
+            {search && (search.isRequested ? 'Searching…' : formatFound(search, messages.length))}
+          </small>
         </form>
         <div class="cards found">
           {messages.length === 0 && !search?.isRequested && (

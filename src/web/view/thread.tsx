@@ -66,7 +66,8 @@ export class ThreadView extends Component<{ chat: Chat; thread: Thread }> {
                   {...shared}
                   entry={message}
                   isContinued={
-                    continues(messages[at - 1], message, message.time) && isSameDay(messages[at - 1]?.time ?? 0, message.time)
+                    continues(messages[at - 1], message, message.time) &&
+                    isSameDay(messages[at - 1]?.time ?? 0, message.time)
                   }
                   answered={thread.messages.find(({ index }) => index === message.target)}
                   isUnfolded={current.unfolded.includes(message.index)}
@@ -80,7 +81,14 @@ export class ThreadView extends Component<{ chat: Chat; thread: Thread }> {
               </div>
             ))}
             {current.failed.filter(isHere).map((entry, at) => (
-              <EntryView key={at} {...shared} entry={entry} isContinued={false} answered={undefined} isUnfolded={false} />
+              <EntryView
+                key={at}
+                {...shared}
+                entry={entry}
+                isContinued={false}
+                answered={undefined}
+                isUnfolded={false}
+              />
             ))}
             {echoes.map((echo, at) => (
               <EchoView

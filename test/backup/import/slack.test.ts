@@ -77,7 +77,9 @@ test('each integration is an author, and each name under which it writes', async
     ),
     'a/2024-05-18.json': day(added('B1'), added('B2')),
   });
-  expect(messages.map(({ nick }) => nick).join(' ')).toBe('git git git-2 ci cron ann-2 B4 poll lunch app ann ann-3 ann-3');
+  expect(messages.map(({ nick }) => nick).join(' ')).toBe(
+    'git git git-2 ci cron ann-2 B4 poll lunch app ann ann-3 ann-3',
+  );
   const unmarked = (await exported(folder)).flatMap((one) => (one.type === 'message' && !one.bot ? [one.nick] : []));
   expect(unmarked).toEqual(['ann', 'ann-3', 'ann-3']);
   expect(chat.people.get(chat.nicks.holderOf('app') ?? '')?.role).toBe('bot');

@@ -10,12 +10,12 @@ import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { nickName, roomName, skeletonOf } from '../../../src/chat/names';
 import { refuseText } from '../../../src/chat/text';
 import { mayRead } from '../../../src/chat/visibility';
+import { translateRecord } from '../../../src/lib/legacy-names';
 import { listInvited } from '../../chat/queries';
 import { ALICE, BOB, code, id, say, verdicts, World } from '../../chat/world';
 import { keyFor } from '../../people';
 import { backupOf, exported, newFolder } from '../folders';
 import { imported, jsonl, me, OPTIONS } from './imported';
-import { translateRecord } from '../../../src/lib/legacy-names';
 
 const DAY_MS = 86_400_000;
 const time = '2024-05-17T09:30:00.000Z';
@@ -187,7 +187,12 @@ describe('JSON Lines', () => {
       text: 'better',
     };
     const { folder } = await imported({
-      all: jsonl(message({ id: 7 }), message({ text: 'answer', target: 7 }), message({ text: 'to nothing', target: 9 }), edit),
+      all: jsonl(
+        message({ id: 7 }),
+        message({ text: 'answer', target: 7 }),
+        message({ text: 'to nothing', target: 9 }),
+        edit,
+      ),
     });
     const records = (await exported(folder)).slice(-5, -1);
     expect(records).toMatchObject([
@@ -225,7 +230,12 @@ describe('JSON Lines', () => {
   test('names are made valid without merging people or rooms, and long texts are split', async () => {
     const people = ['_bob', 'bob', 'b0b', '[]'].map((nick) => ({ type: 'person', nick }));
     const text = 'ä'.repeat(3000);
-    const all = jsonl(...people, message({ room: 'c++', nick: '_bob' }), message({ room: 'c', text }), message({ text: ' ' }));
+    const all = jsonl(
+      ...people,
+      message({ room: 'c++', nick: '_bob' }),
+      message({ room: 'c', text }),
+      message({ text: ' ' }),
+    );
     const { told, said, messages } = await imported({ all });
     expect(told).toEqual([
       'the nick "b0b" becomes b0b-2',
@@ -262,9 +272,15 @@ describe('JSON Lines', () => {
   });
 
   test('nicks that look alike stay as they are in an export, where they already stood side by side', async () => {
-    const all = jsonl({ type: 'synod', version: 1 }, { type: 'person', nick: 'bob' }, message({}), message({ nick: 'b0b' }), {
-      type: 'end',
-    });
+    const all = jsonl(
+      { type: 'synod', version: 1 },
+      { type: 'person', nick: 'bob' },
+      message({}),
+      message({ nick: 'b0b' }),
+      {
+        type: 'end',
+      },
+    );
     expect((await imported({ all })).said).toEqual(['lobby message bob: hi', 'lobby message b0b: hi']);
     await expect(imported({ all }, 'b0b')).rejects.toThrow('nobody has this nick');
   });

@@ -158,7 +158,9 @@ describe.each([0, 1, 2])('segment %d', (at) => {
     // The log still has what is in the last one.
     if (at === 2) expect([...lost]).toEqual([]);
     expect([...lostIn(lines)]).toEqual(expect.arrayContaining([...lost]));
-    expect(texts(await messagesOf())).toEqual(ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]));
+    expect(texts(await messagesOf())).toEqual(
+      ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]),
+    );
     expect(await run(true)).toMatchObject({ status: EXIT.ok });
   });
 });

@@ -121,7 +121,10 @@ const PROBLEMS: readonly (readonly [ClusterReport, string])[] = [
   ],
   [report({ leader: 0 }), 'no leader has a majority'],
   [report({ balancer: { phase: 'unreachable' } }), 'the balancer does not answer'],
-  [report({ balancer: { phase: 'not-queried' } }), 'the balancer was not queried, because no client key is on this host'],
+  [
+    report({ balancer: { phase: 'not-queried' } }),
+    'the balancer was not queried, because no client key is on this host',
+  ],
   [report({ balancer: { phase: 'other-cluster', cluster: 'x' } }), 'the balancer of another cluster answers: x'],
   [report({ balancer: { ...balancer, phase: 'waiting' } }), 'the balancer is waiting'],
   [report({ balancer: { ...balancer, connected: [1, 3] } }), 'the balancer has no connection to server 2'],

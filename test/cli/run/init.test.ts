@@ -158,7 +158,7 @@ describe('with --url', () => {
     const out = next();
     await init({ url: 'http://localhost:8080', basePort: 7400, out });
     expect(readdirSync(out)).not.toContain('Caddyfile');
-    const { gateway: gateway, balancers } = loadConfig(path.join(out, 'cluster.json'));
+    const { gateway, balancers } = loadConfig(path.join(out, 'cluster.json'));
     expect([gateway?.webPort, gateway?.proxies, balancers[0].listen]).toEqual([8080, [], undefined]);
   });
 

@@ -133,12 +133,21 @@ describe('a line typed in #lobby', () => {
   });
 });
 
-test.each(['', '30', '30x', 'd', '0d', '-1d', '1.5d', '30d 7d', '30d forever', 'messages', '9999999999999999 messages'])(
-  '/retain %s is not taken, in one line',
-  (limits) => {
-    expect(parseInput(`/retain ${limits}`, 'lobby', 'window')).toEqual(problem(NEEDS_LIMITS));
-  },
-);
+test.each([
+  '',
+  '30',
+  '30x',
+  'd',
+  '0d',
+  '-1d',
+  '1.5d',
+  '30d 7d',
+  '30d forever',
+  'messages',
+  '9999999999999999 messages',
+])('/retain %s is not taken, in one line', (limits) => {
+  expect(parseInput(`/retain ${limits}`, 'lobby', 'window')).toEqual(problem(NEEDS_LIMITS));
+});
 
 test('a line in a conversation is sent to one person', () => {
   expect(parseInput('hi', '@bob', 'window')).toEqual(

@@ -120,7 +120,9 @@ test.each(['\n', '\r', '\r\n', '\v', '\f', '\u0085', '\u2028', '\u2029', '\u001b
 
 test('text of others cannot control a terminal or break a line', () => {
   const evil = '\u001b[2J\u202e\u0007x\n\u001b]0;t\u0007y\ud800';
-  const rows = [{ ...whoisRow(evil, { away: evil, rooms: [evil] }), moderator: false, topic: evil, members: 1, private: false }];
+  const rows = [
+    { ...whoisRow(evil, { away: evil, rooms: [evil] }), moderator: false, topic: evil, members: 1, private: false },
+  ];
   const events: readonly ClientEvent[] = [
     message({ nick: evil, room: evil, text: evil }),
     message({ nick: evil, room: `@${evil}`, text: evil, action: true }),
@@ -165,7 +167,11 @@ test('/help lists the commands', () => {
 });
 
 describe('an ignored person', () => {
-  const messages = [message({ nick: 'Bob', text: 'hi' }), message({ nick: 'zoe', text: 'ho' }), roomEvent({ nick: 'bob' })];
+  const messages = [
+    message({ nick: 'Bob', text: 'hi' }),
+    message({ nick: 'zoe', text: 'ho' }),
+    roomEvent({ nick: 'bob' }),
+  ];
   const history = { type: 'history', room: 'lobby', messages, more: false } as const;
 
   test('is not printed, whatever the case of the nick', () => {

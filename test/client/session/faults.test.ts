@@ -124,7 +124,9 @@ function run(seed: number, losses: number, { expires = false, isRolledBack = fal
   let now = 0;
   cluster.losses = losses;
   // The log may grow past what a client has seen before that one is back.
-  const [copied, rollbackStep] = isRolledBack ? [randomInt(random, 0, STEPS / 2), randomInt(random, STEPS / 2, STEPS)] : [];
+  const [copied, rollbackStep] = isRolledBack
+    ? [randomInt(random, 0, STEPS / 2), randomInt(random, STEPS / 2, STEPS)]
+    : [];
   let copy = cluster.copy();
   for (let step = 0; step < STEPS; step += 1) {
     if (step === copied) copy = cluster.copy();

@@ -1,7 +1,7 @@
 /** What a session says of itself when it goes on after a loss: computed from what really came and was sent. */
 import { runOf } from '../../../src/chat/events';
-import { MAX_PAGE_MESSAGES, MAX_QUERIES } from '../../../src/config/client-limits';
 import { missingText, outageText } from '../../../src/client/text/events';
+import { MAX_PAGE_MESSAGES, MAX_QUERIES } from '../../../src/config/client-limits';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import type { AssignReason } from '../../../src/protocol/wire/frames';
 import { eventsIn, LIMITS, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
@@ -30,7 +30,9 @@ test('an outage lasts from the last sign of the failed server until all is read 
   script.page({ after: 4, through: 6, live: true, events: [own(5, 4, 1), own(6, 5, 2)] });
   const [outage] = eventsIn(script.look(), 'outage');
   expect(outage).toMatchObject({ reason: 'lost', from: 1, to: 3, afterMs: 420, lost: 0, resent: 2, doubled: 0 });
-  expect(outage && outageText(outage)).toBe('server 1 failed, now on server 3 after 0.42 s; nothing lost, 2 sent again');
+  expect(outage && outageText(outage)).toBe(
+    'server 1 failed, now on server 3 after 0.42 s; nothing lost, 2 sent again',
+  );
 });
 
 test('a payload to this client after the last beat to the balancer is a sign, too', () => {
@@ -77,7 +79,9 @@ describe('the connection to the balancer', () => {
   test('lost when it closes', () => {
     const script = chatting();
     script.nowMs += 300;
-    expect(outageOn(script.socket('down').socket('up'))).toEqual([{ reason: 'connection', from: 1, to: 1, afterMs: 50 }]);
+    expect(outageOn(script.socket('down').socket('up'))).toEqual([
+      { reason: 'connection', from: 1, to: 1, afterMs: 50 },
+    ]);
   });
 
   test('lost since the first unanswered post', () => {
@@ -113,7 +117,9 @@ describe('the connection to the balancer', () => {
     script.nowMs += 3000;
     script.frame({ type: 'pong', token: 0 });
     script.nowMs += 100;
-    expect(outageOn(script.socket('down').socket('up'))).toEqual([{ reason: 'connection', from: 1, to: 1, afterMs: 50 }]);
+    expect(outageOn(script.socket('down').socket('up'))).toEqual([
+      { reason: 'connection', from: 1, to: 1, afterMs: 50 },
+    ]);
   });
 
   test('lost since the first thing that a silent balancer did not answer', () => {

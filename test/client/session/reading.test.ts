@@ -129,8 +129,12 @@ describe('the past', () => {
     const script = new Script().online();
     script.look();
     const sendQuery = () =>
-      script.did(script.session.sendQuery({ type: 'history', room: 'lobby', before: 5, limit: 10 }, script.nowMs)).look();
-    expect(requestsIn(sendQuery(), 'history')).toEqual([{ type: 'history', id: 1, room: 'lobby', before: 5, limit: 10 }]);
+      script
+        .did(script.session.sendQuery({ type: 'history', room: 'lobby', before: 5, limit: 10 }, script.nowMs))
+        .look();
+    expect(requestsIn(sendQuery(), 'history')).toEqual([
+      { type: 'history', id: 1, room: 'lobby', before: 5, limit: 10 },
+    ]);
     script.assigned(2, 'moved');
     expect(requestsIn(script.welcome().look(), 'history')).toMatchObject([{ id: 1 }]);
     const answer = {
@@ -170,7 +174,9 @@ describe('the past', () => {
   test('a query about an invalid name is not sent', () => {
     const script = new Script().online();
     script.look();
-    const requested = script.did(script.session.sendQuery({ type: 'query', what: 'names', name: 'n'.repeat(300) }, 0)).look();
+    const requested = script
+      .did(script.session.sendQuery({ type: 'query', what: 'names', name: 'n'.repeat(300) }, 0))
+      .look();
     expect(eventsIn(requested, 'error')).toMatchObject([{ code: 'not-found' }]);
     expect(requestsIn(requested, 'query')).toEqual([]);
   });

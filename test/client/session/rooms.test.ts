@@ -16,7 +16,9 @@ function shownIn(effects: readonly SessionEffect[]): readonly string[] {
     if (effect.type !== 'event') return [];
     const { event } = effect;
     if (event.type === 'message') return `${event.earlier ? 'earlier ' : ''}${event.room} ${event.index}`;
-    return event.type === 'room-event' ? `${event.event} ${event.room} ${event.index}${event.again ? ' again' : ''}` : [];
+    return event.type === 'room-event'
+      ? `${event.event} ${event.room} ${event.index}${event.again ? ' again' : ''}`
+      : [];
   });
 }
 

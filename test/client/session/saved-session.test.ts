@@ -1,9 +1,9 @@
 /** What a session keeps for the process after it, and how that one goes on with it. */
 
 import type { SessionEffect } from '../../../src/client/session/effects';
-import { MAX_SAVED_COMMANDS } from '../../../src/config/client-limits';
 import type { SavedSession } from '../../../src/client/session/saved-session';
 import { decodeFile, encodeFile, OUTBOX_FILE } from '../../../src/client/terminal/window-files';
+import { MAX_SAVED_COMMANDS } from '../../../src/config/client-limits';
 import { eventsIn, groupsIn, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
 const NOTHING = { saved: undefined };

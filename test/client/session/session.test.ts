@@ -2,10 +2,10 @@ import { runOf } from '../../../src/chat/events';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
 import { person, salt, sessionId } from '../../people';
 import {
-  LOG_ID,
   eventsIn,
   framesIn,
   groupsIn,
+  LOG_ID,
   message,
   NEXT_SESSION,
   ownJoin,
@@ -290,7 +290,8 @@ describe('resuming', () => {
     expect(requestsIn(gone, 'open')).toMatchObject([{ resume: false, salt: salt(2), position: 1, logId: LOG_ID }]);
     const welcomed = script.welcome({ position: 30 }).post('new').look();
     expect(requestsIn(welcomed, 'read')).toEqual([{ type: 'read', after: 1 }]);
-    const own = (position: number, seq: number, room = 'lobby') => message(position, seq, { session: SESSION, seq, room });
+    const own = (position: number, seq: number, room = 'lobby') =>
+      message(position, seq, { session: SESSION, seq, room });
     const first = script.page({ after: 1, through: 7, live: false, events: [own(6, 1, '@bob'), own(7, 2)] }).look();
     expect(eventsIn(first, 'ack').map(({ id, seq, position }) => [id, seq, position])).toEqual([
       ['direct', 1, 6],
@@ -398,9 +399,12 @@ describe('resuming', () => {
     script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
     const [history] = requestsIn(script.deliver(ownJoin(61, 12, 'lobby', NEXT_SESSION)).look(), 'history');
     // Of the copy, said since, and said since at positions that the other log had, too.
-    const runs = [message(30, 8), { ...message(45, 9), time: 51_000 }, { ...message(50, 10), time: 52_000 }, message(60, 12)].map(
-      runOf,
-    );
+    const runs = [
+      message(30, 8),
+      { ...message(45, 9), time: 51_000 },
+      { ...message(50, 10), time: 52_000 },
+      message(60, 12),
+    ].map(runOf);
     const shown = script
       .says({ type: 'history', id: history?.id ?? 0, room: 'lobby', runs, more: true, later: [] })
       .look();
@@ -417,7 +421,11 @@ describe('resuming', () => {
     const script = new Script().online();
     const events = [ownJoin(1, 0), message(40, 9), message(50, 10)];
     script.page({ after: 0, through: 50, live: true, epoch: 'one', events }).assigned(2, 'lost').look();
-    script.refused('log-rolled-back').welcome({ position: 60 }).assigned(3, 'lost').refused('session-gone', NEXT_SESSION);
+    script
+      .refused('log-rolled-back')
+      .welcome({ position: 60 })
+      .assigned(3, 'lost')
+      .refused('session-gone', NEXT_SESSION);
     script.welcome({ position: 61 }).page({ after: 60, through: 61, live: true }).look();
     const [history] = requestsIn(script.deliver(ownJoin(62, 12, 'lobby', sessionId(1, 3))).look(), 'history');
     const runs = [message(30, 8), { ...message(45, 9), time: 51_000 }].map(runOf);

@@ -112,7 +112,11 @@ describe('attention', () => {
 
   test('the inbox lists what waits, forgets what is deleted, and leads there', () => {
     const story = away().hear(said('@here lunch'), said('alice: a secret', 3)).press('f4');
-    story.hear({ type: 'inbox', conversations: [{ room: '@carol', unread: 2 }], messages: [said('alice: a secret', 3)] });
+    story.hear({
+      type: 'inbox',
+      conversations: [{ room: '@carol', unread: 2 }],
+      messages: [said('alice: a secret', 3)],
+    });
     expect(rows(story).slice(1)).toEqual([
       '> new @carol           2 unread messages',
       '  new #lobby           2026-11-23 09:10  bob: alice: a secret',
@@ -135,9 +139,9 @@ describe('attention', () => {
     const story = Story.online().hear(typing);
     expect(bare(shown(story).status)).toMatch(/ bob is typing$/);
     expect(formatTyping(story.hear(said('hi')).chat)).toBe('');
-    expect(formatTyping(story.hear(typing).happen({ type: 'tick', time: TIME + 6000, nextTryMs: undefined }).chat)).toBe(
-      '',
-    );
+    expect(
+      formatTyping(story.hear(typing).happen({ type: 'tick', time: TIME + 6000, nextTryMs: undefined }).chat),
+    ).toBe('');
   });
 });
 

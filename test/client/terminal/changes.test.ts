@@ -73,7 +73,14 @@ test('no copy of a deleted message stays: not in a quotation, a search, a thread
   story.hear(chatMessage, reply, { type: 'thread', room: 'lobby', messages: [chatMessage, reply], more: false });
   story
     .enter('/search teh')
-    .hear({ type: 'found', id: 'search 0 teh', room: '', text: 'teh', messages: [{ ...chatMessage, matches: [] }], before: 0 });
+    .hear({
+      type: 'found',
+      id: 'search 0 teh',
+      room: '',
+      text: 'teh',
+      messages: [{ ...chatMessage, matches: [] }],
+      before: 0,
+    });
   story.press('escape');
   expect(sent(story.press('M-x', 'return')).at(-1)).toEqual({ type: 'delete', room: 'lobby', index: 2 });
   story.press('f3').hear(change('delete', 2));

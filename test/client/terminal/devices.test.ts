@@ -28,7 +28,13 @@ describe('a new window', () => {
     ],
   };
   const pages = ['lobby', 'dev', '@bob'].map(
-    (room): ClientEvent => ({ type: 'history', room, messages: messages(room, 1, 5), more: false, id: `earlier ${room}` }),
+    (room): ClientEvent => ({
+      type: 'history',
+      room,
+      messages: messages(room, 1, 5),
+      more: false,
+      id: `earlier ${room}`,
+    }),
   );
 
   test.each([
@@ -169,18 +175,21 @@ describe('a conversation', () => {
     expect(roomOf(story, '@rob').draft).toBe('one\ntwo');
   });
 
-  test.each(['/join lobby', '/close'])('begins anew when the next anonymous user has the same nick, after %s', (typed) => {
-    const story = Story.online().hear(
-      { type: 'markers', markers: [{ room: '@gus', index: 2 }] },
-      ...messages('@gus', 1, 2),
-    );
-    story
-      .press('M-2')
-      .enter(typed)
-      .hear(message({ room: '@gus', index: 1, position: 9 }));
-    expect(roomOf(story, '@gus')).toMatchObject({ unread: 1, mentions: 1 });
-    expect(story.press('M-2').effects()).toContainEqual({ type: 'read', room: '@gus', index: 1 });
-  });
+  test.each(['/join lobby', '/close'])(
+    'begins anew when the next anonymous user has the same nick, after %s',
+    (typed) => {
+      const story = Story.online().hear(
+        { type: 'markers', markers: [{ room: '@gus', index: 2 }] },
+        ...messages('@gus', 1, 2),
+      );
+      story
+        .press('M-2')
+        .enter(typed)
+        .hear(message({ room: '@gus', index: 1, position: 9 }));
+      expect(roomOf(story, '@gus')).toMatchObject({ unread: 1, mentions: 1 });
+      expect(story.press('M-2').effects()).toContainEqual({ type: 'read', room: '@gus', index: 1 });
+    },
+  );
 
   test('is one again if messages with the new nick came before the change', () => {
     const story = Story.online().hear(
@@ -198,7 +207,9 @@ test('/devices lists devices, adds and removes them', () => {
   const requested = (typed: string) => Story.online().enter(typed).effects();
   expect(requested('/devices')).toMatchObject([{ query: { type: 'query', what: 'devices' } }]);
   expect(requested('/devices add')).toEqual([{ type: 'invite', invitation: { type: 'invite' } }]);
-  expect(requested('/devices remove old laptop')).toMatchObject([{ command: { type: 'remove-device', device: 'old laptop' } }]);
+  expect(requested('/devices remove old laptop')).toMatchObject([
+    { command: { type: 'remove-device', device: 'old laptop' } },
+  ]);
   for (const typed of ['/devices remove', '/devices add laptop', '/devices laptop']) {
     expect(rows(Story.online().enter(typed)).at(-1)).toBe(
       '09:10 !! /devices takes add, password, token, or remove NAME',

@@ -174,7 +174,13 @@ describe('the row above the first message', () => {
     expect(rows(story)[0]).toBe(' -- 40 earlier messages: PgUp loads them');
     story.press('pageup');
     expect(rows(story)[0]).toBe(' -- loading earlier messages');
-    story.hear({ type: 'history', room: 'dev', messages: messages(39, 40, { room: 'dev' }), more: false, id: 'earlier dev' });
+    story.hear({
+      type: 'history',
+      room: 'dev',
+      messages: messages(39, 40, { room: 'dev' }),
+      more: false,
+      id: 'earlier dev',
+    });
     expect(rows(story)[0]).toBe(' -- 38 earlier messages were deleted');
   });
 
@@ -256,9 +262,7 @@ describe('/goto', () => {
     for (let page = 0; page < 3; page += 1) story.press('pagedown');
     expect(rows(story)).toContain(' -- 8640 messages not loaded: Enter loads them');
     story.effects();
-    expect(story.press('return').effects()).toMatchObject([
-      { query: { before: 9000, limit: 500 }, id: 'gap lobby' },
-    ]);
+    expect(story.press('return').effects()).toMatchObject([{ query: { before: 9000, limit: 500 }, id: 'gap lobby' }]);
   });
 
   test('asks the server which message is at a position or a time', () => {
@@ -348,7 +352,13 @@ describe('/goto', () => {
   });
 
   test('does not move again when the same answer comes twice', () => {
-    const answer = { type: 'history', room: 'lobby', more: true, messages: messages(30, 129), id: 'goto #70 lobby' } as const;
+    const answer = {
+      type: 'history',
+      room: 'lobby',
+      more: true,
+      messages: messages(30, 129),
+      id: 'goto #70 lobby',
+    } as const;
     const story = Story.online()
       .hear(...messages(9900, 9950))
       .enter('/goto #70')
@@ -396,7 +406,9 @@ describe('/goto', () => {
     story.hear({ type: 'place', room: 'lobby', time: 0, index: 1793, id: 'goto first lobby' });
     story.hear({ type: 'history', room: 'lobby', messages: messages(1793, 1850), more: false, id: 'goto #1793 lobby' });
     expect(rows(story)[1]).toBe('09:10 ▸ bob: line 1793');
-    expect(rows(story).join(' ')).toMatch(/message #5 of #lobby was deleted: the[ ┊]+oldest[ ┊]+one[ ┊]+left[ ┊]+is[ ┊]+#1793/);
+    expect(rows(story).join(' ')).toMatch(
+      /message #5 of #lobby was deleted: the[ ┊]+oldest[ ┊]+one[ ┊]+left[ ┊]+is[ ┊]+#1793/,
+    );
   });
 
   test('joins the room of a link first', () => {

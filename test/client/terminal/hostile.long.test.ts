@@ -161,7 +161,12 @@ function textOf(cells: readonly string[]): string {
 }
 
 /** Cells that are not as they were, but for the text's own. */
-function changedCells(place: TextSite, size: Size, calm: Calm, found: readonly (readonly string[])[]): readonly string[] {
+function changedCells(
+  place: TextSite,
+  size: Size,
+  calm: Calm,
+  found: readonly (readonly string[])[],
+): readonly string[] {
   const isWide = size.columns === WIDE.columns;
   const from = calm.rows.findIndex((cells) => textOf(cells).includes(BEFORE)) + 1;
   const isOwn = (row: number, column: number) => {

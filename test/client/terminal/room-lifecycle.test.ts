@@ -23,7 +23,8 @@ test('/join of a room that does not exist makes none, and says what may be meant
 test('/delete-room deletes messages only when it is entered again, after the warning', () => {
   const story = wide();
   const confirms = () => story.enter('/delete-room').effects();
-  const warn = (id: string) => story.hear({ type: 'error', code: 'deletes-messages', message: 'this would delete', id });
+  const warn = (id: string) =>
+    story.hear({ type: 'error', code: 'deletes-messages', message: 'this would delete', id });
   expect([confirms(), confirms()].flat()).toMatchObject(Array(2).fill({ command: { confirmed: false } }));
   expect(shown(warn('2'))).toContain('this would delete. Nothing was changed: enter /delete-room again to confirm');
   story.enter('/names').effects();

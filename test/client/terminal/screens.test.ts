@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import type { Size } from '../../../src/client/terminal/state';
 import { disposeShown, Shown } from './shown';
-import { STORIES, outage } from './stories';
+import { outage, STORIES } from './stories';
 import { message, Story } from './window-model';
 
 afterEach(disposeShown);

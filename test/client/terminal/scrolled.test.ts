@@ -223,7 +223,8 @@ test('a new message in a full room does not make the window look through all mes
     .press('pageup');
   for (let index = 61; index <= MAX_ENTRIES_SCROLLED + 100; index += 1) story.hear(counted(index));
   looks = 0;
-  for (let index = MAX_ENTRIES_SCROLLED + 101; index <= MAX_ENTRIES_SCROLLED + 200; index += 1) story.hear(counted(index));
+  for (let index = MAX_ENTRIES_SCROLLED + 101; index <= MAX_ENTRIES_SCROLLED + 200; index += 1)
+    story.hear(counted(index));
   expect(room(story).unread).toBeGreaterThan(19_000);
   expect(looks).toBeLessThan(1000);
 });

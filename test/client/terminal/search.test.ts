@@ -8,8 +8,7 @@ import { message, Story, TIME } from './window-model';
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\/g, '').trimEnd();
 const styled = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation;
 const rows = (story: Story) => styled(story).map(bare).filter(Boolean);
-const queries = (story: Story) =>
-  story.effects().flatMap((effect) => (effect.type === 'query' ? [effect.query] : []));
+const queries = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'query' ? [effect.query] : []));
 
 function found(positions: readonly number[], more: Partial<FoundEvent> = {}): FoundEvent {
   const text = `${'far before '.repeat(20)}green tea`;

@@ -94,7 +94,9 @@ describe('missing messages', () => {
   test('are a loud alarm, and the window is not up to date until they are loaded', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }), MISSING);
-    expect(bare(shown(story).banner)[0]).toMatch(/^ MESSAGES MISSING \(Esc hides this\): 2 messages of #lobby are missing/);
+    expect(bare(shown(story).banner)[0]).toMatch(
+      /^ MESSAGES MISSING \(Esc hides this\): 2 messages of #lobby are missing/,
+    );
     expect(statusOf(story)).toMatch(/\| 2 messages not loaded +F1 help$/);
     story.press('escape');
     expect(shown(story).banner).toEqual([]);

@@ -114,7 +114,9 @@ class Reader {
 
   /** What others said behind the last message that was met, and what is not here of it. */
   unreadIn(room: RoomName): number {
-    const messages = [...roomOf(this.story, room).entries].flatMap((entry) => (entry.type === 'message' ? [entry] : []));
+    const messages = [...roomOf(this.story, room).entries].flatMap((entry) =>
+      entry.type === 'message' ? [entry] : [],
+    );
     const positions = messages.map(({ position }) => position);
     expect(positions).toEqual([...new Set(positions)].sort((a, b) => a - b));
     const here = messages.filter(({ index }) => index > this.met[room]);
@@ -131,7 +133,8 @@ class Reader {
     const met = this.met[current as RoomName];
     // Who jumps ahead has not read what is between; the end is the end.
     const room = roomOf(this.story, current);
-    const isHere = (index: number) => [...room.entries].some((entry) => entry.type === 'message' && entry.index === index);
+    const isHere = (index: number) =>
+      [...room.entries].some((entry) => entry.type === 'message' && entry.index === index);
     const passed = this.said[current as RoomName].slice(met, Math.min(...inSight) - 1);
     const follows = !room.scrolled || passed.every(({ session, index }) => session === OWN && isHere(index));
     if (this.isLooking && follows) this.met[current as RoomName] = Math.max(met, ...inSight);
@@ -324,7 +327,11 @@ describe('the divider before new messages', () => {
 
   test('is absent when all new messages are own messages', () => {
     const story = coming(7);
-    story.hear(...messages(7, 7, { earlier: true }), ...messages(8, 9, { earlier: true, nick: 'alice' }), joining(9, 10));
+    story.hear(
+      ...messages(7, 7, { earlier: true }),
+      ...messages(8, 9, { earlier: true, nick: 'alice' }),
+      joining(9, 10),
+    );
     story.hear(...messages(10, 11));
     expect(marked(story)).toEqual([]);
   });

@@ -82,7 +82,10 @@ describe('the answer', () => {
   test('comes once, as an event with the id of the query', () => {
     const script = new Script().online();
     script.did(
-      script.session.sendQuery({ type: 'why', room: 'lobby', index: 0, position: 0 }, script.nowMs, { id: 'w', line: 3 }),
+      script.session.sendQuery({ type: 'why', room: 'lobby', index: 0, position: 0 }, script.nowMs, {
+        id: 'w',
+        line: 3,
+      }),
     );
     script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs, { id: 'c', line: 4 }));
     const { position, round, time } = WHY;

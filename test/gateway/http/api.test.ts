@@ -15,7 +15,7 @@ import { CHUNK_MS } from '../../../src/gateway/http/files';
 import { GRACE_MS, HOLD_MS, PendingRequest } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
 import { until } from '../../protocol/transport/until';
-import { runs, type TestGateway, withGateway, withAdmin } from '../test-gateway';
+import { runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
 type Json = any;
@@ -249,9 +249,10 @@ describe('a webhook', () => {
       const { session } = gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '');
       jest.spyOn(session, 'upload').mockResolvedValue({ type: 'error', code: 'over-quota', message: 'a: no space' });
       const file = new File(['x'], 'a');
-      expect([(await webhook(formOf({ text: 'alert', file }))).status, (await webhook(formOf({ file }))).status]).toEqual([
-        200, 507,
-      ]);
+      expect([
+        (await webhook(formOf({ text: 'alert', file }))).status,
+        (await webhook(formOf({ file }))).status,
+      ]).toEqual([200, 507]);
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: a: no space]']);
     }));
 
@@ -436,7 +437,10 @@ describe('the API', () => {
     withPrograms(async ({ request, call, room }) => {
       const answer = await request(`upload?room=${room}&name=a.txt&text=report`, { method: 'POST', body: 'abc' });
       expect(await answer.json()).toMatchObject({ url: expect.stringMatching(/\/files\/\w+\/a.txt$/) });
-      expect((await call(`history?room=${room}`)).messages.at(-1)).toMatchObject({ text: 'report', file: { bytes: 3 } });
+      expect((await call(`history?room=${room}`)).messages.at(-1)).toMatchObject({
+        text: 'report',
+        file: { bytes: 3 },
+      });
       expect((await request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' }, 'wrong')).status).toBe(401);
     }));
 
@@ -579,7 +583,9 @@ describe('bad input', () => {
   test('a client that reads only after it has sent its whole body gets the refusal', () =>
     withPrograms(async ({ port, webhookPath }) => {
       const socket = connect(port, '127.0.0.1').on('error', () => {});
-      socket.write(`POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${20 * MIB}\r\n\r\n`);
+      socket.write(
+        `POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${20 * MIB}\r\n\r\n`,
+      );
       expect(await new Promise((resolve) => socket.write(Buffer.alloc(20 * MIB), resolve))).toBeFalsy();
       expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 413 /);
     }));

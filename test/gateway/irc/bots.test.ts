@@ -2,7 +2,7 @@
 
 import { hashOfCode } from '../../../src/protocol/wire/proof';
 import { until } from '../../protocol/transport/until';
-import { register, runs, type TestGateway, withGateway, withAdmin } from '../test-gateway';
+import { register, runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 
 const caps = (names: string) => [`CAP REQ :${names}`, 'CAP END'];
 /** The command or number of each line. */

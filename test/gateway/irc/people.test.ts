@@ -1,5 +1,5 @@
 /** What an IRC client gets when rooms and people change. */
-import { runs, type TestGateway, withGateway, withAdmin } from '../test-gateway';
+import { runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 
 /** Somebody who logs in. */
 async function logIn(gateway: TestGateway, name: string, password: string) {

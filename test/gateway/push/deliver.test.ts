@@ -204,7 +204,12 @@ describe('what a device gets', () => {
     expect(ircMessage(messageIn('@ann', 'a\r\nb'), 'gateway').payload).toMatch(
       /^@msgid=\S+;time=\S+ :ann!\S+ PRIVMSG bob :a {2}b$/,
     );
-    const notifications = [ended('a', 1, 'read'), ended('b', 2, 'read'), ended('a', 3, 'read'), ended('a', 4, 'deleted')];
+    const notifications = [
+      ended('a', 1, 'read'),
+      ended('b', 2, 'read'),
+      ended('a', 3, 'read'),
+      ended('a', 4, 'deleted'),
+    ];
     expect(ircMessage({ ...PUSH, form: 'irc', ended: notifications }, 'gateway')).toEqual({
       payload: ':gateway MARKREAD #a timestamp=1970-01-01T00:00:00.003Z',
       ended: [1, 3, 4],

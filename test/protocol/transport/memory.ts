@@ -5,9 +5,9 @@
  */
 import {
   type Closable,
+  type ConnectionState,
   type Dealer,
   type Frames,
-  type ConnectionState,
   type PeerKey,
   type Publisher,
   type Replier,
@@ -190,7 +190,9 @@ class MemoryTransport implements Transport {
   }
 
   connectRequester(address: string): Requester {
-    return new MemoryRequester((onMessage, onConnectionChange) => this.connect(address, onMessage, onConnectionChange, false));
+    return new MemoryRequester((onMessage, onConnectionChange) =>
+      this.connect(address, onMessage, onConnectionChange, false),
+    );
   }
 
   async bindRouter(address: string, handlers: RouterHandlers): Promise<Router> {

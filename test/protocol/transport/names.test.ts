@@ -11,7 +11,7 @@ import { loadConfig } from '../../../src/config/load';
 import { createLogger } from '../../../src/lib/log';
 import { seededRandom } from '../../../src/lib/prng';
 import { checkHost } from '../../../src/monitor/checkup';
-import { type LookupResult, answered, type Lookup, lookUp } from '../../../src/protocol/transport/lookup';
+import { answered, type Lookup, type LookupResult, lookUp } from '../../../src/protocol/transport/lookup';
 import { addressOf, Name } from '../../../src/protocol/transport/names';
 import { INSECURE } from '../../../src/protocol/transport/security';
 import type { Transport } from '../../../src/protocol/transport/transport';
@@ -63,7 +63,8 @@ function requesting(transport: Transport, host = 'peer.invalid'): () => Promise<
   return async () => text(await requester.sendRequest(bytes('who?'), 500));
 }
 
-const answers = (sendRequest: () => Promise<string>, host: string) => until(host, async () => (await sendRequest()) === host);
+const answers = (sendRequest: () => Promise<string>, host: string) =>
+  until(host, async () => (await sendRequest()) === host);
 
 onLinux('a subscriber follows a name to its new address once the connection is lost', async () => {
   const [first, second] = [create(), create()];

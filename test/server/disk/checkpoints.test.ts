@@ -3,10 +3,10 @@
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { SnapshotReader } from '../../../src/chat/snapshot';
+import type { ServerLimits } from '../../../src/config/server-limits';
 import { SchemaError } from '../../../src/lib/schema';
 import { encodeEntry } from '../../../src/protocol/wire/batch';
 import type { FileWork } from '../../../src/server/disk/file-work';
-import type { ServerLimits } from '../../../src/config/server-limits';
 import type { Restoring } from '../../../src/server/peers/restoring';
 import { StorageError } from '../../../src/store/journal/storage';
 import { personKey } from '../../people';
@@ -56,7 +56,11 @@ function damageSegments(server: Server) {
   return { parts, requested, reading };
 }
 
-const step = fc.record({ room: fc.nat(ROOMS.length - 1), messages: fc.integer({ min: 1, max: 12 }), tasks: fc.nat(12) });
+const step = fc.record({
+  room: fc.nat(ROOMS.length - 1),
+  messages: fc.integer({ min: 1, max: 12 }),
+  tasks: fc.nat(12),
+});
 
 test('a server that writes its files late writes the same ones, though rooms have deleted more by then', async () => {
   await fc.assert(

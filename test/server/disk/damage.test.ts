@@ -40,7 +40,8 @@ test.each([0, 1])('segment %d', async (number) => {
   });
   const logs = server.effects.filter((effect) => effect.type === 'log' && effect.text.includes('damaged'));
   expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(segments[number] as string) })]);
-  if (number > 0) expect((await sendQuery(11, 10)).messages.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+  if (number > 0)
+    expect((await sendQuery(11, 10)).messages.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   // Whoever was away in the meantime gets all that there is, and goes on.
   server.gone(1);
   server.assign(2);

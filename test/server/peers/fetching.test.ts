@@ -1,6 +1,6 @@
 /** Files that come from peers: each from one peer, whatever the others say, and however slow or wrong they are. */
 import { createHash } from 'node:crypto';
-import type { FetchChunk, FileInfo, FileChunk } from '../../../src/protocol/wire/peer';
+import type { FetchChunk, FileChunk, FileInfo } from '../../../src/protocol/wire/peer';
 import { FileWork } from '../../../src/server/disk/file-work';
 import type { ServerEffect, ServerParts } from '../../../src/server/parts';
 import { Fetching, Sources } from '../../../src/server/peers/fetching';

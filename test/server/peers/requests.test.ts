@@ -54,7 +54,9 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
       const { requestId } = codec.decodePeer(payload) as PeerEnvelope;
       numbers.push(requestId);
       const message = { type: 'NotLeader', serial: 0, leader: { counter: 0, server: 0 } } as const;
-      answer(codec.encodePeer({ from: as(id), logId: '', requestId: answerTo(requestId), wallMs: Date.now(), message }));
+      answer(
+        codec.encodePeer({ from: as(id), logId: '', requestId: answerTo(requestId), wallMs: Date.now(), message }),
+      );
     });
   }
   const log = createLogger('test', 'warn', (line) => logged.push(line));
@@ -176,7 +178,10 @@ test('an answer carries the number of its request, and a request from a stranger
     return requester.sendRequest(codec.encodePeer({ from, logId: '', requestId, wallMs: 0, message }), PATIENCE_MS);
   };
   for (const number of [7, 9_000_000]) {
-    expect(codec.decodePeer((await sendRequest(2, number)) as Uint8Array)).toMatchObject({ from: 1, requestId: number });
+    expect(codec.decodePeer((await sendRequest(2, number)) as Uint8Array)).toMatchObject({
+      from: 1,
+      requestId: number,
+    });
   }
   expect(logged).toEqual([]);
   for (const from of [0, 1, 4]) expect(await sendRequest(from, 7)).toHaveLength(0);

@@ -79,7 +79,12 @@ async function hasText(cluster: VirtualCluster, server: number, text: string): P
   return [...files.values()].some((content) => Buffer.from(content, 'base64').includes(text));
 }
 
-async function everyMessageOf(cluster: VirtualCluster, server: number, client: number, messages: number): Promise<void> {
+async function everyMessageOf(
+  cluster: VirtualCluster,
+  server: number,
+  client: number,
+  messages: number,
+): Promise<void> {
   const found: string[] = [];
   for (let before = 0, more = true; more; ) {
     const request = { type: 'history', id: 1, room: 'lobby', before, limit: 50 } as const;
@@ -340,7 +345,12 @@ test('if all servers have lost a file, they go on, and refuse only what was in i
   await cluster.until('a refusal', refused);
   await cluster.say(server, 1, MESSAGES + 2, MESSAGES);
   await cluster.until('equal servers', () => cluster.equal());
-  const page = await cluster.sendQuery(server, 1, { type: 'history', id: 8, room: 'lobby', before: 0, limit: 3 }, 'history');
+  const page = await cluster.sendQuery(
+    server,
+    1,
+    { type: 'history', id: 8, room: 'lobby', before: 0, limit: 3 },
+    'history',
+  );
   expect(eventsOf(page.runs).map(({ index }) => index)).toEqual([2 * MESSAGES - 2, 2 * MESSAGES - 1, 2 * MESSAGES]);
   expect([...cluster.damaged]).toEqual([]);
 });

@@ -68,7 +68,9 @@ test('a snapshot that lacks segments gives way to an older one that has them: th
   const [own] = await disk.list('history');
   const storage = await storageOn(disk);
   const { chat } = played(rounds.slice(0, 8));
-  const segments = [{ name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 1, after: 0, through: chat.position }];
+  const segments = [
+    { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 1, after: 0, through: chat.position },
+  ];
   const head = { round: 8, position: chat.position, size: 0, segments };
   await storage.keep('snapshots', 8, snapshotChunks(head, chat.beginSnapshot()));
   expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [] });

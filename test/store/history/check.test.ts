@@ -25,9 +25,12 @@ const problemsOf = (...of: Parameters<typeof check>) => {
   return [...holes.map(({ from, to }) => `messages ${from} to ${to} are missing`), ...problems];
 };
 
-test.each([0, 1, MESSAGES / 2, MESSAGES])('a history of which what is up to position %d was let go is whole', (floor) => {
-  expect(problemsOf(floor)).toEqual([]);
-});
+test.each([0, 1, MESSAGES / 2, MESSAGES])(
+  'a history of which what is up to position %d was let go is whole',
+  (floor) => {
+    expect(problemsOf(floor)).toEqual([]);
+  },
+);
 
 test('so it is when something else than a message came last', () => {
   expect(problemsOf(MESSAGES, { messages: { ...room, lastPosition: MESSAGES - 1 } })).toEqual([]);

@@ -51,7 +51,9 @@ test('repaired segments have every message that can be read, and one of its own 
       let { holes } = found;
       const repaired: SegmentInfo[] = [];
       for (const info of segments) {
-        const rest = found.damaged.includes(info) ? await run(withoutDamage(info, holes)) : { segment: { info }, holes };
+        const rest = found.damaged.includes(info)
+          ? await run(withoutDamage(info, holes))
+          : { segment: { info }, holes };
         holes = rest.holes;
         if (rest.segment) repaired.push(rest.segment.info);
       }

@@ -91,7 +91,8 @@ test('one author cannot crowd out the events of others', () => {
 
 test('messages with very many of them make a shorter page, and the next one has the rest', () => {
   const room = new Room().say(100);
-  for (let author = 1; author <= 30; author += 1) for (let index = 1; index <= 100; index += 1) room.mark(index, author);
+  for (let author = 1; author <= 30; author += 1)
+    for (let index = 1; index <= 100; index += 1) room.mark(index, author);
   const { history, store } = filled(room.events, { every: 1000, late: 0 });
   const page = store.run(readPageWithLater(history, pageOf(101, 100)));
   const messages = eventsOf(page.runs).filter(({ kind }) => kind === 'message');
@@ -170,7 +171,9 @@ test('erasing leaves no byte of a message or its edits, and changes nothing else
       const isDeleted = ({ index }: ChatEvent) => deleted.some((one) => one.index === index);
       const expected = read()
         .slice(floor)
-        .map((message) => (isDeleted(message) ? { ...message, kind: 'deleted', text: '', details: undefined } : message));
+        .map((message) =>
+          isDeleted(message) ? { ...message, kind: 'deleted', text: '', details: undefined } : message,
+        );
       // A floor by the number of messages has only the least position that is possible.
       const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
       erase(history, store, { floors, messages: deleted.map((message) => ({ ...message, by: 1 })) }, how.since * every);
@@ -180,7 +183,9 @@ test('erasing leaves no byte of a message or its edits, and changes nothing else
         'latin1',
       );
       const left = new Set(Array.from(bytes.matchAll(/line (\d+) again/g), ([, index]) => Number(index)));
-      expect(messages.filter((message) => left.has(message.index) && (isDeleted(message) || message.index <= floor))).toEqual([]);
+      expect(
+        messages.filter((message) => left.has(message.index) && (isDeleted(message) || message.index <= floor)),
+      ).toEqual([]);
     }),
     { numRuns: 60 },
   );

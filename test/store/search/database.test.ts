@@ -66,12 +66,22 @@ test.each<[string, Partial<StoredErasure>, (messageIndex: number) => boolean]>([
     { messages: [7, 800].map((index) => ({ room: 'lobby', ...floor(index), by: 1 })) },
     (messageIndex) => messageIndex === 7 || messageIndex === 800,
   ],
-  ['what is below a floor', { floors: [{ room: 'lobby', from: floor(0), to: floor(700) }] }, (messageIndex) => messageIndex <= 700],
-  ['all of an author', { authors: [{ author: 1, through: 1000 }] }, (messageIndex) => messageIndex % 10 === 0 && messageIndex <= 1000],
+  [
+    'what is below a floor',
+    { floors: [{ room: 'lobby', from: floor(0), to: floor(700) }] },
+    (messageIndex) => messageIndex <= 700,
+  ],
+  [
+    'all of an author',
+    { authors: [{ author: 1, through: 1000 }] },
+    (messageIndex) => messageIndex % 10 === 0 && messageIndex <= 1000,
+  ],
 ])('after erasing %s, no file has one of those words', (_, what, isGone) => {
   expect(filesWith(folder, endOf(7))).not.toEqual([]);
   database.run({ type: 'erase', erasure: { ...new Erasure().stored, ...what }, round: 9 });
-  const left = Array.from({ length: MESSAGES }, (_, at) => MESSAGES - at).filter((messageIndex) => !isGone(messageIndex));
+  const left = Array.from({ length: MESSAGES }, (_, at) => MESSAGES - at).filter(
+    (messageIndex) => !isGone(messageIndex),
+  );
   expect(find('all').found?.places.map(({ messageIndex }) => messageIndex)).toEqual(left);
   const bytes = filesWith(folder, '').map((file) => readFileSync(file, 'latin1'));
   const inFiles = new Set(Array.from(bytes.join().matchAll(/q(\d+)q\1q/g), ([, line]) => Number(line)));

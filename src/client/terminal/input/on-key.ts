@@ -2,7 +2,7 @@
 
 import { fold, isConversation } from '../../../chat/names';
 import type { Preferences } from '../../../config/preferences';
-import { type Action, sendQuery, post as postCommand, say } from '../../commands/actions';
+import { type Action, post as postCommand, say, sendQuery } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
 import { MESSAGE_COMMANDS, messageCommand } from '../../commands/table';
 import { countsOf } from '../../model/attention';

@@ -1,6 +1,6 @@
 /** Renders the input area at the bottom of the window: the draft, and above it any open prompt. Pure. */
 
-import { type ScreenPosition, placeOf, printedRow, rowsOfText, type TextRow } from '../input/draft';
+import { placeOf, printedRow, rowsOfText, type ScreenPosition, type TextRow } from '../input/draft';
 import {
   type Editor,
   type HistorySearch,

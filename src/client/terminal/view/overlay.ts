@@ -4,13 +4,13 @@ import { roomLabel } from '../../../chat/names';
 import { counted, formatDuration } from '../../../lib/format';
 import { type HelpRow, helpOn } from '../../commands/input';
 import { inboxItems, openItem } from '../../model/attention';
-import { sendQuery, noEffects } from '../../model/effects';
+import { noEffects, sendQuery } from '../../model/effects';
 import { shownNick } from '../../model/messages';
 import { foundItems, openFound, searchOn } from '../../model/search';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, dateOf, isSameDay } from '../../text/dates';
-import { botMark, foundParts, formatFound, quotation } from '../../text/events';
+import { botMark, formatFound, foundParts, quotation } from '../../text/events';
 import { KEYS, type Key } from '../input/keys';
 import type { WindowState, WindowUpdated } from '../state';
 import { withChat } from '../to-model';
@@ -68,7 +68,10 @@ export function openCluster(state: WindowState): WindowUpdated {
 export function queryCluster(state: WindowState): WindowUpdated {
   const { overlay } = state;
   if (overlay?.type !== 'cluster' || overlay.isRequested || state.chat.connection.server === 0) return noEffects(state);
-  return { model: { ...state, overlay: { ...overlay, isRequested: true } }, effects: [sendQuery({ type: 'cluster' }, ID)] };
+  return {
+    model: { ...state, overlay: { ...overlay, isRequested: true } },
+    effects: [sendQuery({ type: 'cluster' }, ID)],
+  };
 }
 
 /** Stores a cluster report for the F2 pane. @returns undefined if the report answers some other query */
@@ -222,7 +225,10 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
 }
 
 /** The lines of the F2 pane: any connection problem, followed by the latest cluster report. */
-function serverLines({ chat: { connection, troubleSince, time }, servers }: WindowState, width: number): readonly string[] {
+function serverLines(
+  { chat: { connection, troubleSince, time }, servers }: WindowState,
+  width: number,
+): readonly string[] {
   const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
   const trouble = connection.server === 0 ? [`no server serves you${since}: ${printableLine(connection.reason)}`] : [];
   const lines = servers ? clusterLines(servers.event, width) : connection.server === 0 ? [] : ['asking the servers'];

@@ -13,9 +13,9 @@ import {
   gapBefore,
   isHidden,
   isLoggedEntry,
-  type RoomEntry,
-  messagesBefore,
   loggedEntryBefore,
+  messagesBefore,
+  type RoomEntry,
   type Said,
   shownNick,
 } from '../../model/messages';
@@ -270,7 +270,13 @@ function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pa
   const isHighlighted = entry.type === 'message' && entry.index === room.highlighted;
   const rows = isHidden(entry, pane)
     ? []
-    : entryRows(entry, appearance, pane, isHighlighted, entry.type === 'message' && room.unfolded.includes(entry.index));
+    : entryRows(
+        entry,
+        appearance,
+        pane,
+        isHighlighted,
+        entry.type === 'message' && room.unfolded.includes(entry.index),
+      );
   return [
     ...separators(room, index, pane),
     ...(rows.length > 0 ? quoteRows(room, entry, appearance, pane) : []),
@@ -296,7 +302,8 @@ function separators(room: RoomModel, index: number, pane: Pane): readonly string
   const add = (text: string, style = SGR.dim) => rows.push(`${style}${truncate(` -- ${text}`, width)}${SGR.reset}`);
   if (!isSameDay(entry.time, before ?? now)) add(`${formatDay(entry.time)} --`);
   const gap = gapBefore(room, index);
-  if (gap > 0 && isLoggedEntry(entry)) add(formatGap(gap, room, messagesBefore(entry) <= room.deletedThrough), SGR.bold);
+  if (gap > 0 && isLoggedEntry(entry))
+    add(formatGap(gap, room, messagesBefore(entry) <= room.deletedThrough), SGR.bold);
   if (isFirstUnread(room, index, pane)) add('new --', SGR.bold + SGR.red);
   return rows;
 }
@@ -328,7 +335,13 @@ function entryRows(
         entry.isError ? SGR.red : '',
       );
     case 'outage':
-      return textRows(`${before}${NOTICE_MARK}`, outageText(entry.outage), appearance, width, outageStyle(entry.outage));
+      return textRows(
+        `${before}${NOTICE_MARK}`,
+        outageText(entry.outage),
+        appearance,
+        width,
+        outageStyle(entry.outage),
+      );
     case 'room-event':
       return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(eventText(entry)), appearance, width);
     case 'message': {

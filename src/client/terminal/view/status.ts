@@ -3,7 +3,7 @@
 import { counted, formatDuration } from '../../../lib/format';
 import { formatTyping } from '../../model/attention';
 import type { List } from '../../model/list';
-import { isLoggedEntry, type RoomEntry, messagesBefore } from '../../model/messages';
+import { isLoggedEntry, messagesBefore, type RoomEntry } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import type { RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';

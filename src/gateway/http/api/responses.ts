@@ -21,7 +21,16 @@ export class HttpError extends Error implements Problem {
 const CODES: Readonly<Record<number, readonly string[]>> = {
   400: ['bad-request'],
   401: ['bad-token'],
-  403: ['not-allowed', 'missing-role', 'not-author', 'not-in-room', 'invite-only', 'muted', 'archived', 'no-anonymous-users'],
+  403: [
+    'not-allowed',
+    'missing-role',
+    'not-author',
+    'not-in-room',
+    'invite-only',
+    'muted',
+    'archived',
+    'no-anonymous-users',
+  ],
   404: ['not-found'],
   405: ['wrong-method'],
   408: ['too-slow'],

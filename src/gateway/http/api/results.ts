@@ -77,7 +77,10 @@ export const NAMED_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
   },
   Event: {
     oneOf: [ref('Message'), ref('RoomEvent')],
-    discriminator: { propertyName: 'type', mapping: { message: ref('Message').$ref, 'room-event': ref('RoomEvent').$ref } },
+    discriminator: {
+      propertyName: 'type',
+      mapping: { message: ref('Message').$ref, 'room-event': ref('RoomEvent').$ref },
+    },
   },
 };
 

@@ -29,7 +29,11 @@ export function webhookProblem(why: Problem): Response {
 }
 
 /** Posts a webhook request as a message. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
-export async function postWebhook(request: PendingRequest, caller: Caller, connection: ClusterConnection): Promise<Response> {
+export async function postWebhook(
+  request: PendingRequest,
+  caller: Caller,
+  connection: ClusterConnection,
+): Promise<Response> {
   const { textBytes } = connection.limits;
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
@@ -48,7 +52,8 @@ export async function postWebhook(request: PendingRequest, caller: Caller, conne
   };
   const stored: CommandOf<'share'>[] = [];
   try {
-    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored, connection) : [say(text)];
+    const commands =
+      files.length > 0 ? await storeFiles(request, caller, text, files, stored, connection) : [say(text)];
     request.markSubmitted();
     // The first goes alone, so that nothing is posted if the key was used for another form.
     const first = await post(commands[0] as PlainCommand, 0);

@@ -16,7 +16,11 @@ export const EXTRA_COMMANDS: Commands = {
   },
   INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },
   LEVEL: { help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the window and the web app', run: level },
-  LOCK: { help: 'LOCK [#room] name [why]: take a lock, such as staging, or wait in the queue for it', min: 1, run: lock },
+  LOCK: {
+    help: 'LOCK [#room] name [why]: take a lock, such as staging, or wait in the queue for it',
+    min: 1,
+    run: lock,
+  },
   UNLOCK: {
     help: 'UNLOCK name [nick]: give up a lock or your place in the queue, or end that of nick',
     min: 1,
