@@ -125,6 +125,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   // Each of a gateway's people is a client. What gateways share knows no protocol, and IRC and the web do not know each other.
   gateway: {
     lib: 'all',
+    config: 'types',
     client: ['session/client', 'session/invitations', 'session/balancers'],
     chat: ['names'],
     'config/keys': ['token'],
@@ -148,6 +149,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'gateway/http': {
     lib: 'all',
+    config: 'types',
     gateway: 'all',
     client: ['session/', 'commands/'],
     chat: ['attachments', 'commands', 'kinds', 'limits', 'people', 'queries'],
@@ -158,6 +160,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   web: {
     lib: 'all',
+    'protocol/wire': ['greeting'],
     client: SHARED_CLIENT,
     chat: ['names', 'commands', 'levels', 'limits', 'attachments', 'queries', 'features/push'],
     config: ['preferences', 'client-limits'],
@@ -227,7 +230,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   // What other programs import.
   'client/library': {
     lib: 'all',
-    config: ['limits', 'problems'],
+    config: ['limits', 'client-limits', 'problems'],
     'config/keys': ['identity', 'key-file', 'token'],
     'protocol/transport': ['zeromq'],
     client: ['session/'],

@@ -107,7 +107,7 @@ describe('opening a session', () => {
       name: 'alice',
       online: true,
       away: '',
-      admin: true,
+      moderator: true,
       person: 1,
     });
   });

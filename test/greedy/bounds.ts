@@ -61,7 +61,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'rooms.founder': KEY,
     'rooms.marks': 64,
     'rooms.recentPosts': 10_000,
-    'rooms.admins': 64,
+    'rooms.moderators': 64,
     'rooms.quiet': 64,
     'rooms.speakers': 64,
     'rooms.invited': 500,

@@ -171,7 +171,7 @@ export const TALK: readonly CommandEntry[] = [
   },
   {
     name: 'retain',
-    usage: '30d|1000 messages|10MB|forever',
+    usage: '30d|N messages|10MB|forever',
     help: 'set how long or how much of this room is kept; limits can be combined',
     action: (limits, _, room) => setRetention(room, limits),
     json: jsonForm('retain', { room: text, keep: text }, ({ room, keep }) => setRetention(room, keep)),

@@ -36,7 +36,7 @@ export class EffectQueue {
   /** @param origin the source of the command or query that failed */
   emitError(code: string, message: string, origin = NO_ORIGIN): void {
     const { line } = origin;
-    this.emit({ type: 'error', code, message, ...idOf(origin), ...(line !== 0 && { replyIndex: line }) });
+    this.emit({ type: 'error', code, message, ...idOf(origin), ...(line !== 0 && { line }) });
   }
 
   /** Emits a `status` event if the connection's state has changed. */

@@ -289,7 +289,7 @@ describe('a JSON line', () => {
     ],
     [{ type: 'quit' }, { action: { type: 'quit' }, id: '' }],
     [
-      { type: 'retain', room: 'dev', keep: '2 lines' },
+      { type: 'retain', room: 'dev', keep: '2 messages' },
       { action: command({ type: 'retain', room: 'dev', ageMs: 0, count: 2, bytes: 0, confirmed: true }), id: '' },
     ],
     [{ type: 'names' }, { action: { type: 'query', query: { type: 'query', what: 'names', name: 'lobby' } }, id: '' }],

@@ -234,7 +234,8 @@ describe('a post without a confirmation in time', () => {
 
 describe('a person', () => {
   test('reads which room the next lines go to', async () => {
-    const { status, out } = await run('/query bob\n/join lobby\n');
+    const typed = Object.assign(Readable.from([Buffer.from('/query bob\n/join lobby\n')]), { isTTY: true });
+    const { status, out } = await run(typed);
     expect(status).toBe(0);
     expect(out).toContain('-- what you type goes to @bob now\n-- what you type goes to #lobby now\n');
   });

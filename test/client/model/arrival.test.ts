@@ -53,7 +53,7 @@ describe('an arriving message finds its room once, and puts it back once', () =>
       folded: jest.mocked(fold).mock.calls.length,
       found: get?.mock.results.filter(({ value }) => value?.key === key).length,
       // Copying the map sets the old room as well.
-      stored: set?.mock.calls.filter(([, room]) => room?.key === key && room.messages.length === 2).length,
+      stored: set?.mock.calls.filter(([, room]) => room?.key === key && room.entries.length === 2).length,
       listed: values?.mock.calls.length,
     };
     jest.restoreAllMocks();

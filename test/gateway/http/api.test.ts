@@ -204,12 +204,12 @@ describe('a webhook', () => {
       expect([
         await send('Content-Type: text/plain; charset=windows-1251', '\xcf\xf0\xe8'),
         await send('Content-Type: text/plain;\r\n charset=windows-1252', '\x80 5'),
-        await send('Content-Transfer-Encoding: 8BIT', 'a\r\n--bc'),
+        await send('Content-Transfer-Encoding: 8BIT', 'a\r\n--c'),
         await send('Content-Type: text/plain; charset=klingon', 'a'),
         await send('Content-Transfer-Encoding: quoted-printable', '=C3=BC'),
         await send('Content-Transfer-Encoding: base64', 'YQ==', '; filename=a'),
       ]).toEqual([200, 200, 200, 415, 415, 415]);
-      expect(await texts()).toEqual(['При', '€ 5', 'a\n--bc']);
+      expect(await texts()).toEqual(['При', '€ 5', 'a\n--c']);
     }));
 
   test("ignores the offer of HTTP/2 that Java's client makes with each request", () =>
