@@ -1,5 +1,8 @@
 /** What src/lib/schema.ts describes, in words: for docs/PROTOCOL.md. */
+
 import { KINDS, numberOfKind } from '../src/chat/kinds';
+import { STORED_DETAIL_KEYS } from '../src/lib/legacy-names';
+import type { Fields } from '../src/lib/schema';
 import { record, type Schema } from '../src/lib/schema';
 import { Ballot } from '../src/paxos/ballot';
 import { AcceptedValue, CrashVector } from '../src/paxos/messages';
@@ -24,10 +27,14 @@ export function tableOf({ holds }: Schema<unknown>): string {
   return ['| | message | values |', '| ---: | --- | --- |', ...rows].join('\n');
 }
 
+function withStoredKeys(details: Fields): Fields {
+  return Object.fromEntries(Object.entries(details).map(([name, one]) => [STORED_DETAIL_KEYS.get(name) ?? name, one]));
+}
+
 /** The kinds of events as a table: number, kind, and the fields of its details. */
 export function tableOfKinds(): string {
   const rows = [...KINDS.values()].map(
-    ({ kind, details }) => `| ${numberOfKind(kind)} | \`${kind}\` | ${fieldsOf(record(details))} |`,
+    ({ kind, details }) => `| ${numberOfKind(kind)} | \`${kind}\` | ${fieldsOf(record(withStoredKeys(details)))} |`,
   );
   return ['| | kind | details |', '| ---: | --- | --- |', ...rows].join('\n');
 }

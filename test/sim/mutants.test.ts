@@ -5,8 +5,8 @@ import { ROOT } from '../../src/lib/version';
 import { mutants } from './mutants';
 
 test('the text that each planted bug replaces is in the source once', () => {
-  const stale = mutants.filter(({ edits }) =>
-    edits.some((edit) => readFileSync(path.join(ROOT, edit.path), 'utf8').split(edit.from).length !== 2),
+  const stale = mutants.filter(({ changes }) =>
+    changes.some((change) => readFileSync(path.join(ROOT, change.path), 'utf8').split(change.from).length !== 2),
   );
   expect(stale.map(({ name }) => name)).toEqual([]);
 });
