@@ -28,8 +28,19 @@ test('prints all messages of a room, a part of them, or those that a search find
   for (const text of texts) alice.post(text, text, 'dev');
   await alice.allAcked();
   const { config } = cluster;
-  const history = async (...flags: readonly string[]) =>
-    textsOf((await synod(['history', '--config', config, '--room', 'dev', '--json', ...flags])).stdout);
+  const history = async (...flags: readonly string[]) => {
+    const { status, stdout, stderr } = await synod([
+      'history',
+      '--config',
+      config,
+      '--room',
+      'dev',
+      '--json',
+      ...flags,
+    ]);
+    if (status !== 0) throw new Error(stderr);
+    return textsOf(stdout);
+  };
   const found = texts.filter((text) => text.startsWith('Line 11')).reverse();
   const look = async () => {
     expect(await history()).toEqual(texts);

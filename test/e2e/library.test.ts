@@ -100,7 +100,7 @@ describe('the installed package', () => {
 
   test('has the program once, in less than 10 MB', () => {
     const files = readdirSync(installed(''), { recursive: true, encoding: 'utf8' });
-    const unbundled = files.filter((name) => /^dist\/(?!program\/|page\/).*\.js$/.test(name));
+    const unbundled = files.filter((name) => /^dist\/(?!program\/|web\/).*\.js$/.test(name));
     expect(unbundled.sort()).toEqual(['dist/client/library/index.js', 'dist/paxos/index.js']);
     expect(files.reduce((bytes, name) => bytes + statSync(installed(name)).size, 0)).toBeLessThan(10_000_000);
   });

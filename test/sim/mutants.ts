@@ -377,8 +377,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('an-erasure-misses-later-edits', {
     path: 'src/store/history/erasing.ts',
-    from: 'keys.add(hashOf(indexKey(room, index)));',
-    to: 'void [room, index];',
+    from: 'touched.add(info);\n    keys.add(hashOf(indexKey(room, index)));',
+    to: 'touched.add(info);\n    void [room, index];',
   }),
   mutant('anybody-edits', {
     path: 'src/chat/features/changes.ts',

@@ -26,6 +26,8 @@ export interface HistoryFlags extends TargetFlags, IdentityFlags {
 const AGAIN_MS = 1000;
 /** The search fails after this many consecutive retries in which the index made no progress. */
 const MAX_TRIES = 60;
+/** The timeout of a search, in seconds. A busy server waits 20 s for its index, whose thread has a low priority. */
+const SEARCH_S = 90;
 
 /** @returns the exit status */
 export async function history(flags: HistoryFlags): Promise<number> {
@@ -62,7 +64,7 @@ async function printFound({ session, done }: OwnSession, text: string, room: str
         : datedLine(message);
   let [before, tries, built] = [0, 0, -1];
   for (;;) {
-    const found = await done(session.sendQuery({ type: 'search', room, text, before, limit: MAX_HISTORY }));
+    const found = await done(session.sendQuery({ type: 'search', room, text, before, limit: MAX_HISTORY }), SEARCH_S);
     if (found.indexed === undefined) {
       await print(found.messages.map(shown));
       before = found.before;

@@ -26,10 +26,10 @@ export interface OwnSession {
   readonly erased: Promise<ErasedEvent>;
   /** Adds a listener for all further events, except the outcomes of this session's own commands and queries. */
   listen(listener: (event: ClientEvent) => void): void;
-  /** Awaits `answer` with a timeout of `ANSWER_S`. @throws ExitError on timeout */
-  inTime<Result>(answer: Promise<Result>): Promise<Result>;
+  /** Awaits `answer` with a timeout, by default `ANSWER_S`. @throws ExitError on timeout */
+  inTime<Result>(answer: Promise<Result>, seconds?: number): Promise<Result>;
   /** Like `inTime`, but also rejects an error outcome. @throws ExitError */
-  done<Event extends ClientEvent>(outcome: Promise<Event>): Promise<Exclude<Event, ErrorEvent>>;
+  done<Event extends ClientEvent>(outcome: Promise<Event>, seconds?: number): Promise<Exclude<Event, ErrorEvent>>;
 }
 
 /**
@@ -51,7 +51,6 @@ export async function withOwnSession(
   };
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
-  const silence = `${endpoints.join(', ')}: no answer within ${ANSWER_S} s; is the cluster running?`;
   let onErased = (_: ErasedEvent) => {};
   const erased = new Promise<ErasedEvent>((resolve) => {
     onErased = resolve;
@@ -62,19 +61,18 @@ export async function withOwnSession(
     for (const listener of listeners) listener(event);
   };
   const session = new ChatSession((hooks) => new Client({ ...options, ...hooks }), { onEvent });
-  const inTime: OwnSession['inTime'] = (answer) =>
+  const inTime: OwnSession['inTime'] = (answer, seconds = ANSWER_S) =>
     new Promise((resolve, reject) => {
       const giveUp = () => {
+        const silence = `${endpoints.join(', ')}: no answer within ${seconds} s; is the cluster running?`;
         if (session.unconfirmed === 0) reject(new ExitError(EXIT.unreachable, session.refusal || silence));
         else
-          reject(
-            new ExitError(EXIT.unconfirmed, `not confirmed within ${ANSWER_S} s; see synod status, and try again`),
-          );
+          reject(new ExitError(EXIT.unconfirmed, `not confirmed within ${seconds} s; see synod status, and try again`));
       };
-      void answer.then(resolve, reject).finally(thisMachine.timers.after(1000 * ANSWER_S, giveUp));
+      void answer.then(resolve, reject).finally(thisMachine.timers.after(1000 * seconds, giveUp));
     });
-  const done: OwnSession['done'] = async (outcome) => {
-    const event = await inTime(outcome);
+  const done: OwnSession['done'] = async (outcome, seconds) => {
+    const event = await inTime(outcome, seconds);
     if (event.type === 'error') throw new ExitError(EXIT.failure, (event as ErrorEvent).message);
     return event as Exclude<typeof event, ErrorEvent>;
   };
