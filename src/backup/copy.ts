@@ -136,7 +136,7 @@ class Copy {
     }
     // Until an upgrade from 0.2.0 is complete, digests depend on when each server was upgraded.
     if (!chat.isLegacy && chat.digest() !== digest) {
-      throw new SourceError('has another state than its log gives in this version');
+      throw new SourceError('has a state that differs from what this version computes from its log');
     }
     await this.backup.protect(chat, applied);
     for (const segment of segments) await this.fetch(source, segment);
@@ -171,12 +171,12 @@ class Copy {
       if (machine.clock.monotonicMs() >= dueMs) end ??= (await source.status()).applied;
       await pause(machine, page.length === 0 ? POLL_MS : 0);
     }
-    throw new SourceError('gets nothing committed');
+    throw new SourceError('cannot commit anything');
   }
 
   private async valuesFrom(source: Source, from: number): Promise<readonly Buffer[]> {
     const { values, first } = await source.sendRequest({ type: 'RequestValue', from }, 'Values');
-    if (from < first) throw new SourceError('cuts off its log faster than it can be read');
+    if (from < first) throw new SourceError('truncates its log faster than the backup can read it');
     for (const { value } of values) this.fetchedBytes += value.length;
     return values.map(({ value }) => Buffer.from(value));
   }
@@ -234,7 +234,7 @@ class Source {
       if (bytes.length === 0) continue;
       const answer = this.codec.decodePeer(bytes);
       if ('bad' in answer || answer.from !== this.id || answer.message.type !== type) {
-        throw new SourceError('gives a wrong answer');
+        throw new SourceError('sent an invalid response');
       }
       this.logId ??= answer.logId;
       if (answer.logId !== this.logId) throw new SourceError('was restarted');

@@ -57,7 +57,7 @@ export async function withBackup<Result>(
   const entries = inFolder(folder, 'cannot be read', () => (existsSync(folder) ? readdirSync(folder) : []));
   if (!entries.includes(LABEL)) {
     if (entries.includes(OWNER)) {
-      const advice = mode === 'read' ? 'make one of it with synod backup FOLDER --id N' : 'name an empty folder';
+      const advice = mode === 'read' ? 'to back it up, run synod backup FOLDER --id N' : 'name an empty folder';
       throw new ExitError(EXIT.data, `${folder}: is the data folder of a server, and is not a backup; ${advice}`);
     }
     if (mode === 'read') throw noBackup(folder);
@@ -110,7 +110,7 @@ export class Backup {
     const refusal = (what: string) =>
       new ExitError(EXIT.data, `${this.folder}: the backup there ${what}; keep it, and name another folder`);
     if (label.logId !== chat.logId) throw refusal('is of another cluster, or from before a restore');
-    if (label.round > round) throw refusal('has more than the cluster');
+    if (label.round > round) throw refusal('is ahead of the cluster');
     const earlier = await openStored(this.files, label.snapshot);
     if ('bad' in earlier || areOfOneLog(earlier.chat, chat)) return;
     throw refusal('has messages that the cluster lost when it was rolled back to older copies');

@@ -45,7 +45,7 @@ export async function restoreServer(
 export async function refuseUsedFolder(dataDir: string, identity: StorageIdentity): Promise<void> {
   if (await isFree(dataDir)) return;
   if (await lacksLogId(dataDir, identity)) return;
-  throw new StorageError('foreign', `${dataDir}: is not empty; stop its server, and move what is there away`);
+  throw new StorageError('foreign', `${dataDir}: is not empty; stop its server, and move its contents elsewhere`);
 }
 
 async function lacksLogId(dataDir: string, identity: StorageIdentity): Promise<boolean> {

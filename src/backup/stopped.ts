@@ -73,7 +73,7 @@ async function startOf(
     const what = `its log begins at round ${log.first}`;
     throw new ExitError(EXIT.data, `${dataDir}: ${what}; name a later round, or use an earlier backup`);
   }
-  throw new ExitError(EXIT.data, `${dataDir}: no snapshot with all its history is left; ${OTHER_SERVER}`);
+  throw new ExitError(EXIT.data, `${dataDir}: has no snapshot whose history files are complete; ${OTHER_SERVER}`);
 }
 
 /**
@@ -87,7 +87,10 @@ function withNote({ folder }: Backup, before: number, apply: (note: (round: numb
   try {
     if (last !== '' && Number(last) < before) {
       const advice = `add --before ${last} to leave it out, or run this again to try once more`;
-      throw new ExitError(EXIT.failure, `${folder}: the last run ended while it applied round ${last}; ${advice}`);
+      throw new ExitError(
+        EXIT.failure,
+        `${folder}: the previous backup crashed while applying round ${last}; ${advice}`,
+      );
     }
     apply((round) => inFolder(file, 'cannot be written', () => writeSync(fd, String(round), 0)));
   } finally {

@@ -36,7 +36,7 @@ const ROLLED_BACK: Refusal = {
 /** The refusal for commands from a read-only session, which has no person. */
 export const NOBODY: Refusal = {
   code: 'not-invited',
-  message: 'this device belongs to nobody in the chat yet; run synod chat on it first',
+  message: 'this device has no account in this chat yet; run synod chat on it first',
 };
 
 export function applyOpen(application: Application, open: Open): void {

@@ -43,7 +43,10 @@ import { clipped, Texts } from './text';
 
 /** The maximum length of a refusal message, in UTF-16 units. It is bounded because sessions store refusals with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;
-const ONLY_POSTS: Refusal = { code: 'not-allowed', message: 'a webhook only posts into its room' };
+const ONLY_POSTS: Refusal = {
+  code: 'not-allowed',
+  message: 'a webhook can only post messages, and only in its own room',
+};
 const NO_MESSAGES: readonly CheckedMessage[] = [];
 
 /** @see ChatMachine.apply */

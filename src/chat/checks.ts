@@ -55,7 +55,7 @@ export function noSuchRoom(name: string): string {
 
 export function notInRoom(name: string): Refusal {
   const message = isConversation(name)
-    ? `this is for rooms only, or your conversation with ${excerpt(name.slice(1))} has not begun`
+    ? `this works only in rooms, or you have no direct messages with ${excerpt(name.slice(1))} yet`
     : `you are not in ${excerpt(name) || 'any room'}; /join it first`;
   return { code: 'not-in-room', message };
 }
@@ -84,13 +84,16 @@ export function refuseRoom(application: Application, key: string, founder: Perso
   const usedBy = (account: PersonKey) => state.foundedBy(account);
   if (totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson && !isExempt(state, founder.key)) {
     const who = share === founder.key ? budgetName(state, share) : 'anonymous users';
-    const message = `${who} have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
+    const message = `${who} have created ${limits.foundedPerPerson} rooms and direct messages, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }
   // One user can create many anonymous users, so these get only half the capacity. Admins must always be able to reach people.
   const max = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
   if (roomsByKey.size >= max && !state.isAdmin(founder.key))
-    return { code: 'too-many-rooms', message: `the cluster is full: it has ${max} rooms and conversations; ${raise}` };
+    return {
+      code: 'too-many-rooms',
+      message: `the cluster is full: it has ${max} rooms and direct messages; ${raise}`,
+    };
   return refuseTreeShare(application, founder.key, {
     name: 'rooms',
     code: 'too-many-rooms',
@@ -143,7 +146,7 @@ function moderatorsOf({ people }: ChatState, { moderators }: Room): readonly Per
 export function requireOwner(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   const isOrphan = moderatorsOf(state, room).length === 0;
   return isOrphan
-    ? requireAdmin(state, key, `${what}, as #${room.name} has none`)
+    ? requireAdmin(state, key, `${what}, because #${room.name} has no moderator`)
     : requireModerator(state, room, key, what);
 }
 
@@ -216,7 +219,7 @@ export function refuseNewPerson({ people, limits }: ChatState, isAnonymous: bool
 export function refuseCode(state: ChatState, code: string): Refusal | undefined {
   return CODE_HASH.test(code) && !state.hasCode(code)
     ? undefined
-    : { code: 'bad-code', message: 'this code cannot be used' };
+    : { code: 'bad-code', message: 'this invitation or device code is malformed or already in use; create a new one' };
 }
 
 /** Refuses a post if the person, or the owner of this bot, is muted in the whole chat. */

@@ -13,11 +13,11 @@ export const NOT_INVITED: Refusal = {
 };
 export const NO_ANONYMOUS_USERS: Refusal = {
   code: 'no-anonymous-users',
-  message: 'this cluster has no anonymous users',
+  message: 'this chat does not allow anonymous users',
 };
 const BAD_CODE: Refusal = {
   code: 'bad-code',
-  message: 'the link or code is wrong, was used already, was taken back, or is too old; ask for a new one',
+  message: 'the link or code is wrong, was already used, was revoked, or has expired; ask for a new one',
 };
 
 /**
@@ -54,15 +54,15 @@ export function isMeant({ nicks }: ChatState, { key, formerNicks }: Person, { na
 }
 
 export function otherPerson({ nick }: Person): Refusal {
-  return { code: 'other-person', message: `this device belongs to ${nick}` };
+  return { code: 'other-person', message: `this device is already signed in as ${nick}` };
 }
 
 function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
   const { nick } = person;
   if (!isMeant(state, person, open)) return otherPerson(person);
   if (person.state === 'removed') return { code: 'removed', message: `an admin has removed ${nick} from this chat` };
-  const advice = 'a link from another device of yours (/devices add) or from an admin lets it in again';
-  return { code: 'device-removed', message: `this is no longer a device of ${nick}; ${advice}` };
+  const advice = 'to sign in again, get a link from another of your devices (/devices add) or from an admin';
+  return { code: 'device-removed', message: `this device was removed from the account of ${nick}; ${advice}` };
 }
 
 /** Refuses an unknown device that has no code, unless the access rules let it in. */

@@ -100,7 +100,10 @@ function refuseKey(application: Application, key: PersonKey): Result {
 
 /** One user can create any number of anonymous users, and their keys would stay long after the users are forgotten. */
 const NO_KEYS: Refusal = { code: 'not-allowed', message: 'an anonymous user cannot use idempotency keys' };
-const KEY_REUSED: Refusal = { code: 'key-reused', message: 'this key was used for another request; choose a new one' };
+const KEY_REUSED: Refusal = {
+  code: 'key-reused',
+  message: 'this idempotency key was already used for a different request; choose a new one',
+};
 
 export function applyAdvance<Inner>(
   { application, state, person }: Request,
@@ -113,13 +116,13 @@ export function applyAdvance<Inner>(
     if (!found) return { code: 'no-such-consumer', message: `you have no consumer ${name}; add it first` };
     return {
       code: 'consumer-moved',
-      message: `${name} is at position ${found.position}, not ${from}; go on from there`,
+      message: `the consumer ${name} is at position ${found.position}, not ${from}; continue from there`,
     };
   }
   if (to <= from || to > state.position)
     return {
       code: 'bad-position',
-      message: `${name} can move from ${from} to a later position, up to ${state.position}`,
+      message: `the consumer ${name} can only move from ${from} to a later position, up to ${state.position}`,
     };
   setConsumers(
     state,

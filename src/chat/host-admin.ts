@@ -31,9 +31,12 @@ export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
 ]);
 export const NOT_A_MEMBER: Refusal = {
   code: 'not-allowed',
-  message: 'the key of a server only manages accounts; to chat, get a link with synod invite NICK',
+  message: 'a server key can only manage accounts; to chat, get a link with synod invite NICK',
 };
-const EXPIRED: Refusal = { code: 'device-removed', message: 'this command has waited too long; run it again' };
+const EXPIRED: Refusal = {
+  code: 'device-removed',
+  message: 'this command expired before it reached the cluster; run it again',
+};
 
 /** @param code the hash of the token's secret */
 export function addHostToken(application: Application, code: string): void {

@@ -98,7 +98,7 @@ export function badRoom(text: string, limits: ChatLimits): Refusal {
 
 /** Says why a nick is not valid. */
 export function badNick(text: string, limits: ChatLimits): Refusal {
-  return { code: 'bad-nick', message: `a nick ${problemOf(judgeNick(text, limits))}` };
+  return { code: 'bad-nick', message: `a username ${problemOf(judgeNick(text, limits))}` };
 }
 
 /** Case-folds a name for comparison, in every script. `ß` equals `ss`. */
@@ -168,9 +168,9 @@ function judgeNick(text: string, limits: ChatLimits): Verdict {
   const verdict = judge(text, limits);
   if ('problem' in verdict) return verdict;
   if (!isInOneScript(verdict.name)) {
-    return { problem: 'uses one script, or Latin with Chinese, Japanese or Korean; this one mixes scripts' };
+    return { problem: 'cannot mix scripts, except Latin with Chinese, Japanese or Korean' };
   }
-  if (countDigitKinds(verdict.name) > 1) return { problem: 'uses digits of one kind; this one mixes several' };
+  if (countDigitKinds(verdict.name) > 1) return { problem: 'cannot mix digits of different scripts' };
   const service = serviceLike(verdict.name);
   return service ? { problem: `must not look like ${service}, to which IRC programs send passwords` } : verdict;
 }
@@ -181,20 +181,16 @@ function serviceLike(nick: string): string | undefined {
 }
 
 function judge(text: string, limits: ChatLimits): Verdict {
-  const rule = `has 1 to ${limits.nameChars} letters, digits, "-", "_" or "." and begins with a letter or digit`;
-  if (text === '') return { problem: rule };
-  const tooLong = { problem: `${rule}; this one is too long` };
+  if (text === '') return { problem: 'cannot be empty' };
+  const tooLong = { problem: `can have at most ${limits.nameChars} characters` };
   // Checked first, so that nobody can make a server normalize a long text.
   if (text.length > 4 * limits.nameChars) return tooLong;
-  if (!STABLE.test(text))
-    return { problem: `${rule}; ${codeOfFirst(text, (one) => !STABLE.test(one))} is not allowed` };
+  if (!STABLE.test(text)) return badCharacter(text, (one) => !STABLE.test(one));
   const name = compose(text);
-  if (!NAME_CHARACTERS.test(name)) {
-    const found = codeOfFirst(text.normalize('NFC'), (one) => !NAME_CHARACTERS.test(compose(one)));
-    return { problem: `${rule}; ${found} is not allowed` };
-  }
-  if (!GOOD_START.test(name)) return { problem: `${rule}; this one begins with another character` };
-  if (BAD_MARKS.test(name)) return { problem: `${rule}; this one has a misplaced or repeated accent` };
+  if (!NAME_CHARACTERS.test(name))
+    return badCharacter(text.normalize('NFC'), (one) => !NAME_CHARACTERS.test(compose(one)));
+  if (!GOOD_START.test(name)) return { problem: 'must begin with a letter or digit' };
+  if (BAD_MARKS.test(name)) return { problem: 'cannot have a misplaced or repeated accent' };
   return [...name].length <= limits.nameChars ? { name } : tooLong;
 }
 
@@ -206,10 +202,12 @@ function problemOf(verdict: Verdict): string {
   return 'problem' in verdict ? verdict.problem : 'is valid';
 }
 
-/** The first bad character as `U+XXXX`, because the character itself may be invisible. */
-function codeOfFirst(text: string, isBad: (character: string) => boolean): string {
-  const found = ([...text].find(isBad) ?? text).codePointAt(0) as number;
-  return `U+${found.toString(16).toUpperCase().padStart(4, '0')}`;
+/** Names the first bad character. Outside of printable ASCII it is written as `U+XXXX`, because it may be invisible. */
+function badCharacter(text: string, isBad: (character: string) => boolean): Verdict {
+  const found = [...text].find(isBad) ?? text;
+  const code = `U+${(found.codePointAt(0) as number).toString(16).toUpperCase().padStart(4, '0')}`;
+  const shown = found === ' ' ? 'a space' : /^[!-~]$/.test(found) ? found : `the character ${code}`;
+  return { problem: `cannot contain ${shown}; use letters, digits, "-", "_" or "."` };
 }
 
 /** Whether a text can be folded deterministically. Other texts are not names, and their normal form may depend on the Node version. */

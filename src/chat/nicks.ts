@@ -18,15 +18,15 @@ export function findPerson(state: ChatState, who: string): Person | undefined {
 export function refuseNick(state: ChatState, requested: string, key: PersonKey): Refusal | undefined {
   const nick = nickName(requested, state.limits);
   if (nick === undefined) return badNick(requested, state.limits);
-  if (isKeyText(nick)) return { code: 'bad-nick', message: 'a nick must not look like a key' };
+  if (isKeyText(nick)) return { code: 'bad-nick', message: 'a username must not look like a public key' };
   const conflict = state.nicks.conflictFor(nick, key);
   if (!conflict) return undefined;
   const which = fold(conflict.nick) === fold(nick) ? conflict.nick : `${nick} looks like ${conflict.nick}, which`;
-  return { code: 'nick-in-use', message: `${which} belongs to somebody else` };
+  return { code: 'nick-in-use', message: `the username ${which} belongs to somebody else` };
 }
 
 export function noSuchPerson(who: string): Refusal {
-  return { code: 'no-such-person', message: `nobody has the nick ${excerpt(who)}; /people lists who is here` };
+  return { code: 'no-such-person', message: `nobody has the username ${excerpt(who)}; /people lists who is here` };
 }
 
 /** Finds a person who was not removed. */

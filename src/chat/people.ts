@@ -188,7 +188,7 @@ export function endMembership(person: EditablePerson, room: string, position: nu
 export function refuseDevice({ role, devices, revoked }: Person, promised = 0): Refusal | undefined {
   const refusal = (message: string): Refusal => ({ code: 'too-many-devices', message });
   if (role === 'anonymous') return refusal('an anonymous user has only one device; ask somebody for an invitation');
-  if (isBot({ role })) return refusal('a bot has only its token; its owner can renew that');
+  if (isBot({ role })) return refusal('a bot cannot add devices; its owner can renew its token');
   if (devices.length + promised >= MAX_DEVICES)
     return refusal(`you have ${MAX_DEVICES} devices, the most allowed; remove one first`);
   if (devices.length + promised + revoked.length < MAX_DEVICES_EVER) return undefined;

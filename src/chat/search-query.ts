@@ -61,7 +61,8 @@ export function refuseQuery({ text, room, from, since, until, hasFile, hasLink }
 }
 
 function filterOf(name: string, value: string): Partial<ParsedQuery> | string {
-  if (name === 'from') return value === '' ? 'from: needs a nick, as in from:bob' : { from: value.replace(/^@/, '') };
+  if (name === 'from')
+    return value === '' ? 'from: needs a username, as in from:bob' : { from: value.replace(/^@/, '') };
   if (name === 'in')
     return value === '' ? 'in: needs a room, as in in:lobby or in:@bob' : { room: value.replace(/^#/, '') };
   if (name === 'has') {

@@ -4,7 +4,7 @@ import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
 import { VERSION } from '../lib/version';
 
 const CHAT_STATUSES = `
-A window keeps looking for its cluster. --plain and --json exit with
+The terminal window reconnects by itself. --plain and --json exit with
    0  everything is confirmed
    1  a line was refused
    2  wrong command line
@@ -19,13 +19,13 @@ const LOCK_NOTES = `
   synod lock staging --why "release 1.4" -- ./deploy.sh
 The command gets the fencing number in SYNOD_FENCE. If the lock is lost, it is
 stopped with all that it has started. The exit status is its own, or else
-   1  the lock was refused, is held with --no-wait, or was taken away
+   1  the lock was refused, is held with --no-wait, or was revoked
   69  no server is reachable
   75  the lock or a renewal was not confirmed in time
  127  there is no such command
 `;
 const RUN_NOTES = `
-Each is a process of its own; with only one server, all share one process.
+Each part runs in its own process; with only one server, all share one process.
 A process is started again if it crashes or is stuck.
 SIGHUP reloads certificate, configuration and program.
 With --metrics, the server takes that port, balancer and gateway the next two.
@@ -38,11 +38,12 @@ A cluster has 3, 5 or 7 members. A server uses its port and the next one.
 From one host to three:
   synod members add 2=node2:7402 3=node3:7402 --this-host node1
 `;
-const CONNECT = 'where the balancers are, if not where the configuration says: tcp://host:port, several with commas';
+const CONNECT =
+  'the addresses of the balancers: tcp://host:port, separated by commas (default: from the configuration)';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
 const URL =
   'where browsers reach the web app of synod gateway (default: url of the configuration, else http://localhost:6680)';
-const NICK = 'your nick (default: the one that your key has, else your user name)';
+const NICK = 'your username (default: that of your account, else your login name)';
 const KEYGEN = 'first create the keys of the cluster if it has none';
 const KEY =
   'the key file for the connection (default: SYNOD_KEY, else client.key of the configuration, or that of your link)';
@@ -60,10 +61,7 @@ const config = () =>
 const insecure = () =>
   new Option('--insecure', 'use no keys and no encryption; only allowed for addresses of this host');
 const storage = () =>
-  new Option('--storage <kind>', 'where to keep the log, instead of what the configuration says').choices([
-    'disk',
-    'memory',
-  ]);
+  new Option('--storage <kind>', 'where to keep the log; overrides the configuration').choices(['disk', 'memory']);
 
 /** A callback that receives the exit status of the command that ran. */
 type OnEnd = (status: number) => void;
@@ -71,7 +69,7 @@ type OnEnd = (status: number) => void;
 /** All commands. The code of a command is loaded only when it runs, so that short commands start quickly. */
 export function commandLine(onEnd: OnEnd): Command {
   const program = new Command('synod')
-    .description('A chat service for the terminal that loses nothing.')
+    .description('A chat that your team runs on its own machines, and that is still up when everything else is down.')
     .version(VERSION)
     // --help lists commands without their arguments, so that each fits on one line, and omits `help`, which is in no group.
     .configureHelp({
@@ -83,9 +81,10 @@ export function commandLine(onEnd: OnEnd): Command {
     .enablePositionalOptions()
     .configureOutput({ writeErr: writeError, outputError: (text, write) => write(usageError(text)) });
   chatCommands(program.commandsGroup('Chat:'), onEnd);
-  runCommands(program.commandsGroup('Run a cluster:'), onEnd);
-  lookAfterCommands(program.commandsGroup('Look after it:'), onEnd);
-  moveDataCommands(program.commandsGroup('Move data:'), onEnd);
+  runCommands(program.commandsGroup('Set up and run a cluster:'), onEnd);
+  maintainCommands(program.commandsGroup('Maintain a cluster:'), onEnd);
+  dataCommands(program.commandsGroup('Back up, export and import data:'), onEnd);
+  partCommands(program.commandsGroup('Started by synod run (you rarely need these):'), onEnd);
   for (const command of program.commands) if (SERVICES.includes(command.name())) serviceOptions(command);
   return program;
 }
@@ -94,18 +93,18 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
   chatOptions(program.command('demo').description('try it: start a private cluster of three and chat on it')).action(
     async (flags) => onEnd(await (await import('./chat/demo')).demo(flags)),
   );
-  chatOptions(program.command('chat').description('chat in a window, or line by line'))
+  chatOptions(program.command('chat').description('open the chat in this terminal'))
     .argument('[link]', 'an invitation, or a synod:// link to the message at which the window opens')
     .addOption(config())
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
     .addOption(insecure())
     .action(async (link, flags) => onEnd(await (await import('./chat/chat')).chat({ ...flags, link })));
-  ownOptions(program.command('post').description('post a text, all that is piped in, or a file, as one message'))
-    .argument('[text...]', 'the message; without it, standard input. Of an input that is too long, the end is posted')
+  ownOptions(program.command('post').description('post a message from arguments, standard input or a file'))
+    .argument('[text...]', 'the message (default: standard input; if that is too long, only its end is posted)')
     .option('-r, --room <room>', 'the room, or people: @bob,carol', 'lobby')
     .option('-n, --nick <name>', NICK)
-    .option('--file <path>', 'send this file with it; then standard input is not read')
+    .option('--file <path>', 'attach this file; standard input is then not read')
     .option('--code', 'show it as code, with its tabs and spaces')
     .action(async (words, flags) => onEnd(await (await import('./chat/post')).post(words, flags)));
   ownOptions(program.command('history').description('print the messages of a room, or search them'))
@@ -119,11 +118,14 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => onEnd(await (await import('./chat/history')).history(flags)));
   sessionOptions(program.command('lock').description('run a command while you hold a lock that the room can see'))
     .usage('[options] <name> -- <command...>')
-    .argument('<name>', 'of the lock, such as staging')
+    .argument('<name>', 'the name of the lock, such as staging')
     .argument('<command...>', 'the program and its arguments')
-    .option('-r, --room <room>', 'where it is shown (default: where the lock is already, else your first room)')
+    .option(
+      '-r, --room <room>',
+      'the room that shows the lock (default: where the lock is already, else your first room)',
+    )
     .option('-n, --nick <name>', NICK)
-    .option('--why <text>', 'what the room is told')
+    .option('--why <text>', 'the reason, which is shown in the room')
     .option('--lease <seconds>', 'how long the lock stays taken if this host dies (default: 30)', wholeNumber(1, 3600))
     .option('--no-wait', 'fail if somebody else holds it')
     .addHelpText('after', LOCK_NOTES)
@@ -132,13 +134,11 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .command('lock-guard', { hidden: true })
     .argument('<mark>')
     .action(async (mark) => onEnd(await (await import('./chat/lock-guard')).guard(mark)));
-  ownOptions(
-    program.command('invite').description('print a link with which somebody joins, in a browser or at a terminal'),
-  )
-    .argument('<nick>', 'what they are called; your own nick for another device of yours')
+  ownOptions(program.command('invite').description('print an invitation link, for a browser or a terminal'))
+    .argument('<nick>', 'their username, or your own to add a device')
     .option('--url <address>', URL)
     .option('-r, --room <room>', 'a room that they join at once')
-    .option('--revoke', 'take the link back')
+    .option('--revoke', 'revoke the invitation')
     .action(async (nick, flags) => onEnd(await (await import('./chat/invite')).invite(nick, flags)));
   botCommands(program);
   program
@@ -151,11 +151,11 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
 function botCommands(program: Command): void {
   const load = () => import('./chat/bots');
   const groups = {
-    webhook: program.command('webhook').description('make an address to which monitoring, CI or curl can post'),
-    bot: program.command('bot').description('make a bot, and print its token'),
+    webhook: program.command('webhook').description('manage webhooks: URLs to which monitoring, CI or curl can post'),
+    bot: program.command('bot').description('manage bots and their tokens'),
   };
   ownOptions(groups.webhook.command('add <room>').description('join the room, and print an address that posts into it'))
-    .option('--name <nick>', 'what its messages are signed with (default: the name of the room and -webhook)')
+    .option('--name <nick>', 'the name shown on its messages (default: ROOM-webhook)')
     .option('--url <address>', URL)
     .action(async (room, flags) => (await load()).addWebhook(room, flags));
   ownOptions(groups.bot.command('add <nick>').description('print the token of a new bot'))
@@ -169,12 +169,12 @@ function botCommands(program: Command): void {
     const renew = add('renew <nick>', `print a new ${secret}; the old one stops working`);
     if (kind === 'webhook') renew.option('--url <address>', URL);
     renew.action(async (nick, flags) => (await load()).renew(kind, nick, flags));
-    add('remove <nick>', `end its ${secret}; its messages stay`).action(async (nick, flags) =>
+    add('remove <nick>', `revoke its ${secret}; its messages stay`).action(async (nick, flags) =>
       (await load()).remove(nick, flags),
     );
     add(
       'take-over <nick>',
-      `for admins: become its owner and keep its ${secret}${kind === 'webhook' ? ', even one that ended with its owner' : ''}`,
+      `for admins: become its owner and keep its ${secret}${kind === 'webhook' ? ', even if it stopped when its owner was removed' : ''}`,
     ).action(async (nick, flags) => (await load()).takeOver(nick, flags));
     add('budget <nick>', "for admins: give it rates and quotas of its own, or let it share its owner's")
       .addArgument(new Argument('<budget>').choices(['own', 'owner']))
@@ -185,9 +185,9 @@ function botCommands(program: Command): void {
 function runCommands(program: Command, onEnd: OnEnd): void {
   program
     .command('init')
-    .description('create the configuration and keys of a new cluster, on one host or on several')
+    .description('create the configuration and keys of a new cluster')
     .option('--url <address>', 'where browsers will reach it: https://chat.example.org. Enough for one host')
-    .option('-n, --nick <name>', 'with --url: what its first admin is called (default: your user name, or admin)')
+    .option('-n, --nick <name>', 'with --url: the username of the first admin (default: your login name, or admin)')
     .option('--servers <n>', 'the number of servers on this host: 1, 3, 5 or 7', wholeNumber(1, 7))
     .option('--hosts <names>', 'one server on each of these hosts, by names that all of them know: node1,node2,node3')
     .option('--balancers <n>', 'the number of balancers (default: 1, on several hosts 2)', wholeNumber(1, 7))
@@ -204,7 +204,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => say(await (await import('./run/init')).init(flags)));
   program
     .command('run')
-    .description('run the servers, the balancer and the gateway that belong on this host')
+    .description('run the servers, balancer and gateway of this host')
     .addOption(config())
     // Internal option, with which `synod run` starts the child process that runs all parts.
     .addOption(new Option('--in-one-process <server>').argParser(wholeNumber(1, 65_535)).hideHelp())
@@ -213,6 +213,10 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       if (inOneProcess) onEnd(await (await import('./run/one-process')).runInOneProcess(flags, inOneProcess));
       else onEnd(await (await import('./run/run')).run(flags));
     });
+}
+
+/** The processes that `synod run` starts. They can also be started one by one, as the Procfile does. */
+function partCommands(program: Command, onEnd: OnEnd): void {
   program
     .command('server')
     .description('run one server of the cluster')
@@ -232,28 +236,28 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => onEnd(await (await import('./run/balancer')).balancer(flags)));
   program
     .command('gateway')
-    .description('let browsers, IRC clients and programs take part in the chat')
+    .description('run the gateway for browsers, IRC clients and the HTTP API')
     .addOption(config())
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
     .option('--keygen', KEYGEN)
-    .option('--host <address>', 'where to listen; :: is everywhere, with IPv4 and IPv6', '127.0.0.1')
+    .option('--host <address>', 'where to listen; :: means all interfaces, with IPv4 and IPv6', '127.0.0.1')
     .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
     .option('--web-port <port>', 'another port, for the web app and for IRC over WebSocket', wholeNumber(0, 65_535))
-    .option('--name <name>', 'what the gateway calls itself (default: the name of the cluster and .synod)')
+    .option('--name <name>', 'the IRC server name of the gateway (default: CLUSTER.synod)')
     // --shared is ignored. It is accepted so that a command line from 0.2.0 works after changing only the command's name.
     .addOption(new Option('--shared').hideHelp())
     .option('--tls-cert <file>', 'the certificate for TLS, in PEM; read again when it changes')
     .option('--tls-key <file>', 'the key of the certificate')
     .option(
       '--tls-port <port>',
-      'a port for IRC with TLS, on all interfaces; the others then have none',
+      'a port for IRC with TLS, on all interfaces; the other ports then use no TLS',
       wholeNumber(0, 65_535),
     )
-    .option('--proxy <addresses>', 'believe X-Forwarded-For and the PROXY protocol from these: 127.0.0.1,10.0.0.0/8')
+    .option('--proxy <addresses>', 'trust X-Forwarded-For and the PROXY protocol from these: 127.0.0.1,10.0.0.0/8')
     .option(
       '--secret <file>',
-      'what the gateways of a cluster share (default: irc.secret among the keys of the cluster)',
+      'the secret that all gateways of a cluster share (default: irc.secret among the keys of the cluster)',
     )
     .action(async (flags) => onEnd(await (await import('./run/gateway')).gateway(flags)));
   program
@@ -279,12 +283,15 @@ function peopleCommands(people: Command): void {
   add('role <nick>', 'make somebody an admin or a member')
     .addArgument(new Argument('<role>').choices(['admin', 'member']))
     .action(async (nick, role, flags) => (await load()).role(nick, role, flags));
-  add('recover <nick>', 'after a lost device: end all their devices and passwords, and print a new link; undoes remove')
+  add(
+    'recover <nick>',
+    'after a lost device: revoke all their devices and passwords, and print a new link; undoes remove',
+  )
     .option('--url <address>', URL)
     .option('--server-key', 'if no admin can get in: use the key of a server on this host, and make them an admin')
     .addOption(bots(['serverKey']))
     .action(async (nick, flags) => (await load()).recover(nick, flags));
-  add('remove <nick> [why...]', 'put somebody out at once; their messages and their nick stay')
+  add('remove <nick> [why...]', 'remove somebody from the chat at once; their messages and their username stay')
     .addOption(bots(['withInvitees']))
     .option('--url <address>', `with --bots rotate: ${URL}`)
     .option('--with-invitees', 'also remove everybody whom they invited, and all their bots and webhooks; asks first')
@@ -296,9 +303,9 @@ function peopleCommands(people: Command): void {
     .action(async (nick, flags) => (await load()).erase(nick, flags));
 }
 
-function lookAfterCommands(program: Command, onEnd: OnEnd): void {
+function maintainCommands(program: Command, onEnd: OnEnd): void {
   peopleCommands(
-    program.command('people').description('list people, give roles, recover an account, or remove or erase somebody'),
+    program.command('people').description('list people, set roles, and recover, remove or erase accounts'),
   );
   program
     .command('status')
@@ -311,22 +318,22 @@ function lookAfterCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => onEnd(await (await import('./maintain/status')).status(flags)));
   program
     .command('doctor')
-    .description('check ports, keys, versions, clocks, disks, the web app and its certificate, and say what to do')
+    .description('check ports, keys, clocks, disks and certificates; suggest fixes')
     .addOption(config())
     .option('--json', 'print one JSON object per line')
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./maintain/doctor')).doctor(flags)));
   program
     .command('members')
-    .description('show which servers vote, or change them while the cluster runs')
+    .description('list, add, remove or replace the servers of a running cluster')
     .addArgument(new Argument('[action]').choices(['add', 'remove', 'replace']))
-    .argument('[servers...]', 'the id of each one that leaves, and ID=HOST:PORT of each one that comes')
+    .argument('[servers...]', 'the id of each server to remove, and ID=HOST:PORT of each server to add')
     .addOption(config())
     .option('--this-host <name>', 'for a cluster at 127.0.0.1: the name by which the new servers reach this host')
     .option('--json', 'without an action: print one JSON object')
     .option(
       '--timeout <seconds>',
-      'exit with 75 after this time; the same command goes on later',
+      'exit with 75 after this time; run the same command again to continue',
       wholeNumber(1, 86_400),
     )
     .addOption(insecure())
@@ -347,9 +354,9 @@ function lookAfterCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => say(await (await import('./maintain/keygen')).keygen(flags)));
   program
     .command('verify')
-    .description('check the data folders of stopped servers: checksums, gaps, and whether they agree')
+    .description('check and compare the data folders of stopped servers')
     .addOption(config())
-    .option('--repair', 'with a single server: go on without what is damaged, and say what is lost')
+    .option('--repair', 'with a single server: drop the damaged data, and report what is lost')
     .option('--json', 'print one JSON object')
     .action(async (flags) => onEnd(await (await import('./maintain/verify')).verify(flags)));
   program
@@ -363,10 +370,10 @@ function lookAfterCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => onEnd(await (await import('./maintain/log')).log(flags)));
 }
 
-function moveDataCommands(program: Command, onEnd: OnEnd): void {
+function dataCommands(program: Command, onEnd: OnEnd): void {
   program
     .command('backup')
-    .description('copy the running cluster into a folder; the next time only what is new')
+    .description('back up the running cluster into a folder, incrementally')
     .argument('<folder>', 'an empty folder, or an earlier backup')
     .addOption(config())
     .option('--without-majority', 'if a majority is gone for good: copy what the servers that are left know')
@@ -380,24 +387,28 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .action(async (folder, flags) => say(await (await import('./data/backup')).backup(folder, flags)));
   program
     .command('restore')
-    .description('begin a cluster from a backup: fill the empty data folders on this host')
-    .argument('<folder>', 'what synod backup or import made')
+    .description('fill the empty data folders on this host from a backup')
+    .argument('<folder>', 'a folder written by synod backup or synod import')
     .addOption(config())
     .option('--id <n>', 'only the data folder of this server', wholeNumber(1, 65_535))
-    .option('--fence-above <n>', 'fencing numbers go on above this; the same on all hosts', wholeNumber(0, 1e15))
+    .option(
+      '--fence-above <n>',
+      'continue the fencing numbers of locks above this; give the same on all hosts',
+      wholeNumber(0, 1e15),
+    )
     .action(async (folder, flags) => say(await (await import('./data/backup')).restore(folder, flags)));
   program
     .command('export')
     .description('print the people, rooms and messages of a backup as JSON Lines')
-    .argument('<folder>', 'what synod backup made')
+    .argument('<folder>', 'a folder written by synod backup')
     .action(async (folder) => onEnd(await (await import('./data/export-import')).exportChat(folder)));
   program
     .command('import')
-    .description('make a backup for synod restore from JSON Lines or from a Slack export')
+    .description('convert a Slack export or JSON Lines into a backup to restore')
     .argument('<path>', 'a file of JSON Lines, or the folder of an unpacked Slack export')
     .addOption(config())
     .requiredOption('--out <folder>', 'an empty folder for the backup')
-    .option('--me <nick>', 'who you are in the imported chat')
+    .option('--me <nick>', 'your username in the imported chat')
     .option('--identity <file>', IDENTITY)
     .action(async (place, flags) => say(await (await import('./data/export-import')).importChat(place, flags)));
 }
@@ -420,7 +431,7 @@ function serviceOptions(command: Command): void {
   command
     .option('--metrics <[host:]port>', 'serve /metrics, /healthz and /readyz; without a host, to this host only')
     .option('--metrics-token-file <file>', 'a file with the bearer token for /metrics; needed to serve other hosts')
-    .addOption(new Option('--log <format>', 'the form of log lines').choices(LOG_FORMATS).default('text'))
+    .addOption(new Option('--log <format>', 'the format of log lines').choices(LOG_FORMATS).default('text'))
     .hook('preAction', () => setLogFormat(command.opts().log));
 }
 
@@ -430,9 +441,9 @@ function say(text: string): void {
 
 function chatOptions(command: Command): Command {
   return command
-    .option('-n, --nick <name>', 'your nick (default: your user name)')
-    .option('--join <code>', 'be the person whose other device gave this code with /devices add')
-    .option('--anonymous', 'chat without a lasting nick or key; you are forgotten a minute after you leave')
+    .option('-n, --nick <name>', 'your username (default: your login name)')
+    .option('--join <code>', 'add this device to your account, with a code from /devices add on another device')
+    .option('--anonymous', 'chat without an account; your username is released a minute after you leave')
     .option(
       '-r, --room <room>',
       'a room to join; may be given several times (default: lobby; in a window the rooms that you are in)',

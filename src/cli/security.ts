@@ -132,7 +132,7 @@ function ownPair(config: ClusterConfig, holder: string): KeyPair {
 
 function wrongKey(config: ClusterConfig, holder: string): string {
   const file = keyFileOf(config, holder);
-  return `${file}: not the key that public.json has for ${holder}; copy the newer one of both files here`;
+  return `${file}: not the key that public.json has for ${holder}; one of the two files is outdated, so copy its current version here`;
 }
 
 /** @throws ExitError if another host could connect */

@@ -82,7 +82,7 @@ class Scanner {
     const quoted = this.take(STRING);
     if (!quoted) this.fail('a key in double quotes');
     const key = JSON.parse(quoted) as string;
-    if (keys.has(key)) throw new SyntaxProblem(from, `the key ${quoted} is there twice`);
+    if (keys.has(key)) throw new SyntaxProblem(from, `the key ${quoted} appears twice`);
     keys.add(key);
     if (this.peek() !== ':') this.fail('":"');
     this.at += 1;

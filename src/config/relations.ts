@@ -21,7 +21,7 @@ export interface Settings {
 
 export function brokenRelations(settings: Settings): readonly BrokenRelation[] {
   const { servers, balancers } = settings;
-  const sharedAddresses = repeats('an address of its own', [
+  const sharedAddresses = repeats('a unique address', [
     ...addressesOfBalancers(settings).flat(),
     ...servers.flatMap(({ pub, rep }, index) => [
       { path: ['servers', index, 'pub'], value: pub },
@@ -30,11 +30,11 @@ export function brokenRelations(settings: Settings): readonly BrokenRelation[] {
   ]);
   return [
     ...repeats(
-      'an id of its own',
+      'a unique id',
       servers.map(({ id }, index) => ({ path: ['servers', index, 'id'], value: id })),
     ),
     ...repeats(
-      'an id of its own',
+      'a unique id',
       balancers.map(({ id }, index) => ({ path: ['balancers', index, 'id'], value: id })),
     ),
     ...(sharedAddresses.length > 0 ? sharedAddresses : sharedPorts(settings)),
@@ -75,7 +75,7 @@ function sharedPorts(settings: Settings): readonly BrokenRelation[] {
   return [
     ...addressesOfBalancers(settings).map((both) => both.map(({ path, value }) => port(value, ...path))),
     ...servers.map(({ pub, rep }, at) => [port(pub, 'servers', at, 'pub'), port(rep, 'servers', at, 'rep')]),
-  ].flatMap((ports) => repeats('a port of its own to listen on', ports));
+  ].flatMap((ports) => repeats('a unique port to listen on', ports));
 }
 
 /** Finds servers whose data folders are the same, or one inside the other. */

@@ -36,7 +36,7 @@ export class ClientAddresses {
     if (hasTls || this.proxies.length === 0 || isLoopback(addressOf(socket))) return accept();
     this.warnOnce(
       'stranger',
-      `refused ${remoteAddress}: without TLS, only proxies get in. If it is one, add it to them`,
+      `refused ${remoteAddress}: only configured proxies may connect without TLS. If it is your proxy, add it to --proxy or gateway.proxies`,
     );
     socket.destroy();
   }
@@ -59,7 +59,7 @@ export class ClientAddresses {
 
   onUnknownProxy({ remoteAddress }: Socket): void {
     const advice = 'if it is yours, name it with --proxy, or in gateway.proxies';
-    this.warnOnce('unknown', `${remoteAddress} seems to be a proxy, but is not believed; ${advice}`);
+    this.warnOnce('unknown', `${remoteAddress} seems to be a proxy, but is not trusted; ${advice}`);
   }
 
   /** Logs a warning only once per subject, because unauthenticated clients can trigger it. */

@@ -75,7 +75,7 @@ export class GatewayTls {
       for (const listener of this.listeners) listener(pems);
       this.pems = pems;
     } catch (error) {
-      this.warn(`the old certificate stays: ${(error as Error).message}`);
+      this.warn(`still using the old certificate: ${(error as Error).message}`);
     }
   }
 }

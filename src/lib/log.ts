@@ -96,7 +96,7 @@ export class LineOutput {
     const { dropped } = this;
     this.dropped = 0;
     if (dropped > 0)
-      this.send(lineOf('synod', 'warn', `${dropped} lines before this one could not be written`), dropped);
+      this.send(lineOf('synod', 'warn', `${dropped} log lines before this one could not be written`), dropped);
   }
 
   /** @param lines how many lines are lost if this text cannot be written */

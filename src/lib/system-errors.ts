@@ -15,7 +15,7 @@ const ERROR_TEXTS: Readonly<Record<string, string>> = {
   ENAMETOOLONG: 'the name is too long; choose a shorter one',
   ENOSPC: DISK_FULL,
   EDQUOT: DISK_FULL,
-  EIO: 'the disk fails; see what dmesg says',
+  EIO: 'the disk reports an I/O error; see what dmesg says',
   EMFILE: TOO_MANY_FILES,
   ENFILE: TOO_MANY_FILES,
 };

@@ -89,7 +89,7 @@ const REACH_TEXTS: Readonly<Record<Exclude<Reach, 'open'>, readonly [string, str
     'the lookup of the name is slow or gets no answer',
     'check the name servers in /etc/resolv.conf, or add the name to /etc/hosts',
   ],
-  'not-admitted': ['the key is not admitted there', `${SAME_KEYS}, and restart a process that got a new key`],
+  'not-admitted': ['the other side rejects the key', `${SAME_KEYS}, and restart a process that got a new key`],
   'other-key': ['it does not have the expected key', `${SAME_KEYS}, and restart it if it got a new key`],
   'no-handshake': [
     'the port is open, but there is no handshake',
@@ -191,7 +191,12 @@ function ofCluster(problems: readonly string[], hosts: readonly Host[]): readonl
   const silent = hosts.filter(({ checkup }) => checkup === 'silent');
   const texts = [...problems, ...(silent.length > 0 ? [`${names(silent)} could not be checked`] : [])];
   if (texts.length === 0) return [ok('all servers are up and in step')];
-  return [problem(texts.join('; '), 'repair what is named above, and try again. If that is nothing, read their logs')];
+  return [
+    problem(
+      texts.join('; '),
+      'fix the problems listed above, and try again. If none are listed, read the logs of the servers',
+    ),
+  ];
 }
 
 function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict {
@@ -219,7 +224,7 @@ function ofCertificates({ nowMs, webApp, own }: GatewayCheck): readonly Verdict[
     if (runsOut(validity, nowMs))
       return (validity.untilMs <= nowMs ? problem : warning)(
         text,
-        'renew it. If Caddy or certbot should have, read their log',
+        'renew it. If Caddy or certbot should have renewed it, read their log',
       );
     if (!distrust) return ok(text);
     return warning(

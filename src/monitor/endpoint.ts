@@ -74,7 +74,8 @@ async function answerTo(
   if (request.method !== 'GET' && request.method !== 'HEAD') return line(405, 'use GET', { allow: 'GET, HEAD' });
   const path = request.url?.split('?')[0];
   if (path === '/metrics') return refusalOf(request, token) ?? scrape();
-  if (path !== '/healthz' && path !== '/readyz') return line(404, 'there are /metrics, /healthz and /readyz');
+  if (path !== '/healthz' && path !== '/readyz')
+    return line(404, 'not found; the paths are /metrics, /healthz and /readyz');
   const { isAlive, isReady, state } = watched.health();
   return line((path === '/healthz' ? isAlive : isReady) ? 200 : 503, state);
 }
@@ -83,7 +84,9 @@ function refusalOf({ headers }: IncomingMessage, token: string | undefined): Htt
   if (token === undefined) {
     // Check the Host header against DNS rebinding: a website can point its own name at 127.0.0.1.
     const isLocal = isLoopback(headers.host?.replace(/:\d+$/, '') ?? 'localhost');
-    return isLocal ? undefined : line(403, 'ask for localhost, or start this process with --metrics-token-file');
+    return isLocal
+      ? undefined
+      : line(403, 'use localhost as the host name, or start this process with --metrics-token-file');
   }
   const hash = (text = '') => createHash('sha256').update(text).digest();
   const given = /^bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1];

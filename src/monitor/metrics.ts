@@ -68,10 +68,14 @@ export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefine
   const lag = servers.find(({ id }) => id === status.id)?.lag ?? 0;
   return [
     gauge('server_id', 'The id of this server', status.id),
-    gauge('server_state', '1 for the state that it is in', states),
+    gauge('server_state', '1 for the current state of this server', states),
     gauge('server_members', 'Servers of the cluster', figures.members),
-    gauge('server_voters', 'Servers that vote and that it hears, itself among them', servers.filter(votes).length),
-    counter('server_leader_changes', 'How often it got a new leader', counters.leaderChanges),
+    gauge(
+      'server_voters',
+      'Voting servers that this server is connected to, including itself',
+      servers.filter(votes).length,
+    ),
+    counter('server_leader_changes', 'Leader changes seen by this server', counters.leaderChanges),
     gauge('server_committed_rounds', 'Rounds that are committed here', status.committed),
     gauge('server_lag_rounds', 'Rounds that another server has committed and this one has not', lag),
     counter('server_posts', 'Posts applied here. Each server applies all posts', counters.posts),
@@ -81,18 +85,22 @@ export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefine
     gauge('server_people', 'People that the chat knows', figures.people),
     gauge('server_rooms', 'Rooms and conversations', figures.rooms),
     gauge('server_files', 'Files that people have sent, or are sending', status.files),
-    gauge('server_file_bytes', 'What they take of their quota', status.fileBytes),
+    gauge('server_file_bytes', 'Bytes of the file quota that are in use', status.fileBytes),
     gauge('server_file_quota_bytes', 'The quota of all files', status.fileQuota),
     gauge(
       'server_unindexed_events',
-      'Events that the search index lacks; 255 may wait for a search',
+      'Events not yet in the search index; up to 255 is normal until the next search',
       figures.unindexed,
     ),
     gauge('server_differing_peers', 'Servers whose history differs from its own', status.differs.length),
-    gauge('server_clock_ahead_seconds', 'Its clock against most others; 0 within 10 s', status.clockAheadMs / 1000),
+    gauge(
+      'server_clock_ahead_seconds',
+      'Offset of the clock of this server from the majority; 0 if within 10 s',
+      status.clockAheadMs / 1000,
+    ),
     counter('server_bad_messages', 'Messages that it dropped as malformed or misdirected', counters.badMessages),
     gauge('server_disk_free_bytes', 'Free space on the disk of its data folder', disk?.freeBytes ?? []),
-    gauge('server_disk_size_bytes', 'The size of that disk', disk?.sizeBytes ?? []),
+    gauge('server_disk_size_bytes', 'Size of the disk of its data folder', disk?.sizeBytes ?? []),
   ];
 }
 
@@ -129,7 +137,7 @@ export function gatewayMetrics({ connections, certificates }: GatewayFigures): r
     gauge('gateway_connections', 'IRC clients and browsers that are connected', connections),
     gauge(
       'gateway_certificate_expiry_timestamp_seconds',
-      'When the certificate of the gateway or its proxy runs out',
+      'When the certificate of the gateway or its proxy expires',
       ends,
     ),
     gauge('gateway_certificates_running_out', 'Certificates that should have been renewed by now', late.length),

@@ -23,6 +23,6 @@ export function runsOut({ fromMs, untilMs }: Validity, nowMs: number): boolean {
 /** Describes a certificate's expiry, as the end of a sentence that begins with "the certificate". */
 export function formatValidity({ untilMs }: Validity, nowMs: number): string {
   return untilMs <= nowMs
-    ? `has run out, ${formatDuration(nowMs - untilMs)} ago`
-    : `runs out in ${formatDuration(untilMs - nowMs)}`;
+    ? `expired ${formatDuration(nowMs - untilMs)} ago`
+    : `expires in ${formatDuration(untilMs - nowMs)}`;
 }

@@ -64,7 +64,7 @@ export class Applier {
     for (const entry of entries) if (entry.type === 'version') version = Math.max(version, entry.version);
     if (version <= speaks) return;
     this.isTooOld = true;
-    const reason = `the log has switched on protocol version ${version}, and this server speaks ${speaks}; install the newer version again`;
+    const reason = `the cluster now uses protocol version ${version}, but this server speaks ${speaks}; install the newer version again`;
     send({ type: 'stop', status: EXIT.config, reason });
   }
 

@@ -609,7 +609,7 @@ export class ServerCore {
     this.parts.history = historyOf(snapshot);
     this.applier.continueFrom(round);
     this.checkpoints.continueFrom(snapshot);
-    this.out.push({ type: 'log', level: 'info', text: `continues from the snapshot at round ${round}` });
+    this.out.push({ type: 'log', level: 'info', text: `continuing from the snapshot at round ${round}` });
     this.carry(this.replica.install(round, this.nowMs(), chat.cluster.change));
   }
 

@@ -17,8 +17,8 @@ import type { ServerParts } from './parts';
 /** The maximum number of sessions whose online status is corrected in one pass. */
 const MAX_SESSIONS = 4000;
 
-const NO_MAJORITY = 'too few servers; what you post waits';
-const NO_LEADER = 'this server cannot reach the leader; what you post waits';
+const NO_MAJORITY = 'too few servers are connected; your messages will be sent when they are back';
+const NO_LEADER = 'this server cannot reach the leader; your messages will be sent when it can';
 
 export class Housekeeping {
   private touchDueMs: number;
@@ -66,7 +66,7 @@ export class Housekeeping {
   private proposeAccess(): void {
     const { options, chat, propose, send } = this.parts;
     if (!hasLogId(chat.logId) || sameRules(chat.access, options.access)) return;
-    send({ type: 'log', level: 'info', text: 'applies the configured access rules' });
+    send({ type: 'log', level: 'info', text: 'applying the configured access rules' });
     propose([encodeEntry({ type: 'access', rules: options.access })]);
   }
 
@@ -76,7 +76,7 @@ export class Housekeeping {
     const names = differingLimits(chat.limits, limits);
     if (names.length === 0) return;
     const changes = names.map((name) => `${name} from ${chat.limits[name]} to ${limits[name]}`).join('; ');
-    send({ type: 'log', level: 'info', text: `changes the limits of the chat, as configured: ${changes}` });
+    send({ type: 'log', level: 'info', text: `applying the configured limits of the chat: ${changes}` });
     propose([encodeEntry({ type: 'limits', limits })]);
   }
 

@@ -113,7 +113,9 @@ export class LogClock {
     const jumpMs = this.compareClocks();
     if (!this.leads || Math.abs(jumpMs) < WRONG_MS) return;
     const how = `${formatDuration(Math.abs(jumpMs))} ${jumpMs > 0 ? 'ahead' : 'back'}`;
-    this.warn(`most clocks jumped ${how}: messages are dated with them; nothing is deleted or ended because of it`);
+    this.warn(
+      `most clocks jumped ${how}: new messages get the new time; nothing is deleted or expires because of the jump`,
+    );
   }
 
   private get nowMs(): number {

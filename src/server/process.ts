@@ -176,7 +176,7 @@ class ServerProcess implements RunningServer {
   setServers(servers: readonly ServerConfig[]): void {
     if (this.ended) return;
     const peers = servers.filter(({ id }) => id !== this.self.id);
-    if (peers.length === servers.length) return this.stop(EXIT.removed, 'it was removed from the cluster');
+    if (peers.length === servers.length) return this.stop(EXIT.removed, 'this server was removed from the cluster');
     const ids = peers.map(({ id }) => id);
     for (const id of this.requesters.keys()) if (!ids.includes(id)) this.disconnect(id);
     for (const peer of peers.filter(({ id }) => !this.requesters.has(id))) {
@@ -251,7 +251,7 @@ class ServerProcess implements RunningServer {
     const envelope = this.peerCodec.decodePeer(payload);
     if ('bad' in envelope) return this.onBadInput(`PUB of server ${from}`, envelope.bad);
     if (envelope.from !== from)
-      return this.onBadInput(`PUB of server ${from}`, `it says that it is server ${envelope.from}`);
+      return this.onBadInput(`PUB of server ${from}`, `it claims to be server ${envelope.from}`);
     this.core?.members.onSpeaks(from, envelope.requestId);
     this.toCore(envelope);
   }
@@ -260,7 +260,7 @@ class ServerProcess implements RunningServer {
     const envelope = this.peerCodec.decodePeer(payload);
     if ('bad' in envelope) return this.onBadInput(`REP of server ${from}`, envelope.bad);
     if (envelope.from !== from)
-      return this.onBadInput(`REP of server ${from}`, `it says that it is server ${envelope.from}`);
+      return this.onBadInput(`REP of server ${from}`, `it claims to be server ${envelope.from}`);
     if (envelope.requestId !== requestId) return this.onBadInput(`REP of server ${from}`, 'it answers another request');
     this.toCore(envelope);
   }

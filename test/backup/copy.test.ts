@@ -128,7 +128,7 @@ test('servers that get nothing committed may be behind: their backup needs --wit
   const folder = newFolder();
   const cutOff: Meddle = async ({ type }, pass) => (type === 'Forward' ? { type: 'Taken', serial: 0 } : pass());
   const machine = { ...hurried, clock: { ...systemClock, monotonicMs: () => 1000 * performance.now() } };
-  await expect(copy(folder, cutOff, false, machine)).rejects.toThrow('gets nothing committed');
+  await expect(copy(folder, cutOff, false, machine)).rejects.toThrow('cannot commit anything');
   await expect(load(folder)).rejects.toThrow('holds no complete backup');
   await copy(folder, cutOff, true);
   expect(await textsIn(folder)).toEqual(posted);
@@ -139,7 +139,7 @@ test('a backup does not replace that of another cluster, or one that has more, o
   const ahead = new World();
   ahead.state.logId = (await copy(newFolder())).snapshot.chat.logId;
   ahead.round = 1e9;
-  await expect(copy(await backupOf(ahead))).rejects.toThrow('has more than the cluster');
+  await expect(copy(await backupOf(ahead))).rejects.toThrow('is ahead of the cluster');
   const folder = newFolder();
   writeFileSync(path.join(folder, 'owner.json'), '');
   await expect(copy(folder)).rejects.toThrow('is not a backup');

@@ -142,7 +142,7 @@ test('a restore replaces a folder only until a log has begun in it', async () =>
   await storage.write([{ accepted: [{ round, ballot: { counter: 0, server: 0 }, value: Buffer.from('log-id') }] }]);
   await storage.close();
   await expect(restore(backup, folder)).rejects.toThrow('is not empty');
-  await expect(restore(folder)).rejects.toThrow('make one of it with synod backup FOLDER --id');
+  await expect(restore(folder)).rejects.toThrow('to back it up, run synod backup FOLDER --id');
 });
 
 test('a configuration that still tells of changes of members is refused', async () => {

@@ -52,7 +52,7 @@ test('rounds that are cut off cannot be left out, and a backup that has more is 
   const folder = newFolder();
   await expect(copy(folder, 9)).rejects.toThrow('its log begins at round 10');
   await copy(folder);
-  await expect(copy(folder, 24)).rejects.toThrow('has more than the cluster');
+  await expect(copy(folder, 24)).rejects.toThrow('is ahead of the cluster');
 });
 
 test('a backup with messages that the cluster has lost is not replaced, though the cluster has more rounds by now', async () => {

@@ -120,7 +120,7 @@ describe('a removed device', () => {
     const world = withPhone();
     world.open(id(5), '', { key: keyFor(PHONE) });
     const { closed, events } = world.does(ALICE, remove('phone'));
-    const message = 'alice has removed this device; /devices add lets it in again';
+    const message = 'alice has removed this device; to sign in again, use /devices add on another device';
     expect([closed, events]).toEqual([
       [PHONE, id(5)].map((session) => ({ session, refusal: { code: 'device-removed', message } })),
       [],

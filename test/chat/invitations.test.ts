@@ -34,7 +34,7 @@ test('of two devices that use a link in one round, the first gets in and the sec
   const { opened } = world.apply(...[PHONE, LAPTOP].map((one) => world.opening(one, '', { code: code('link') })));
   expect(opened.map(({ refusal }) => refusal?.message)).toEqual([
     undefined,
-    expect.stringContaining('was used already'),
+    expect.stringContaining('was already used'),
   ]);
   expect([PHONE, LAPTOP].map((one) => world.state.people.has(world.state.personOf(keyFor(one))))).toEqual([
     true,

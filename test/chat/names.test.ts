@@ -67,24 +67,22 @@ describe('a nick', () => {
   });
 
   test.each([
-    ['the empty text', '', 'begins with a letter or digit'],
-    ['a space', 'a b', 'U+0020'],
-    ['a sign', 'a@b', 'U+0040'],
-    ['a sign at the beginning', '_a', 'begins with another character'],
-    ['a mark at the beginning', '\u0301a', 'begins with another character'],
+    ['the empty text', '', 'cannot be empty'],
+    ['a space', 'a b', 'cannot contain a space;'],
+    ['a sign', 'a@b', 'cannot contain @;'],
+    ['a sign at the beginning', '_a', 'must begin with a letter or digit'],
+    ['a mark at the beginning', '\u0301a', 'must begin with a letter or digit'],
     ['a picture', 'a😀', 'U+1F600'],
     ['half a pair', 'a\ud83d', 'U+D83D'],
-    ['more than 32', 'a'.repeat(33), 'too long'],
-    ['much more than 32', 'a'.repeat(1000), 'too long'],
+    ['more than 32', 'a'.repeat(33), 'at most 32 characters'],
+    ['much more than 32', 'a'.repeat(1000), 'at most 32 characters'],
     ['a character that stands for several words', '\ufdfa', 'U+FDFA'],
     ['a character of a recent Unicode version', '\u{1ccd6}lice', 'U+1CCD6'],
     ['a script that is no longer used', '𓀀', 'U+13000'],
     ['half a syllable', 'ㅋㅋ', 'U+314B'],
   ])('cannot be or contain %s', (_, text, expected) => {
     expect(nick(text)).toBeUndefined();
-    expect(why(text)).toMatch(
-      /^a nick has 1 to 32 letters, digits, "-", "_" or "\." and begins with a letter or digit/,
-    );
+    expect(why(text)).toMatch(/^a username (can|cannot|must) /);
     expect(why(text)).toContain(expected);
     expect(why(text)).not.toContain('\n');
     expect(room(text)).toBeUndefined();
@@ -131,7 +129,7 @@ describe('a nick', () => {
     ['a mark of another script', 'alice\u064b'],
   ])('cannot mix %s; the name of a room can', (_, text) => {
     expect(nick(text)).toBeUndefined();
-    expect(why(text)).toContain('mixes scripts');
+    expect(why(text)).toContain('cannot mix scripts');
     expect(room(text)).toBe(text);
   });
 
@@ -139,7 +137,7 @@ describe('a nick', () => {
     'cannot mix digits: %s; the name of a room can',
     (text) => {
       expect(nick(text)).toBeUndefined();
-      expect(why(text)).toContain('digits of one kind');
+      expect(why(text)).toContain('cannot mix digits');
       expect(room(text)).toBe(text);
     },
   );
@@ -157,7 +155,7 @@ test('the name of a room can be written with or without #', () => {
   expect([room('#Lobby'), room('Lobby'), room('##lobby'), room('#')]).toEqual(['Lobby', 'Lobby', undefined, undefined]);
   expect(badRoom('##lobby', FIRST_LIMITS)).toEqual({
     code: 'bad-room',
-    message: expect.stringMatching(/^a room name has 1 to 32 letters, .*; U\+0023 is not allowed$/),
+    message: expect.stringMatching(/^a room name cannot contain #; use letters, /),
   });
 });
 

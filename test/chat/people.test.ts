@@ -43,7 +43,7 @@ describe('a nick', () => {
     expect({ nick, ...refusal }).toEqual({
       nick: 'a1ice',
       code: 'nick-in-use',
-      message: 'a1ice looks like alice, which belongs to somebody else',
+      message: 'the username a1ice looks like alice, which belongs to somebody else',
     });
     expect(verdicts(world.does(ALICE, { type: 'nick', nick: 'a1ice' }))).toEqual(['ok']);
   });

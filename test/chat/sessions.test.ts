@@ -79,7 +79,7 @@ describe('opening a session', () => {
     const own = { key: keyFor(BOB), named: true };
     expect(world.open(id(1), 'robert', own).opened[0]?.refusal).toEqual({
       code: 'other-person',
-      message: 'this device belongs to bob',
+      message: 'this device is already signed in as bob',
     });
     world.does(BOB, { type: 'nick', nick: 'robert' });
     expect(world.open(id(1), 'BOB', own)).toMatchObject({ events: [], opened: [{ session: id(1) }] });

@@ -34,7 +34,7 @@ test('a changed, missing or additional character is refused exactly if JSON.pars
       const text = whole.slice(0, from) + put + whole.slice(from + lost);
       const parsed = parseJson(text);
       if ('value' in parsed) expect(parsed.value).toEqual(JSON.parse(text));
-      else if (!parsed.problem.what.endsWith('is there twice')) expect(parses(text)).toBe(false);
+      else if (!parsed.problem.what.endsWith('appears twice')) expect(parses(text)).toBe(false);
     }),
     { numRuns: 1000 },
   );

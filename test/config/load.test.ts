@@ -179,7 +179,7 @@ describe('the address where a process listens', () => {
     [
       'one port for both of a server',
       (config) => Object.assign(server(config, 1), { pub: 'tcp://a:7304', rep: 'tcp://b:7304' }),
-      'servers[1].rep: found "tcp://*:7304", allowed: a port of its own to listen on; servers[1].pub has the same',
+      'servers[1].rep: found "tcp://*:7304", allowed: a unique port to listen on; servers[1].pub has the same',
     ],
   ])('cannot be %s', (_, change, line) => {
     expect(problems(written(change))).toEqual([line]);
@@ -258,7 +258,7 @@ describe('a configuration is refused with', () => {
       (config) => {
         server(config, 2).id = 1;
       },
-      'servers[2].id: found 1, allowed: an id of its own; servers[0].id has the same',
+      'servers[2].id: found 1, allowed: a unique id; servers[0].id has the same',
     ],
     [
       'an id of none',
@@ -272,7 +272,7 @@ describe('a configuration is refused with', () => {
       (config) => {
         server(config, 1).rep = config.balancer.clients;
       },
-      'servers[1].rep: found "tcp://127.0.0.1:7300", allowed: an address of its own; balancer.clients has the same',
+      'servers[1].rep: found "tcp://127.0.0.1:7300", allowed: a unique address; balancer.clients has the same',
     ],
     [
       'a cluster name that is none',
@@ -368,7 +368,7 @@ describe('a file that cannot be parsed', () => {
   });
 
   test('is refused for a repeated key', () => {
-    expect(whole('{"cluster": "a",\n"cluster": "b"}')).toBe('F:2:1: not JSON: the key "cluster" is there twice');
+    expect(whole('{"cluster": "a",\n"cluster": "b"}')).toBe('F:2:1: not JSON: the key "cluster" appears twice');
   });
 
   test('is refused if it is not UTF-8', () => {
@@ -403,12 +403,9 @@ describe('a list of balancers', () => {
 
   test.each([
     ['balancers: found a list of 0, allowed: a list of 1 to 7 balancers', listing()],
+    ['balancers[1].id: found 4, allowed: a unique id; balancers[0].id has the same', listing(one, { ...two, id: 4 })],
     [
-      'balancers[1].id: found 4, allowed: an id of its own; balancers[0].id has the same',
-      listing(one, { ...two, id: 4 }),
-    ],
-    [
-      'balancers[1].clients: found "tcp://a:2", allowed: an address of its own; balancers[0].servers has the same',
+      'balancers[1].clients: found "tcp://a:2", allowed: a unique address; balancers[0].servers has the same',
       listing(one, { ...two, clients: one.servers }),
     ],
     ['balancers[0].colour: unknown key, allowed: id, clients, servers, listen', listing({ ...one, colour: 1 })],

@@ -37,7 +37,9 @@ test('a new device joins with a code, hears and says everything that the first o
     (event) => event.type === 'error' && event.code === 'device-removed',
     'its removal',
   );
-  expect(removed).toMatchObject({ message: 'alice has removed this device; /devices add lets it in again' });
+  expect(removed).toMatchObject({
+    message: 'alice has removed this device; to sign in again, use /devices add on another device',
+  });
   expect(await phone.exited).toBe(1);
   await laptop.end();
 });
@@ -90,8 +92,8 @@ test('a nick stays its person\u2019s, whoever comes while it is away', async () 
   const mine = cluster.client('paul', ...device('paul'));
   await mine.joined();
   await mine.kill();
-  expect(await refusal('paul')).toMatch(/^paul belongs to somebody else; choose another/);
-  expect(await refusal('pau1')).toMatch(/^pau1 looks like paul, which belongs to somebody else/);
+  expect(await refusal('paul')).toMatch(/^the username paul belongs to somebody else; choose another/);
+  expect(await refusal('pau1')).toMatch(/^the username pau1 looks like paul, which belongs to somebody else/);
   await cluster.client('paul', ...device('paul')).joined();
 });
 

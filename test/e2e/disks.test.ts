@@ -263,7 +263,9 @@ describe('a server whose journal', () => {
     rmSync(newestJournal(folder));
     cluster.startServer(id);
     expect(await cluster.ended(`server ${id}`)).toBe(DAMAGED);
-    expect(cluster.logs.get(`server ${id}`)).toMatch(/can repair itself once 2 others vote, now 0 do/);
+    expect(cluster.logs.get(`server ${id}`)).toMatch(
+      /can repair itself once 2 other servers are up and voting; now 0 are/,
+    );
     expect(setAside()).toEqual(before);
   });
 });
@@ -296,7 +298,7 @@ test('a server whose history is damaged gets those files again, while its client
   const readers = cluster.serverIds.map((id) => cluster.client(`reader-${id}`));
   await Promise.all(readers.map((reader) => reader.joined()));
   await Promise.all(readers.map((reader) => readBack(reader, messages)));
-  expect(cluster.logs.get(`server ${damaged}`)).toContain('is damaged or missing: gets it from another server');
+  expect(cluster.logs.get(`server ${damaged}`)).toContain('is damaged or missing: fetching it from another server');
   await cluster.untilEqual();
   await verified(cluster);
 });

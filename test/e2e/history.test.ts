@@ -45,5 +45,5 @@ test('prints all messages of a room, a part of them, or those that a search find
   await cluster.untilServing();
   await look();
   const wrong = await synod(['history', '--config', config, '--room', 'nowhere']);
-  expect([wrong.status, wrong.stderr]).toEqual([1, 'synod: there is no room or conversation nowhere\n']);
+  expect([wrong.status, wrong.stderr]).toEqual([1, 'synod: there is no room or direct message nowhere\n']);
 });

@@ -163,7 +163,7 @@ test('a web page cannot talk through the IRC port', async () => {
   const page = new IrcClient('page', ['POST / HTTP/1.1', 'Host: 127.0.0.1']);
   clients.push(page);
   await page.enter(port);
-  expect(page.lines).toEqual([expect.stringContaining('this is no web server'), '*closed']);
+  expect(page.lines).toEqual([expect.stringContaining('this port is for IRC, not HTTP'), '*closed']);
 }, 120_000);
 
 test('people log in with a password, and anonymous users leave nothing behind', async () => {

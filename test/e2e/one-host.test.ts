@@ -108,7 +108,7 @@ test('its last line invites the admin', async () => {
   webhook = added.stdout.trim().replace(/.*\/hooks/, 'hooks');
 });
 
-test('its gateway sends pushes', () => host.says(/sends the pushes/));
+test('its gateway sends pushes', () => host.says(/sends the push notifications/));
 
 test('a second one for the same cluster ends, and leaves the first alone', async () => {
   expect([71, 73]).toContain(await run().ended);
@@ -187,7 +187,7 @@ testWith(['caddy'], 'all gets through Caddy, and a guesser slows down only himse
   const ca = () => readFileSync(at('caddy/pki/authorities/local/root.crt'));
   await expectAllGetsThrough(`https://localhost:${ports.caddy}/chat/`, ca, '127.0.0.2');
   const { stdout } = await synod(['doctor', '--config', config]);
-  expect(stdout).toMatch(/^ok +web .* WebSockets get through\n\w+ +tls +the certificate of https.* runs out in 1\d h/m);
+  expect(stdout).toMatch(/^ok +web .* WebSockets get through\n\w+ +tls +the certificate of https.* expires in 1\d h/m);
 });
 
 function certify(name: string, days: number): void {
@@ -269,11 +269,11 @@ testWith(
     writeFileSync(config, right);
     certify('gateway', 0);
     host.child.kill('SIGHUP');
-    await host.says(/the certificate of \S+gateway.pem has run out/);
+    await host.says(/the certificate of \S+gateway.pem expired/);
     expect(await (await fetch(`http://127.0.0.1:${ports.metrics + 2}/metrics`)).text()).toContain(
       '\nsynod_gateway_certificates_running_out 1\n',
     );
-    expect((await synod(['doctor', '--config', config])).stdout).toMatch(/^problem +tls .*gateway.pem has run out/m);
+    expect((await synod(['doctor', '--config', config])).stdout).toMatch(/^problem +tls .*gateway.pem expired/m);
 
     const { servers, balancer } = JSON.parse((await synod(['status', '--config', config, '--json'])).stdout);
     expect(children()).toEqual([servers[0].pid]);
@@ -299,7 +299,7 @@ test('synod members gives this host a name for the new ones, and each host runs 
   withOneServer = readFileSync(config, 'utf8');
   const add = ['members', 'add', '2=192.0.2.202:7402', '3=192.0.2.203:7402', '--config', config, '--timeout', '1'];
   const [nameless, mistyped] = await Promise.all([synod(add), synod([...add, '--this-host', '192.0.2.201'])]);
-  expect(nameless.stderr).toContain('say with --this-host');
+  expect(nameless.stderr).toContain('add --this-host');
   expect(mistyped.stderr).toContain('no interface of this host');
   const own = Object.values(networkInterfaces())
     .flat()
@@ -327,7 +327,7 @@ test('when the server of the one process is removed, its balancer and its gatewa
   host = run();
   await host.says(/gateway is ready/);
   writeFileSync(config, JSON.stringify({ ...grown, servers: grown.servers.slice(1), members: [2], generation: 1 }));
-  await host.says(/goes on without its server.*gateway is ready/s);
+  await host.says(/continuing without its server.*gateway is ready/s);
   expect(children()).toHaveLength(2);
   expect((await fetch(`http://127.0.0.1:${ports.web}/`)).status).toBe(200);
 });

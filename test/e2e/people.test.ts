@@ -207,7 +207,7 @@ test('an admin keeps order and gives roles, and only admins read what was done',
 
   const audit = ['history', '--room', '!audit', ...device('mallory')];
   const refused = await attempt(...audit);
-  expect([refused.status, refused.stderr]).toEqual([1, expect.stringContaining('there is no room or conversation')]);
+  expect([refused.status, refused.stderr]).toEqual([1, expect.stringContaining('there is no room or direct message')]);
   expect(await rowsOf('people', 'role', 'mallory', 'admin')).toEqual([{ nick: 'mallory', role: 'admin' }]);
   const printed = await run(...audit);
   expect(printed).toContain('<ann> is the first admin');

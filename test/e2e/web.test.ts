@@ -760,7 +760,7 @@ testPage(
     const { link } = await ann.command('/people recover bob');
     await sees(lost, /ann has recovered the account of bob/, 'main');
     await lost.reload();
-    await sees(lost, /no longer a device of bob/, 'main');
+    await sees(lost, /was removed from the account of bob/, 'main');
     const page = await enter(`http://127.0.0.1:${ports.web}/${new URL(String(link)).hash}`);
     expect(await shown(page, 'nav li')).toMatch(/^#lobby.*\n#plans.*\n@ann/);
 

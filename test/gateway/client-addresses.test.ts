@@ -136,7 +136,7 @@ describe('with real sockets', () => {
     [[], V1],
     [['127.0.0.1'], 'PROXY nonsense\r\n'],
     [['127.0.0.1'], `${V1}${V1}`],
-  ])('no IRC gets in behind a header that is not believed: %#', async (proxies, first) => {
+  ])('no IRC gets in behind a header that is not trusted: %#', async (proxies, first) => {
     await open('irc', proxies);
     await once(send(first, 'NICK a\r\n'), 'close');
     expect(seen).toEqual([]);
@@ -147,7 +147,7 @@ describe('with real sockets', () => {
     const request = 'GET /none HTTP/1.1\r\nHost: a\r\nX-Forwarded-For: 192.0.2.9\r\nSec-WebSocket-Key: k\r\n\r\n';
     await once(send(request, request), 'close');
     expect(warned).toEqual([
-      expect.stringContaining('is not believed'),
+      expect.stringContaining('is not trusted'),
       expect.stringContaining('does not pass WebSockets on'),
     ]);
   });

@@ -139,7 +139,7 @@ test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is 
 });
 
 test.each([
-  [{ webPort: 6667 }, 'IRC clients have this port'],
+  [{ webPort: 6667 }, 'this port is already used for IRC'],
   [{ proxy: 'caddy' }, 'an IP address or a range'],
   [{ proxy: '10.0.0.0/33' }, 'an IP address or a range'],
   [{ host: '::' }, 'passwords would travel unencrypted'],

@@ -98,7 +98,7 @@ describe('log lines that nobody reads', () => {
     output.write('three\n');
     output.write('four\n');
     await turn();
-    expect(reader.read).toEqual(['synod: 2 lines before this one could not be written\n', 'three\n', 'four\n']);
+    expect(reader.read).toEqual(['synod: 2 log lines before this one could not be written\n', 'three\n', 'four\n']);
   });
 
   it('use little memory while their reader is stopped, and are counted once it continues', async () => {
@@ -110,7 +110,7 @@ describe('log lines that nobody reads', () => {
     reader.goOn();
     await turn();
     expect(reader.read).toHaveLength(65);
-    expect(reader.read.at(-1)).toBe('synod: 36 lines before this one could not be written\n');
+    expect(reader.read.at(-1)).toBe('synod: 36 log lines before this one could not be written\n');
   });
 
   it('do not block the process: the output is made non-blocking before each', () => {

@@ -38,11 +38,11 @@ test.each<[Visit, string]>([
   [{ status: 101, certificate: { fromMs: -DAY_MS / 3, untilMs: DAY_MS / 6 } }, ''],
   [
     { status: 101, certificate: { fromMs: -80 * DAY_MS, untilMs: 10 * DAY_MS } },
-    'warning: the certificate of U runs out in 10 days',
+    'warning: the certificate of U expires in 10 days',
   ],
   [
     { status: 101, certificate: { fromMs: -80 * DAY_MS, untilMs: -3 * DAY_MS } },
-    'problem: the certificate of U has run out, 3 days ago',
+    'problem: the certificate of U expired 3 days ago',
   ],
   [{ status: 200 }, 'problem: U answers, but WebSockets do not get through'],
   [{ status: 502 }, 'problem: U answers with 502'],

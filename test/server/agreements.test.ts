@@ -62,10 +62,10 @@ describe('a single server', () => {
     expect(server.toldTo(9, 'error').map(({ code, message }) => `${code}: ${message}`)).toEqual([
       `not-found: position ${position - 1} is not in lobby`,
       `not-found: position ${position - 1} is not in empty`,
-      'no-such-room: there is no room or conversation @alice',
-      'no-such-room: there is no room or conversation @bob',
-      'no-such-room: there is no room or conversation !audit',
-      'no-such-room: there is no room or conversation nowhere',
+      'no-such-room: there is no room or direct message @alice',
+      'no-such-room: there is no room or direct message @bob',
+      'no-such-room: there is no room or direct message !audit',
+      'no-such-room: there is no room or direct message nowhere',
       'not-found: empty has no messages yet',
       `not-found: position ${position + 100} is not in lobby`,
     ]);

@@ -135,16 +135,16 @@ test('each gets a clear sentence', async () => {
   );
   await scene.settle();
   expect([...scene.refusals(BOB), ...scene.refusals(ANN)]).toEqual([
-    'you can only edit what you wrote, and message 1 is not that',
+    'you can only edit your own messages, and message 1 is not yours',
     "only moderators of #lobby (ann) may delete other people's messages",
     'lobby has 3 messages so far; there is no message 9',
-    'name the message by its index, from 1 on',
+    'give the number of the message, which is 1 or higher',
     'the message is empty',
     'message 2 of lobby was deleted',
     'message 2 of lobby was deleted',
     'message 3 of lobby was deleted',
     'lobby has 4 messages so far; there is no message 9',
-    'you can only edit what you wrote, and message 3 is not that',
+    'you can only edit your own messages, and message 3 is not yours',
   ]);
   expect(await scene.page()).toEqual(['of ann', '-', '-', 'to a deleted message']);
 });
@@ -162,7 +162,7 @@ test('an admin cannot delete the notice that they have recovered an account', ()
   const scene = new Scene()
     .does(ANN, { type: 'recover', nick: 'bob', code: 'a'.repeat(32) })
     .does(ANN, remove(1, '@bob'));
-  expect(scene.refusals(ANN)).toEqual(['you can only delete what you wrote, and message 1 is not that']);
+  expect(scene.refusals(ANN)).toEqual(['you can only delete your own messages, and message 1 is not yours']);
 });
 
 test('erasures come at most once in a pause, and leave no small segments behind', async () => {
@@ -194,7 +194,7 @@ test('one person cannot use up the room for deletions', async () => {
   scene.does(ANN, remove(MAX_UNERASED_OF_ONE + 1));
   expect([scene.refusals(BOB).length, scene.refusals(BOB)[0], scene.refusals(ANN)]).toEqual([
     128,
-    'too many deleted messages wait to be erased; try again in a minute',
+    'too many deleted messages are still being erased; try again in a minute',
     [],
   ]);
 });

@@ -398,7 +398,7 @@ test('a group with more commands than clients may send at once is refused', () =
     Array.from({ length: 129 }, () => say('x')),
   );
   expect(server.toldTo(7, 'error')).toMatchObject([
-    { code: 'bad-request', message: 'a group has at most 128 commands' },
+    { code: 'bad-request', message: 'one request can have at most 128 commands' },
   ]);
 });
 

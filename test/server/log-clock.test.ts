@@ -144,7 +144,7 @@ describe.each([
 });
 
 describe.each([1, 3])('most clocks of %d are wrong', (count) => {
-  test.each([60 * DAY_MS, -60 * DAY_MS])('%d ms ahead: messages are dated with them, but nothing ages', (aheadMs) => {
+  test.each([60 * DAY_MS, -60 * DAY_MS])('%d ms ahead: new messages get the new time, but nothing ages', (aheadMs) => {
     const cluster = new Cluster(count);
     const set = (ms: number) => {
       for (const server of cluster.servers.slice(0, 2)) server.aheadMs = ms;
@@ -159,7 +159,7 @@ describe.each([1, 3])('most clocks of %d are wrong', (count) => {
     cluster.pass(2 * HOUR_MS);
     expect(cluster.error).toEqual([0, 0]);
     const how = aheadMs > 0 ? ['ahead', 'back'] : ['back', 'ahead'];
-    const said = how.map((where) => `most clocks jumped 60 days ${where}: messages are dated with them`);
+    const said = how.map((where) => `most clocks jumped 60 days ${where}: new messages get the new time`);
     const warnings = [cluster.server(1), cluster.server(count)].map((server) => server.warnings);
     expect(warnings[0]).toContainEqual(expect.stringContaining(said[0] ?? ''));
     expect(warnings[1]).toContainEqual(expect.stringContaining(said[1] ?? ''));

@@ -573,8 +573,8 @@ export class VirtualCluster {
     const line = (text: string) => {
       if (/cannot be read back/.test(text)) this.violate(new Violation('snapshots read back', `${host}: ${text}`));
       if (/this server leads/.test(text)) this.counts.elections += 1;
-      if (/continues from the snapshot/.test(text)) this.counts.restored += 1;
-      if (/gets it from another server/.test(text)) this.checks.paths.take('a damaged file fetched again');
+      if (/continuing from the snapshot/.test(text)) this.counts.restored += 1;
+      if (/fetching it from another server/.test(text)) this.checks.paths.take('a damaged file fetched again');
       this.trace.line(this.agenda.nowMs, host, text);
     };
     return { debug: line, info: line, warn: line, error: line };

@@ -124,7 +124,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     })
     .refine(({ kind, details = {} }) => decodeDetails(kind, JSON.stringify(details)), {
       path: ['details'],
-      error: 'expected those of its kind; see docs/EXPORT.md',
+      error: 'expected the details of this kind of event; see docs/EXPORT.md',
     }),
   z.strictObject({ type: z.literal('end') }),
 ]);

@@ -87,7 +87,7 @@ export class Catalogue {
     const found = this.people
       .all()
       .find(({ name, isPerson }) => (isPerson || isHandwritten) && caseless(name) === caseless(me));
-    if (!found) throw badInput(`--me ${me}`, 'nobody has this nick in the import; write it as it is there');
+    if (!found) throw badInput(`--me ${me}`, 'nobody in the import has this username; check its spelling');
     return Object.assign(found, { isPerson: true });
   }
 
@@ -143,7 +143,7 @@ function isAudit(room: string): boolean {
 /** Sets an entry's record. Duplicates are refused, since merging them could let members of one private room read another. */
 function describe<One extends Described>(entry: Entry<One>, record: One, where: string): void {
   if (hasDetails(entry.record) && hasDetails(record))
-    throw badInput(where, `the ${record.type} ${shown(entry.name)} is there twice; rename one`);
+    throw badInput(where, `the ${record.type} ${shown(entry.name)} appears twice; rename one`);
   if (!entry.record || hasDetails(record)) entry.record = record;
 }
 

@@ -58,7 +58,7 @@ export async function importFiles(place: string, backup: Backup, options: Import
       bytes = 0;
     }
     if (strays > 0)
-      options.tell(`left out ${counted(strays, 'event')}, as the target is no earlier message of its room`);
+      options.tell(`left out ${counted(strays, 'event')}, whose target is not an earlier message of the same room`);
     return await backup.commit(chat.finish(), history, IMPORT_ROUND + 1);
   } finally {
     rmSync(scratch, { recursive: true, force: true });

@@ -180,7 +180,7 @@ export class NewChat {
     const key = record.key ?? devices[0]?.key ?? keyText(this.options.machine.randomBytes(KEY_BYTES));
     const keys = [...devices.map((device) => device.key), ...revoked];
     if (new Set(keys).size < keys.length || [key, ...keys].some((one) => state.people.has(state.personOf(one)))) {
-      throw badInput(`the person ${shown(entry.name)}`, 'has a key that is there twice; remove one');
+      throw badInput(`the person ${shown(entry.name)}`, 'has a key that appears twice in the import; remove one');
     }
     const nick = this.giveNick(entry, (one) => this.mayHave(key, one));
     const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
@@ -232,7 +232,7 @@ export class NewChat {
     if (me !== undefined) {
       const known = state.people.get(state.personOf(key));
       if (known && known.key !== me)
-        throw badInput(`--me ${nick}`, `your key is that of ${known.nick}; leave --me out`);
+        throw badInput(`--me ${nick}`, `your key already belongs to ${known.nick} in the import; leave out --me`);
       const person = state.editPerson(me);
       if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
       if (!hasDevice(person, key))

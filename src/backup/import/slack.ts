@@ -159,7 +159,7 @@ export class SlackExport {
   /** Reports an unknown file as left out, unless it is empty, as the lists of canvases and the like usually are. */
   private skip(file: string): void {
     const isEmpty = reading(file, () => statSync(file).size < 16 && /^[\s[\]{}]*$/.test(readFileSync(file, 'utf8')));
-    if (!isEmpty) this.leaveOut('a file that is no day of a channel', file);
+    if (!isEmpty) this.leaveOut('a file in a channel folder that is not named after a day', file);
   }
 
   private *messagesIn(file: string, channel: Channel, room: RecordOf<'message'>['room']): Iterable<ChatRecord> {
@@ -169,7 +169,7 @@ export class SlackExport {
       const why = refuse(message);
       const said = why ? '' : plainMessage(message, workspace);
       if (said === '') {
-        this.leaveOut(why ?? 'a message without words', file);
+        this.leaveOut(why ?? 'a message without text', file);
         continue;
       }
       const isReply = Boolean(thread_ts) && thread_ts !== ts;
@@ -218,7 +218,7 @@ export class SlackExport {
 
 /** @returns a description of the message if it is to be left out, otherwise undefined */
 function refuse({ ts, subtype = '', is_ephemeral, hidden }: Message): string | undefined {
-  if (EVENT.test(subtype) || isAboutBot(subtype)) return 'a coming, a going or another event';
+  if (EVENT.test(subtype) || isAboutBot(subtype)) return 'a join, a leave or another channel event';
   if (CHANGE.test(subtype)) return 'a deleted message, or the record of an edit';
   if (is_ephemeral || hidden || subtype === 'ephemeral') return 'a message that was not shown to everybody';
   return ts === undefined ? 'a message without a time' : undefined;

@@ -19,7 +19,10 @@ const setLevel = command('level', { room: text, level: Level }, (request, { room
   const others = levelsOf(state, person).filter((one) => one.room !== room.key);
   const isUsual = level === usualLevel(room.key);
   if (!isUsual && others.length >= MAX_LEVELS) {
-    return { code: 'list-full', message: `${MAX_LEVELS} of your rooms have an unusual level, the most allowed` };
+    return {
+      code: 'list-full',
+      message: `you have changed the notification level of ${MAX_LEVELS} rooms, the most allowed; reset one first`,
+    };
   }
   person.levels = isUsual ? others : [...others, { room: room.key, level }];
   application.newLevels.add(person.key);
@@ -45,7 +48,7 @@ const levels = query(
     answer: ({ state, person }) => levelRows(state, person),
     format: (rows) =>
       listed(
-        'levels other than mentions in rooms, and all in conversations',
+        'notification levels that differ from the default (mentions in rooms, all in direct messages)',
         rows.map(({ room, level }) => `${roomLabel(room)}: ${level}`),
       ),
   },
@@ -91,8 +94,8 @@ const absent = query(
     format: (rows) =>
       rows.map(({ name, room, why, away, private: hidden }) => {
         if (why !== 'outside') return withReason(`${name} is ${why}`, away);
-        if (isConversation(room)) return `${name} is not in this conversation, and cannot read it`;
-        return `${name} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not told'}; /invite ${name} asks them in`;
+        if (isConversation(room)) return `${name} is not in this direct message, and cannot read it`;
+        return `${name} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not notified'}; /invite ${name} invites them`;
       }),
   },
 );

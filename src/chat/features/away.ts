@@ -43,7 +43,7 @@ const whois = query(
   {
     answer: ({ state, person: viewer, name }) => {
       const person = state.people.get(state.nicks.holderOf(name) ?? '');
-      if (!person) return `nobody is called ${excerpt(name)}`;
+      if (!person) return `nobody has the username ${excerpt(name)}`;
       if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
       const { key } = person;
       const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, viewer, room));

@@ -114,7 +114,7 @@ const takeOver = adminCommand('take-over-bot', { nick: text }, ({ application, s
     if (key === undefined)
       return {
         code: 'no-such-device',
-        message: `${bot.nick} has no ${secretOf(bot)} that could be kept; /${bot.role} renew ${bot.nick} gives it a new one`,
+        message: `${bot.nick} has no ${secretOf(bot)} left to take over; /${bot.role} renew ${bot.nick} gives it a new one`,
       };
     state.addDevice(bot, { key, name: 'token', since: application.time, lastUse: 0 });
   }

@@ -49,7 +49,7 @@ const deleteMessage = command('delete', { room: text, index: count }, (request, 
     if (refusal) return refusal;
   }
   if (!hasRoomToDelete(request)) {
-    return { code: 'list-full', message: 'too many deleted messages wait to be erased; try again in a minute' };
+    return { code: 'list-full', message: 'too many deleted messages are still being erased; try again in a minute' };
   }
   state.unerased.addMessage({ room: room.key, index: found.index, position: found.position, by: person.number });
   for (const table of state.tables) table.onMessageDeleted?.(room.key, found.index);
@@ -81,7 +81,7 @@ function checkedMessage(
   name: string,
   index: number,
 ): CheckedMessage | Refusal {
-  if (index === 0) return { code: 'no-such-message', message: 'name the message by its index, from 1 on' };
+  if (index === 0) return { code: 'no-such-message', message: 'give the number of the message, which is 1 or higher' };
   const kept = messageIn(room, name, index);
   if (typeof kept !== 'number') return kept;
   const found = checked.find((one) => one.room === room.key && one.index === index);
@@ -92,7 +92,7 @@ function checkedMessage(
 }
 
 function notYours({ index }: CheckedMessage, what: string): Refusal {
-  return { code: 'not-author', message: `you can only ${what} what you wrote, and message ${index} is not that` };
+  return { code: 'not-author', message: `you can only ${what} your own messages, and message ${index} is not yours` };
 }
 
 type Deleted = { readonly deleted?: true };

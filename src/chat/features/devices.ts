@@ -47,7 +47,7 @@ const remove = command(
     state.revokeDevices(person, [key]);
     // Cancel the person's outstanding links and codes: whoever had the removed device may have created them.
     endLinksOf(application, person.key);
-    const message = `${person.nick} has removed this device; /devices add lets it in again`;
+    const message = `${person.nick} has removed this device; to sign in again, use /devices add on another device`;
     for (const { id, device } of state.sessionsOf(person.key)) {
       if (device === key) application.end(state.edit(id), { code: 'device-removed', message });
     }

@@ -59,7 +59,8 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
     return { code: 'no-such-person', message: `you have not invited ${excerpt(nick)}` };
   }
   if (invited.code === '' || (invited.codeBy !== person.key && !state.isAdmin(person.key))) {
-    const what = invited.devices.length === 0 ? 'has no link of yours' : 'has joined already; an admin can remove them';
+    const what =
+      invited.devices.length === 0 ? 'has no open invitation from you' : 'has joined already; an admin can remove them';
     return { code: 'bad-code', message: `${invited.nick} ${what}` };
   }
   application.audit(author, `took back the link for ${invited.nick}`);
@@ -118,7 +119,7 @@ function refuseAgain(
     isAdmin && role !== 'anonymous' && !isBot({ role })
       ? `; for a new link to the same person: synod people recover ${nick}`
       : '';
-  return { code: 'nick-in-use', message: `${nick} belongs to somebody else${advice}` };
+  return { code: 'nick-in-use', message: `the username ${nick} belongs to somebody else${advice}` };
 }
 
 /** Enforces a member's limit of invitees and bots. Removed ones and those with their own budget do not count. Admins are exempt. */

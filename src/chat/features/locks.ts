@@ -217,7 +217,7 @@ const renew = command('renew', WHICH, ({ application, state, person }, { name: r
   const { name, claims } = lockNamed(state, requested);
   const own = claimOf(claims, person, id);
   if (!own || own.isRevoked)
-    return { code: 'no-claim', message: `your claim to ${excerpt(name)} has ended; ask for it again` };
+    return { code: 'no-claim', message: `you no longer hold or wait for the lock ${excerpt(name)}; request it again` };
   return renewClaim(application, { name, claims }, own);
 });
 
@@ -241,9 +241,9 @@ const unlock = command(
     const own = claimOf(found.claims, person, id);
     if (own) return drop(application, found, own, 'released');
     if (!holder || id !== '')
-      return { code: 'no-claim', message: `you neither hold ${excerpt(found.name)} nor wait for it` };
+      return { code: 'no-claim', message: `you neither hold the lock ${excerpt(found.name)} nor wait for it` };
     if (next && mayEnd(request, holder)) {
-      const message = `others wait for ${found.name}; say whose claim to end: /unlock ${found.name} ${state.nickOf(holder.person)}`;
+      const message = `others are waiting for the lock ${found.name}; name the person to remove from it: /unlock ${found.name} ${state.nickOf(holder.person)}`;
       return { code: 'nick-needed', message };
     }
     return end(request, found, holder);
@@ -254,14 +254,14 @@ const unlock = command(
 function endFirst(request: Request, found: Lock, { key, nick }: Person, id: string): Result {
   const claim = found.claims.find((one) => one.person === key && (id === '' || one.id === id));
   if (claim) return end(request, found, claim);
-  return { code: 'no-claim', message: `${nick} neither holds ${excerpt(found.name)} nor waits for it` };
+  return { code: 'no-claim', message: `${nick} neither holds the lock ${excerpt(found.name)} nor waits for it` };
 }
 
 function end(request: Request, found: Lock, claim: Claim): Result {
   const { application, state, person } = request;
   if (mayEnd(request, claim)) return revoke(application, found, claim, person.nick);
   const what = `${state.nickOf(claim.person)} ${claim.fence > 0 ? 'holds' : 'waits for'} ${found.name}`;
-  return { code: 'missing-role', message: `${what}; only they or an admin can end that` };
+  return { code: 'missing-role', message: `${what}; only they or an admin can unlock it` };
 }
 
 function endAll(request: Request, { key, nick }: Person): Result {
@@ -271,7 +271,7 @@ function endAll(request: Request, { key, nick }: Person): Result {
     claim.person === key || (state.isLegacy ? claim.owner === key : state.botsOf(key).has(claim.person));
   if (revokeAll(application, [key, ...bots], (claim) => isTheirs(claim) && mayEnd(request, claim), person.nick) > 0)
     return undefined;
-  return { code: 'no-claim', message: `${nick} has no claim that you may end` };
+  return { code: 'no-claim', message: `${nick} has no lock that you are allowed to release` };
 }
 
 /** The log entry that expires a lease. It has no effect if the lease was renewed after `round`. */
@@ -390,14 +390,15 @@ function held(state: ChatState, name: string, { person }: Claim): Refusal {
 function otherLease(name: string, { leaseMs }: Claim): Refusal {
   return {
     code: 'other-lease',
-    message: `this claim to ${name} has a lease of ${leaseMs} ms; ask with that length, or use another claim`,
+    message: `this claim to the lock ${name} has a lease of ${leaseMs} ms; request the same lease, or use another claim ID`,
   };
 }
 
 /** A lease needs a claim ID. Otherwise two copies of a program would both hold the lock, and its person's /unlock would free it at once. */
 function refuseLease(id: string, leaseMs: number): Result {
   if (leaseMs === 0) return undefined;
-  if (id === '') return { code: 'bad-text', message: 'a lease needs a claim; make up one that no other program has' };
+  if (id === '')
+    return { code: 'bad-text', message: 'a lock with a lease needs a claim ID; choose one that no other program uses' };
   return leaseMs < MIN_LEASE_MS
     ? { code: 'bad-text', message: `a lease lasts at least ${MIN_LEASE_MS} ms` }
     : undefined;
@@ -412,19 +413,22 @@ function refuseClaim({ application, state, person }: Request, { name, claims }: 
       code: 'bad-text',
       message: `${excerpt(name)} is not a valid name for a lock; use up to 64 of a-z, 0-9 and _.:/-`,
     };
-  if (claims.length >= MAX_QUEUE) return full(`${MAX_QUEUE - 1} wait for ${name} already, the most allowed`);
+  if (claims.length >= MAX_QUEUE)
+    return full(`the queue for the lock ${name} is full: ${MAX_QUEUE - 1} are already waiting`);
   const owner = payerOf(state, key);
   const countIn = (queue: readonly Claim[]) => queue.filter((one) => one.owner === owner).length;
   const who = owner === key ? 'you and your bots' : `${state.nickOf(owner)} and their bots`;
   if (countIn(claims) >= SHARE_OF_QUEUE)
-    return full(`${who} have ${SHARE_OF_QUEUE} claims to ${name}, the most allowed; /unlock one first`);
+    return full(
+      `${who} have ${SHARE_OF_QUEUE} places in the queue for the lock ${name}, the most allowed; /unlock one first`,
+    );
   if (
     state
       .table(Locks)
       .ofPerson(owner)
       .reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS
   )
-    return full(`${who} have ${MAX_CLAIMS} claims to locks, the most allowed; /unlock one first`);
+    return full(`${who} hold or wait for ${MAX_CLAIMS} locks, the most allowed; /unlock one first`);
   const locks = state.table(Locks);
   if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isAdmin(key))
     return full(`there are ${MAX_LOCKS} locks, the most allowed; an admin can /unlock some`);

@@ -125,7 +125,7 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
   if (Math.max(people.length, nicks.length) > MAX_IN_CONVERSATION) {
     return {
       code: 'too-many-people',
-      message: `a conversation has at most ${MAX_IN_CONVERSATION} people; /create a room`,
+      message: `a direct message can have at most ${MAX_IN_CONVERSATION} people; /create a room`,
     };
   }
   const isGoingOn = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
@@ -137,15 +137,15 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
   if (passing)
     return {
       code: 'no-anonymous-users',
-      message: `${passing.nick} is no member, and only members can be in a conversation of three or more`,
+      message: `${passing.nick} is not a member, and only members can be in a group direct message`,
     };
   if (found !== undefined && (isGoingOn || people.every(isReading))) return found;
   if (numberIn(`@${named}`) !== undefined)
-    return { code: 'no-such-nick', message: `you have no conversation ${named}, or nobody is left in it` };
+    return { code: 'no-such-nick', message: `you have no direct message ${named}, or nobody is left in it` };
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
   const other = state.people.get(state.nicks.holderOf(nick) ?? '');
-  const why = other?.state === 'removed' ? 'is no longer in this chat' : 'is a webhook, and reads nothing';
-  const message = other ? `${other.nick} ${why}` : `nobody has the nick ${excerpt(nick)}`;
+  const why = other?.state === 'removed' ? 'is no longer in this chat' : 'is a webhook, and cannot receive messages';
+  const message = other ? `${other.nick} ${why}` : `nobody has the username ${excerpt(nick)}`;
   return { code: 'no-such-nick', message };
 }
 

@@ -57,7 +57,7 @@ const MAX_NAMED = 8;
 const NOT_UPGRADED: Refusal = {
   code: 'not-allowed',
   message:
-    'the key of a server manages accounts only when all servers run this version; synod members shows their versions',
+    'a server key can manage accounts only when all servers run this version; synod members shows their versions',
 };
 
 const setRole = adminCommand(
@@ -292,7 +292,7 @@ export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue):
   const found = findPerson(state, nick);
   if (isFirst && state.admins.size > 0) return { code: 'not-allowed', message: HAS_ADMIN };
   if (isFirst && found && found.state !== 'invited')
-    return { code: 'nick-in-use', message: `${found.nick} is somebody's nick` };
+    return { code: 'nick-in-use', message: `${found.nick} is already taken as a username` };
   return (found ? refuseNonMember(found) : refuseNick(state, nick, '')) ?? refuseCode(state, code);
 }
 
@@ -369,7 +369,7 @@ export function lockOut(application: Application, person: EditablePerson, refusa
     person.devices.map(({ key }) => key),
   );
   endLinksOf(application, person.key);
-  const message = `this token has ended with the devices of its owner, ${person.nick}; an admin can renew it`;
+  const message = `this token was revoked together with the devices of its owner, ${person.nick}; an admin can renew it`;
   for (const { key } of workingBotsOf(state, person.key))
     lockOut(application, state.editPerson(key), { code: 'device-removed', message });
 }
@@ -381,7 +381,7 @@ function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
 function unknown(who: string): Refusal {
   return {
     code: 'no-such-person',
-    message: `nobody has the nick ${excerpt(who)}; synod people list, or /people list, shows all`,
+    message: `nobody has the username ${excerpt(who)}; synod people list, or /people list, shows everybody`,
   };
 }
 
@@ -389,7 +389,7 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
   if (isBot({ role }))
     return {
       code: 'no-such-person',
-      message: `${nick} is a ${role}, and stays one; /${role} renew gives it a new token`,
+      message: `${nick} is a ${role}, not a person; /${role} renew gives it a new token`,
     };
   return role === 'anonymous'
     ? { code: 'no-such-person', message: `${nick} is only an anonymous user; invite them instead` }
@@ -409,7 +409,7 @@ function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person)
   if (now === 'active' || codeBy === '' || state.isAdmin(codeBy)) return undefined;
   return {
     code: 'no-such-person',
-    message: `${nick} has not joined yet, and ${state.nickOf(codeBy)} has their link; wait until then`,
+    message: `${nick} has not joined yet, and ${state.nickOf(codeBy)} has their invitation link; wait until they have joined`,
   };
 }
 
@@ -455,7 +455,7 @@ function formatAccount(row: AccountRow, dateOf: (time: number) => string): strin
 function maySee({ state, person, device }: QueryContext): boolean {
   return state.isAdmin(person) || state.isFirstAdmin(device);
 }
-const NOT_ADMIN = 'only admins may see that';
+const NOT_ADMIN = 'only admins may see account details';
 
 /** Lists all accounts sorted by nick, one page at a time, starting after the nick in `name`. */
 const accounts = query('accounts', ACCOUNT_ROW, {
@@ -496,7 +496,7 @@ const account = query(
     format: (rows, _, dateOf) =>
       rows.flatMap((row) => [
         formatAccount(row, dateOf),
-        ...(row.formerNicks.length > 0 ? [`earlier nicks: ${row.formerNicks.join(', ')}`] : []),
+        ...(row.formerNicks.length > 0 ? [`earlier usernames: ${row.formerNicks.join(', ')}`] : []),
         `has invited: ${row.invited.join(', ') || 'nobody'}`,
         ...listed(
           'devices',

@@ -103,7 +103,7 @@ export type Subscriber = Of<typeof Subscriber>;
 export const PushSender = record({ session: text, vapid: text, position: count });
 export type PushSender = Of<typeof PushSender>;
 
-const NOT_SENDER: Refusal = { code: 'not-allowed', message: 'another gateway sends the pushes' };
+const NOT_SENDER: Refusal = { code: 'not-allowed', message: 'another gateway sends the push notifications' };
 const NEVER_ACTIVE: Subscriber['active'] = { session: '', device: '', at: 0, on: false };
 
 export class Pushes implements Table<Subscriber> {
@@ -186,18 +186,18 @@ export class Pushes implements Table<Subscriber> {
   subscribe({ state, person, author }: Request, wanted: ValuesOf<typeof WANTED>): Result {
     const { endpoint, p256dh, auth, form, ignored, vapid } = wanted;
     if (person.role === 'anonymous' || isBot(person))
-      return { code: 'not-allowed', message: 'only members get pushes' };
+      return { code: 'not-allowed', message: 'only members can get push notifications' };
     if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth))
-      return { code: 'bad-text', message: 'a subscription needs an https address, and the keys p256dh and auth' };
+      return { code: 'bad-text', message: 'a push subscription needs an https address, and the keys p256dh and auth' };
     if (vapid === '' || vapid !== this.sender.vapid)
-      return { code: 'not-allowed', message: 'no gateway of this chat sends pushes with this key' };
+      return { code: 'not-allowed', message: 'no gateway of this chat sends push notifications with this key' };
     const { device } = state.sessions.get(author.session) as Session;
     const { active = NEVER_ACTIVE, subscriptions: before = [] } = this.of(person.key) ?? {};
     const same = before.find((one) => one.endpoint === endpoint);
     const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
     const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
     if (others.length === before.length && this.size >= MAX_SUBSCRIPTIONS && person.role !== 'admin')
-      return { code: 'list-full', message: `the chat has ${MAX_SUBSCRIPTIONS} subscriptions, the most allowed` };
+      return { code: 'list-full', message: `the chat has ${MAX_SUBSCRIPTIONS} push subscriptions, the most allowed` };
     if (this.size === 0) this.setSender({ ...this.sender, position: state.position });
     const kept = same ?? {
       number: state.newNumber(),
@@ -271,7 +271,7 @@ const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, (
 });
 
 /** Refuses the push sender's commands when a person sends them. The real sender's session has no person (`applySenderCommand`). */
-const ofPerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway sends pushes' });
+const ofPerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway may send push notifications' });
 
 /** Makes this session the push sender, unless another one is. It reports that notifications were added up to `position`. */
 const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, ofPerson);
@@ -309,7 +309,7 @@ const ownPush = query(
       const subscribed = pushes.of(person)?.subscriptions.some((one) => one.device === device) ?? false;
       return vapid === '' ? [] : [{ vapid, subscribed }];
     },
-    format: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}pushes`],
+    format: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}push notifications`],
   },
 );
 

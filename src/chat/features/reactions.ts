@@ -32,7 +32,7 @@ const react = command(
     if (!room) return notInRoom(name);
     const target = messageIn(room, name, index);
     if (typeof target !== 'number') return target;
-    if (/[\t\n]/.test(emoji)) return { code: 'bad-text', message: 'a reaction has no tab or line break' };
+    if (/[\t\n]/.test(emoji)) return { code: 'bad-text', message: 'a reaction cannot contain a tab or a line break' };
     return (
       refuseText(emoji, state.limits, 'the reaction') ??
       refuseInRoom(request.application, person.key, state.editRoom(room.key)) ??
@@ -43,7 +43,8 @@ const react = command(
 
 const reaction = event('reaction', {
   details: REACTION,
-  format: ({ nick, emoji, on, target }) => `${nick} ${on ? 'reacted with' : 'took back'} ${emoji} on message ${target}`,
+  format: ({ nick, emoji, on, target }) =>
+    `${nick} ${on ? 'reacted with' : 'removed the reaction'} ${emoji} on message ${target}`,
   onTarget: ({ reactions: before = [] }: Reacted, { nick, author, emoji, on }): Reacted => ({
     reactions: on ? withReaction(before, emoji, { nick, author }) : without(before, emoji, { nick, author }),
   }),

@@ -120,7 +120,7 @@ function watchRoom(
 }
 
 function refuseOption(state: ChatState, room: Room, key: PersonKey, option: RoomOption): Result {
-  if (option === 'auto-join') return requireAdmin(state, key, 'choose the rooms of new people');
+  if (option === 'auto-join') return requireAdmin(state, key, 'choose the rooms that new people start in');
   return (option === 'archived' ? requireKeeper : requireModerator)(state, room, key, 'do that');
 }
 
@@ -176,7 +176,7 @@ function letBotIn({ application, state, person }: Request, bot: Person, room: Ro
     };
   }
   if (isStray(state, bot, room)) {
-    const message = `its owner, ${state.nickOf(bot.inviter)}, could read #${room.name} through ${bot.nick}; they have to join first`;
+    const message = `${state.nickOf(bot.inviter)} owns ${bot.nick} and could read #${room.name} through it; they have to join the room first`;
     return { code: 'not-allowed', message };
   }
   if (bot.rooms.size >= state.limits.roomsPerPerson)
@@ -273,10 +273,16 @@ export const roomOptions = feature({
     event('moderator', { details: BY, format: ({ nick, by }) => `${nick} was made a moderator here by ${by}` }),
     event('no-moderator', {
       details: BY,
-      format: ({ nick, by }) => `${by} took back that ${nick} is a moderator here`,
+      format: ({ nick, by }) => `${by} removed ${nick} as a moderator here`,
     }),
-    event('speaker', { details: BY, format: ({ nick, by }) => `${by} gave ${nick} voice` }),
-    event('no-speaker', { details: BY, format: ({ nick, by }) => `${by} took voice from ${nick}` }),
+    event('speaker', {
+      details: BY,
+      format: ({ nick, by }) => `${by} allowed ${nick} to post while this room is moderated`,
+    }),
+    event('no-speaker', {
+      details: BY,
+      format: ({ nick, by }) => `${by} no longer allows ${nick} to post while this room is moderated`,
+    }),
     event('option', {
       details: { option: RoomOption },
       format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][0]}`,

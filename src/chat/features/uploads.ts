@@ -41,7 +41,7 @@ import { conversationFor, refuseTarget } from './messages';
 export const UPLOAD_MS = 3_600_000;
 export const NO_UPLOAD: Refusal = {
   code: 'no-such-file',
-  message: 'the upload was cancelled, or stood still for an hour; send the file again',
+  message: 'the upload was cancelled, or made no progress for an hour; send the file again',
 };
 
 // ---- State --------------------------------------------------------------------------------------------------------
@@ -235,7 +235,7 @@ const upload = command(
     const refusal = typeof where === 'object' ? where : refuseSize(request, size);
     if (refusal) return refusal;
     if (!state.unerased.hasRoomForFile)
-      return { code: 'list-full', message: 'too many deleted files wait to be erased; try again in a minute' };
+      return { code: 'list-full', message: 'too many deleted files are still being erased; try again in a minute' };
     beginFile(application, { id, ...size, chunkBytes: state.limits.fileChunkBytes }, person);
   },
 );
@@ -364,7 +364,7 @@ function refuseSize({ application, state, person }: Request, size: Pick<StoredFi
   const { limits } = state;
   const files = state.table(Files);
   if (size.bytes === 0) return { code: 'bad-file', message: 'the file is empty' };
-  if (limits.fileBytes === 0) return { code: 'file-too-large', message: 'this cluster takes no files' };
+  if (limits.fileBytes === 0) return { code: 'file-too-large', message: 'file uploads are turned off in this chat' };
   if (size.bytes > limits.fileBytes) {
     const message = `the file has ${formatBytes(size.bytes)}, which is more than the ${formatBytes(limits.fileBytes)} allowed`;
     return { code: 'file-too-large', message };

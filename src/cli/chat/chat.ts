@@ -79,7 +79,7 @@ const DEFAULT_CONNECT_TIMEOUT_S = 10;
 const DEFAULT_HISTORY = { window: 100, plain: 20, json: 0 };
 const NO_PREFERENCES: ReadPreferences = { preferences: DEFAULT_PREFERENCES, problems: [] };
 const NICK_ADVICE =
-  '; choose another with --nick. If it is yours on another device, /devices add there lets this one in';
+  '; choose another with --nick. If it is your account, run /devices add on your other device to add this one';
 const HELP = 'F1 or /help: commands and keys';
 
 /** Extra settings for a command that embeds a chat, such as `synod demo`. */
@@ -193,7 +193,7 @@ function invitationIn({ link, join }: ChatFlags): Invitation | undefined {
   if (given === undefined) return undefined;
   const invitation = parseInvitation(given);
   if (invitation) return invitation;
-  throw new ExitError(EXIT.usage, 'the link is not a whole invitation; copy all of it');
+  throw new ExitError(EXIT.usage, 'the invitation link is incomplete; copy all of it');
 }
 
 function withInvitation(flags: ChatFlags, { code, nick, room }: Invitation): ChatFlags {

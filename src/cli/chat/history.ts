@@ -69,10 +69,10 @@ async function printFound({ session, done }: OwnSession, text: string, room: str
       if (before === 0) return;
       continue;
     }
-    if (built < 0) tell(`the server is building its index, and has ${found.indexed} %; waiting for the rest`);
+    if (built < 0) tell(`the server is building its search index (${found.indexed} % done); waiting for it`);
     [tries, built] = [found.indexed === built ? tries + 1 : 0, found.indexed];
     if (tries === MAX_TRIES)
-      throw new ExitError(EXIT.failure, `the index stays at ${built} %; see the log of the server`);
+      throw new ExitError(EXIT.failure, `building the search index is stuck at ${built} %; see the log of the server`);
     await sleep(AGAIN_MS);
   }
 }

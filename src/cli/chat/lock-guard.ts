@@ -88,7 +88,7 @@ export class Guard {
 
 /** The main function of the guard process. @returns `EXIT.unconfirmed` if it stopped the command at a deadline */
 export async function guard(mark: string): Promise<number> {
-  if (!process.send) throw new ExitError(EXIT.usage, 'lock-guard: only synod lock starts this');
+  if (!process.send) throw new ExitError(EXIT.usage, 'lock-guard: this is an internal command; use synod lock');
   // Ignore these signals: a service manager sends them to all processes, and the guard must outlive a command that exits slowly.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
   let family = new Family(mark, undefined);

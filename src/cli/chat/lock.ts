@@ -139,7 +139,7 @@ class LockedRun {
     if (guarded === 'too-late' || lost?.code === LEASE_OVER)
       throw stopped(EXIT.unconfirmed, `the lease of ${name} was not renewed in time`);
     if (lost) throw stopped(EXIT.failure, sanitizeLine(lost.message));
-    if (guarded === 'killed') throw stopped(EXIT.failure, 'the process that guards it was killed');
+    if (guarded === 'killed') throw stopped(EXIT.failure, 'the watchdog process of synod lock was killed');
     if (typeof end !== 'object') return typeof end === 'number' ? end : statusOf(end);
     if (end.code === 'ENOENT')
       throw new ExitError(NOT_FOUND, `${program}: there is no such command; check its spelling and PATH`);

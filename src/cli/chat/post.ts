@@ -74,7 +74,7 @@ async function send({ session }: OwnSession, file: FileToSend): Promise<{ positi
   const stalled = new Promise<never>((_, reject) => {
     giveUp = reject;
   });
-  const why = `${file.name}: not confirmed, as nothing has moved for ${STALLED_S} s; see synod status, and try again`;
+  const why = `${file.name}: not confirmed, as the upload made no progress for ${STALLED_S} s; see synod status, and try again`;
   const patience = setTimeout(() => giveUp(new ExitError(EXIT.unconfirmed, why)), 1000 * STALLED_S);
   const onStep = (step: UploadEvent) => {
     id = step.file;

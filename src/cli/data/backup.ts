@@ -44,7 +44,8 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
     const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));
     const options = { cluster: config.cluster, servers, machine: thisMachine, withoutMajority };
     const { snapshot, server, fetchedBytes } = await withBackup(folder, 'write', (into) => copyCluster(into, options));
-    if (withoutMajority) tell(`this is what server ${server} knows; later messages may have been acknowledged`);
+    if (withoutMajority)
+      tell(`the backup has only what server ${server} knows; later messages may have been acknowledged`);
     const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
     return `${folder}: ${contentOf(snapshot)}\ncopied ${megabytes(fetchedBytes)} from server ${server}, and ${checked}`;
   } finally {
@@ -64,7 +65,7 @@ async function backupStopped(folder: string, config: ClusterConfig, id: number, 
       copyStopped(into, { id, dataDir, storage, log }, before),
     );
     if (config.servers.length > 1 && snapshot.round !== before) {
-      tell(`this is what server ${id} knows; another one may have later rounds`);
+      tell(`the backup has only what server ${id} knows; another server may have later rounds`);
     }
     const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
     return `${folder}: ${contentOf(snapshot)}\ncopied from ${dataDir}, and ${checked}`;
@@ -95,7 +96,7 @@ export async function restore(folder: string, flags: RestoreFlags): Promise<stri
   if (here.length === 0) throw noServer(config, flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`);
   for (const server of here) await refuseUsedFolder(server.dataDir, identityOf(config, server));
   if (config.generation !== undefined || config.founders.join() !== config.servers.map(({ id }) => id).join()) {
-    const why = 'a restored cluster begins anew with its "servers"';
+    const why = 'a restored cluster takes its members from "servers" alone';
     throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
   }
   const messages: string[] = [];

@@ -42,6 +42,6 @@ export async function importChat(place: string, flags: ImportFlags): Promise<str
   const options = { limits: limits.chat, access, me, segmentBytes, machine: thisMachine, tell };
   const snapshot = await withBackup(flags.out, 'write', (backup) => importFiles(place, backup, options));
   const isUnclaimed = [...snapshot.chat.people.values()].some(({ state }) => state === 'invited');
-  const invite = isUnclaimed ? '; then give each person their nick with synod invite NICK' : '';
+  const invite = isUnclaimed ? '; then give each person their account with synod invite NICK' : '';
   return `${flags.out}: ${contentOf(snapshot)}\nbegin the cluster from it with synod restore${invite}`;
 }

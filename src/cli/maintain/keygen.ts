@@ -35,7 +35,7 @@ export async function keygen(flags: KeygenFlags): Promise<string> {
 async function change(config: ClusterConfig, { for: holder, remove, addresses }: KeygenFlags): Promise<string> {
   if (addresses) {
     await updateAddresses(config);
-    return `${keyFileOf(config, CLIENT)} has the present addresses now; terminals on other hosts need a copy, or a new link`;
+    return `${keyFileOf(config, CLIENT)} now has the current addresses; terminals on other hosts need a copy, or a new link`;
   }
   if (remove !== undefined) {
     await removeKeyOf(config, remove);

@@ -109,9 +109,9 @@ function newcomerOf(word: string, config: ClusterConfig): Newcomer {
     throw refuse('not ID=HOST:PORT; write it like 4=node4:7420, for a server that uses the ports 7420 and 7421');
   if (isThisHost(host) !== isOnOneHost(config)) {
     const advice = isOnOneHost(config)
-      ? 'say with --this-host NAME how it reaches this host'
-      : 'name it as other hosts do';
-    throw refuse(`either all servers have addresses like 127.0.0.1, or none; ${advice}`);
+      ? 'add --this-host NAME, the name by which the new server reaches this host'
+      : 'use the name by which other hosts reach it';
+    throw refuse(`loopback addresses like 127.0.0.1 cannot be mixed with other addresses; ${advice}`);
   }
   const conflict = conflictOf({ id, pub, rep }, config);
   if (conflict !== undefined) throw refuse(conflict);
@@ -209,7 +209,7 @@ async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transpor
     const giveUp = newcomers.length > 0 ? `, or give up with synod members remove ${newcomers.join(' ')}` : '';
     throw new ExitError(
       EXIT.unconfirmed,
-      `${config.cluster}: ${progress}; run the same command again to go on${giveUp}`,
+      `${config.cluster}: ${progress}; run the same command again to continue${giveUp}`,
     );
   }
 }
@@ -222,7 +222,9 @@ function refuseOlderFile({ file, servers, generation = 0 }: ClusterConfig, repor
   if (!latest || latest.generation < generation) return;
   const missing = latest.members.find((id) => !servers.some((server) => server.id === id));
   if (!missing) return;
-  throw new ConfigError([`${file}: is from before server ${missing} became a member; run this with the newest copy`]);
+  throw new ConfigError([
+    `${file}: was written before server ${missing} became a member; run this with the newest copy`,
+  ]);
 }
 
 /** Returns the configuration with `host` in place of its loopback addresses; undefined if it has other addresses. @throws ExitError */

@@ -86,7 +86,7 @@ export function remove(
     if (before?.state !== 'active' || before.role === 'anonymous') return print([`${nick} is removed`]);
     print([
       `${nick} is removed: all devices, passwords and open invitations of theirs have ended`,
-      `their messages and their nick stay; synod people recover ${nick} undoes this`,
+      `their messages and their username stay; synod people recover ${nick} undoes this`,
       ...(before.invited.length > 0
         ? [`they invited ${before.invited.join(', ')}; whoever has joined is still in, unless you add --with-invitees`]
         : []),
@@ -125,7 +125,7 @@ export function erase(nick: string, flags: RemovalFlags): Promise<void> {
     await done(session.post({ ...command, confirmed: true }));
     if (!flags.json) print([`the messages of ${nick} are deleted; waiting until the servers have erased them`]);
     const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
-    if (!how) throw new ExitError(EXIT.unconfirmed, 'no server says how far it is with erasing; see synod status');
+    if (!how) throw new ExitError(EXIT.unconfirmed, 'no server reports the progress of erasing; see synod status');
     print([flags.json ? JSON.stringify({ nick, erased: how.erased, servers: how.servers }) : erasedText(how)]);
   });
 }

@@ -40,5 +40,8 @@ export async function rescue(config: ClusterConfig, flags: SecurityFlags, wanted
   } finally {
     await transport.close();
   }
-  throw new ExitError(EXIT.unconfirmed, `${config.cluster}: no majority confirmed it; see synod status, and try again`);
+  throw new ExitError(
+    EXIT.unconfirmed,
+    `${config.cluster}: the command was not confirmed by a majority of the servers; see synod status, and try again`,
+  );
 }

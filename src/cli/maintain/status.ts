@@ -252,7 +252,7 @@ function showBalancer(balancer: BalancerReport): string {
   if (balancer.phase === 'unreachable') return 'unreachable';
   if (balancer.phase === 'not-queried') return 'not queried, because no client key is on this host';
   if (balancer.phase === 'other-cluster') {
-    return `is that of another cluster, ${balancer.cluster}; check the configuration`;
+    return `belongs to another cluster, ${balancer.cluster}; check the configuration`;
   }
   const { phase, clients, connected, uptimeMs, pid } = balancer;
   const servers = connected.join(' ') || 'none';

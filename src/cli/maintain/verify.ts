@@ -62,8 +62,8 @@ function adviceOn(checked: readonly CheckedFolder[]): readonly string[] {
   const damaged = checked.filter(({ status, problems }) => status === undefined && problems.length > 0);
   if (damaged.length === 0) return [];
   if (checked.length > 1)
-    return ['start the servers: they get what is damaged from each other, so there is nothing to repair'];
-  return ['synod verify --repair goes on with what is left, and keeps a copy of the damaged files'];
+    return ['start the servers: they replace damaged files with copies from each other, so --repair is not needed'];
+  return ['synod verify --repair recovers what is left, and keeps a copy of the damaged files'];
 }
 
 /** The summary if nothing is wrong: which servers were checked, and up to which round they could be compared. */

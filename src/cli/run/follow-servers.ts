@@ -71,11 +71,11 @@ function withServersOf(
 ): ClusterConfig {
   if (cluster !== config.cluster || founders.join() !== config.founders.join()) {
     throw new ConfigError([
-      `${config.file}: is of another cluster now, or its servers were changed without synod members; put the earlier file back`,
+      `${config.file}: now describes another cluster, or its servers were changed without synod members; put the earlier file back`,
     ]);
   }
   if ((generation ?? -1) < (config.generation ?? -1)) {
-    throw new ConfigError([`${config.file}: is from before the last change of members; copy the newest one here`]);
+    throw new ConfigError([`${config.file}: is older than the last membership change; copy the newest one here`]);
   }
   const asBefore = servers.map((server) => config.servers.find(({ id }) => id === server.id) ?? server);
   const moved = servers.filter(({ pub, rep }, at) => pub !== asBefore[at]?.pub || rep !== asBefore[at].rep);

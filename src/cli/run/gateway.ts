@@ -135,7 +135,8 @@ async function whenFree(
         const advice = code === 'EACCES' ? 'choose a port above 1023' : 'name an address of this host with --host';
         throw new ExitError(EXIT.system, `${where}: cannot listen there (${code}); ${advice}`, { cause });
       }
-      if (tries === 0) log.warn(`${where} is in use; waits until it is free, or choose another port`);
+      if (tries === 0)
+        log.warn(`${where} is in use; waiting until it is free. Stop the other process, or choose another port`);
       await sleep(RETRY_MS);
     }
   }
@@ -151,11 +152,14 @@ export function checkGateway(flags: GatewayFlags): void {
 /** @throws ExitError if the flags conflict, or if passwords would cross the network unencrypted */
 function checkPlace({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
   if (port !== 0 && webPort === port)
-    throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);
+    throw new ExitError(
+      EXIT.usage,
+      `--web-port ${webPort}: this port is already used for IRC (--port); choose another one`,
+    );
   if (name !== undefined && !SERVER_NAME.test(name))
     throw new ExitError(EXIT.usage, `--name ${name}: IRC allows letters, digits, dots and dashes, up to 63`);
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
-    throw new ExitError(EXIT.usage, '--tls-cert and --tls-key: use both of them');
+    throw new ExitError(EXIT.usage, '--tls-cert and --tls-key: each needs the other; give both');
   }
   if (tlsPort !== undefined && (tlsCert === undefined || (tlsPort !== 0 && [port, webPort].includes(tlsPort))))
     throw new ExitError(EXIT.usage, `--tls-port ${tlsPort}: needs a port of its own, --tls-cert and --tls-key`);

@@ -44,6 +44,6 @@ export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostP
     parts.push({ name: 'gateway', kind: 'gateway', flags: { ...own, ...common('gateway') } });
   }
   if (parts.length > 0) return parts;
-  const advice = `write its name, as the addresses have it, into the file ${THIS_HOST_FILE} beside it`;
-  throw new ConfigError([`${config.file}: has nothing that runs on this host; ${advice}`]);
+  const advice = `write the name that those addresses use for this host into the file ${THIS_HOST_FILE} in the same folder`;
+  throw new ConfigError([`${config.file}: no server or balancer in it has an address of this host; ${advice}`]);
 }

@@ -77,7 +77,7 @@ function tooMuchMemory(
       const native = nativeMemory();
       if (native <= nativeBytes + clientBytes * counted) return;
       const megabytes = Math.round(native / MIB);
-      const text = `ZeroMQ uses ${megabytes} MiB, far more than it should: this process ends, to be started again`;
+      const text = `ZeroMQ uses ${megabytes} MiB, far more than it should: exiting so that this process can be restarted`;
       resolve(new ExitError(EXIT.memory, text));
     }, memoryCheckMs).unref();
   });

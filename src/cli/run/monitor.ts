@@ -51,7 +51,7 @@ export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Pro
     await (await import('../../monitor/endpoint')).openEndpoint(flags.metrics, tokenOf(flags), { health, metrics });
     log.info(`/metrics, /healthz and /readyz are at ${flags.metrics.replace(/^\d+$/, '127.0.0.1:$&')}`);
   } else if (flags.metricsTokenFile !== undefined) {
-    throw new ExitError(EXIT.usage, '--metrics-token-file: say with --metrics where to listen');
+    throw new ExitError(EXIT.usage, '--metrics-token-file: needs --metrics, which says where to listen');
   }
   let isSystemdWaiting = Boolean(process.env.NOTIFY_SOCKET);
   return (started) => {
@@ -75,6 +75,7 @@ function tokenOf({ metricsTokenFile: file }: MonitorFlags): string | undefined {
   if (file === undefined) return undefined;
   const token = textOf(file, MAKE_TOKEN).trim();
   requireOwnerOnly(file);
-  if (!TOKEN.test(token)) throw new ConfigError([`${file}: not 16 to 512 characters without spaces; ${MAKE_TOKEN}`]);
+  if (!TOKEN.test(token))
+    throw new ConfigError([`${file}: the metrics token must be 16 to 512 characters without spaces; ${MAKE_TOKEN}`]);
   return token;
 }

@@ -128,7 +128,7 @@ class Host {
     const commands = new Map(wanted.map(({ name, kind, flags }) => [name, commandOf(kind, flags)]));
     for (const [name, command] of commands) if (!this.parts.has(name)) this.add(name, command, false);
     if (gateway && gateway.command.join() !== commands.get(GATEWAY)?.join())
-      log.warn('changes of "gateway" count only after a restart');
+      log.warn('changes to "gateway" in the configuration take effect only after a restart');
     if (hasChanged) gateway?.replace();
     else gateway?.process.signal('SIGHUP');
   }
@@ -147,7 +147,8 @@ class Host {
 
   /** Restarts this host's servers and balancers all at once, because a new version may be incompatible with the old one. */
   private async restartCluster({ storage }: ClusterConfig): Promise<void> {
-    if (storage === 'memory') return log.warn('the servers stay as they are, as a restart would lose their data');
+    if (storage === 'memory')
+      return log.warn('not restarting the servers, because their data is in memory and would be lost');
     log.info('the configuration or the version has changed: servers and balancers start again');
     const parts = [...this.parts].flatMap(([name, part]) => (name === GATEWAY ? [] : part));
     for (const part of parts) part.replace();
@@ -170,7 +171,7 @@ class Host {
     // The server was removed from a cluster that has grown. Its balancer and its gateway still serve the others.
     if (name === ALL && status === EXIT.removed) this.addEach(this.wanted.filter(({ kind }) => kind !== 'server'));
     const goesOn = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
-    if (goesOn) log.warn(`goes on without ${name === ALL ? 'its server' : name}`);
+    if (goesOn) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
     return goesOn;
   }
 

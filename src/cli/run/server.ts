@@ -214,7 +214,7 @@ async function repair(
   const healthy = votersOf(report).filter((voter) => voter !== id).length;
   if (!mayRepair(healthy, report.members.length)) {
     const needed = Math.floor(report.members.length / 2) + 1;
-    const when = `this server can repair itself once ${needed} others vote, now ${healthy} do`;
+    const when = `this server can repair itself once ${needed} other servers are up and voting; now ${healthy} are`;
     throw new ExitError(EXIT.data, `${damage.message}; ${when}`, { cause: damage });
   }
   const isOnlyJournal = damage instanceof StorageError && damage.code === 'corrupt';

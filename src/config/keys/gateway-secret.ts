@@ -38,7 +38,7 @@ export function makeGatewaySecret(file: string, secret = newGatewaySecret()): bo
 
 /** @throws ConfigError */
 export function readGatewaySecret(file: string): Uint8Array {
-  const remedy = 'copy it from another gateway or a backup: passwords and pushes depend on it';
+  const remedy = 'copy it from another gateway or a backup: passwords and push notifications depend on it';
   const [secret = ''] = textOf(file, remedy).split(/\r?\n/);
   if (!/^[0-9a-f]{64}$/.test(secret))
     throw new ConfigError([`${file}: not ${2 * SECRET_BYTES} hexadecimal digits; ${remedy}`]);

@@ -29,7 +29,7 @@ export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process
 /** Reads the key, or creates one. @throws ConfigError if that fails, or if others may read the file */
 export function readOrMakeIdentity(file: string): Signer {
   if (!existsSync(file)) makeIdentity(file);
-  const text = textOf(file, 'it was deleted just now; start again');
+  const text = textOf(file, 'it was deleted while being created; run the command again');
   const secret = parse(text);
   if (secret?.asymmetricKeyType !== 'ed25519')
     throw new ConfigError([`${file}: not an Ed25519 private key in PEM; ${REMEDY}`]);

@@ -151,7 +151,7 @@ export function rangeOf(header: string | undefined, size: number): readonly [num
 /** Stores a file uploaded by an IRC client. The client then has an hour to post the file's link. */
 async function receive(request: PendingRequest, token: string, { sessionOf, url }: FileOptions): Promise<Response> {
   const session = sessionOf(token);
-  const message = 'this address has ended with its IRC connection; connect again';
+  const message = 'this upload URL expired when its IRC connection closed; reconnect to get a new one';
   if (!session) throw new HttpError({ code: 'not-allowed', message });
   request.http.admit();
   request.setTimeout();
@@ -203,7 +203,7 @@ export function streamedBody(request: PendingRequest): FileContent {
   const { incoming, outgoing } = request.http;
   const declared = incoming.headers['content-length'] ?? '';
   if (!/^\d{1,15}$/.test(declared))
-    throw new HttpError({ code: 'length-needed', message: 'say how long the file is, with Content-Length' });
+    throw new HttpError({ code: 'length-needed', message: 'send the size of the file in a Content-Length header' });
   request.abortOnHangUp();
   const source: AsyncIterator<Buffer> = incoming.iterator({ destroyOnReturn: false });
   let rest: Buffer = Buffer.alloc(0);
@@ -213,7 +213,11 @@ export function streamedBody(request: PendingRequest): FileContent {
     const part = Buffer.alloc(length);
     for (let size = 0; size < length; ) {
       if (rest.length === 0) rest = (await source.next().catch(() => undefined))?.value;
-      if (!rest) throw new HttpError({ code: 'bad-request', message: 'the body has ended early' });
+      if (!rest)
+        throw new HttpError({
+          code: 'bad-request',
+          message: 'the request body ended before the whole file had arrived',
+        });
       const copied = rest.copy(part, size);
       size += copied;
       rest = rest.subarray(copied);

@@ -20,7 +20,7 @@ export const GRACE_MS = 5000;
 export const RESTARTING: Problem = { code: 'unavailable', message: 'this gateway is restarting' };
 export const STALLED: Problem = { code: 'unavailable', message: `the transfer stalled for ${STALL_MS / 1000} s` };
 const NO_MAJORITY: Problem = { code: 'unavailable', message: `too few servers answered within ${HOLD_MS / 1000} s` };
-const HUNG_UP: Problem = { code: 'unavailable', message: 'the client has hung up' };
+const HUNG_UP: Problem = { code: 'unavailable', message: 'the client closed the connection' };
 const NOT_DONE = 'nothing was done, so try again';
 const MAYBE_DONE = 'the request may take effect or not; with an Idempotency-Key it can safely be sent again';
 
@@ -159,7 +159,10 @@ export class Requests {
     if (error instanceof HttpError) return error;
     if (error instanceof SchemaError) return { code: 'bad-request', message: error.message };
     this.log.error(`a request failed: ${(error as Error).stack}`);
-    return { code: isSubmitted ? 'unconfirmed' : 'gateway-fault', message: 'this gateway has a fault; see its log' };
+    return {
+      code: isSubmitted ? 'unconfirmed' : 'gateway-fault',
+      message: 'internal error in the gateway; see its log',
+    };
   }
 }
 

@@ -32,7 +32,7 @@ export class HttpService {
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {
         log.error(`a request failed: ${error.stack}`);
-        return context.text('This gateway has a fault.\n', 500);
+        return context.text('Internal error in the gateway.\n', 500);
       });
   }
 

@@ -61,7 +61,7 @@ const RECENT_MESSAGES = 32;
 const LOGIN_MS = 60_000;
 /** If opening a session takes longer than this, the client gets a notice to wait. */
 const WAIT_MS = 3000;
-const NO_SERVER = 'The chat has no server for you yet; you are let in as soon as there is one';
+const NO_SERVER = 'No chat server is available yet; you will be connected as soon as one is';
 /** A client is pinged after this much silence. Some proxies close a connection that is silent for 50 seconds. */
 const SILENCE_MS = 40_000;
 /** A client that does not answer a PING within this time is disconnected. */
@@ -280,7 +280,7 @@ export class Connection implements Handler, Recipient {
         if (!this.isGone) await job();
       } catch (error) {
         this.gateway.log.error(`a command failed: ${error instanceof Error ? (error.stack ?? error.message) : error}`);
-        this.unlabeled.numeric(ERR.UNKNOWNERROR, '*', 'This server has a fault: the command was not carried out');
+        this.unlabeled.numeric(ERR.UNKNOWNERROR, '*', 'Internal error: the command was not carried out');
       }
       if (this.closedMs !== undefined) this.closedMs = this.gateway.machine.clock.monotonicMs();
       this.jobs -= 1;
@@ -305,10 +305,11 @@ export class Connection implements Handler, Recipient {
       const entry = findCommand(command);
       // Block HTTP requests, which any website can make a browser send. `Host:` catches those with an overlong first line.
       if (!this.isIn && !entry && (command === 'HOST:' || params.at(-1)?.startsWith('HTTP/')))
-        return this.end('this is no web server');
+        return this.end('this port is for IRC, not HTTP');
       if (!this.isIn && command === 'JOIN' && params[0] === '') this.isIrssi = true;
       if (!entry) reply.numeric(ERR.UNKNOWNCOMMAND, command, 'Unknown command');
-      else if (!this.isIn && !entry.early) reply.numeric(ERR.NOTREGISTERED, 'Say who you are first: NICK and USER');
+      else if (!this.isIn && !entry.early)
+        reply.numeric(ERR.NOTREGISTERED, 'You have not registered: send NICK and USER first');
       else if (params.length < (entry.min ?? 0)) {
         reply.numeric(ERR.NEEDMOREPARAMS, command, 'Not enough parameters');
       } else {
@@ -623,7 +624,7 @@ export class Connection implements Handler, Recipient {
     for (const answer of linesOfMessage(message, this)) this.write(answer);
     // IRC clients highlight only their own nick, so turn an @here mention into a notice that contains it.
     if (message.author !== this.me.author && !isOfTwo(message.room) && isForAllHere(message.text)) {
-      const text = `${this.nick}: ${message.nick} asks for all who are here`;
+      const text = `${this.nick}: ${message.nick} mentioned @here`;
       this.write({ command: 'NOTICE', params: [targetOf(message.room), text] });
     }
     this.onSent(message);
@@ -764,7 +765,7 @@ export class Connection implements Handler, Recipient {
   private onMajority(hasMajority: boolean, reason: string): void {
     if (hasMajority === this.hasMajority) return;
     this.hasMajority = hasMajority;
-    this.notice(hasMajority ? 'the servers agree again; nothing is lost' : reason);
+    this.notice(hasMajority ? 'the chat is available again; no messages were lost' : reason);
   }
 
   // ---- Going ------------------------------------------------------------------------------------------------------
@@ -776,9 +777,10 @@ export class Connection implements Handler, Recipient {
     if (this.closedMs !== undefined && now - this.closedMs > STUCK_MS) return this.lose('closed');
     // While the client's commands are queued, the delay is the gateway's, so it does not count as silence.
     if (this.jobs > 0) this.heardMs = now;
-    else if (this.stage === 'new' && now - this.sinceMs > LOGIN_MS) return this.end('you did not say who you are');
+    else if (this.stage === 'new' && now - this.sinceMs > LOGIN_MS) return this.end('registration timed out');
     this.fullSinceMs = this.output.isFull ? (this.fullSinceMs ?? now) : undefined;
-    if (this.fullSinceMs !== undefined && now - this.fullSinceMs > STUCK_MS) return this.lose('you do not read');
+    if (this.fullSinceMs !== undefined && now - this.fullSinceMs > STUCK_MS)
+      return this.lose('your client stopped reading (SendQ exceeded)');
     if (!this.isIn) return;
     if (now - this.heardMs < SILENCE_MS) this.pingedMs = undefined;
     else if (this.pingedMs === undefined) {

@@ -108,7 +108,8 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
 function beginsIrc(line: string, socket: Socket, clientAddresses: ClientAddresses): boolean {
   if (!line.startsWith('PROXY ')) return true;
   clientAddresses.onUnknownProxy(socket);
-  if (socket.writable) socket.write('ERROR :Closing link: this gateway was not told of your proxy\r\n');
+  if (socket.writable)
+    socket.write('ERROR :Closing link: your proxy is not among the trusted proxies of this gateway\r\n');
   closeSoon(socket);
   return false;
 }

@@ -56,7 +56,8 @@ export async function postToPublic(
   body: Uint8Array,
   network: Network,
 ): Promise<number> {
-  if (url.protocol !== 'https:' || url.username + url.password !== '') throw new NotPublic('is no plain https address');
+  if (url.protocol !== 'https:' || url.username + url.password !== '')
+    throw new NotPublic('is not a plain https address');
   const signal = AbortSignal.timeout(network.timeoutMs);
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const found = isIP(host) ? [host] : await network.resolve(host, signal);

@@ -122,7 +122,7 @@ export class PushSender {
       return;
     }
     const remedy = `give it the irc.secret of the cluster, or set people.gatewayKey to ${gatewayKey}, and start it again`;
-    log.warn(`sends no pushes: ${remedy}`);
+    log.warn(`this gateway cannot send push notifications: ${remedy}`);
   }
 
   private querySoon(afterMs = 0): void {
@@ -156,7 +156,7 @@ export class PushSender {
     const { vapid, log } = this.options;
     this.refusals = 0;
     this.isInUse = answer.isInUse;
-    if (sender === 'you' && !this.isSending) log.info('sends the pushes of the cluster');
+    if (sender === 'you' && !this.isSending) log.info('this gateway now sends the push notifications of the cluster');
     this.isSending = sender === 'you';
     if (sender === 'another') return undefined;
     if (sender === 'nobody') return session.post({ type: 'send-pushes', vapid, position: 0 }).then(() => 0);
@@ -193,7 +193,7 @@ export class PushSender {
       (error): Delivery => ({ result: 'failed', why: String(error) }),
     );
     if (delivery.why !== '' && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
-      log.warn(`a push for ${push.nick} was not delivered: ${delivery.why}`);
+      log.warn(`a push notification for ${push.nick} was not delivered: ${delivery.why}`);
     return delivery;
   }
 }

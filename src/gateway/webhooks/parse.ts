@@ -27,7 +27,7 @@ const TEXT_TYPES = /^(?:$|text\/(?:plain|markdown)|application\/(?:x-www-form-ur
 
 const EMPTY = badRequest('The message is empty. Send bare text, or JSON like {"text": "backup done"}.');
 const BAD_JSON = badRequest(
-  'The body begins like JSON, but is none. Check its quotes and line breaks, or send bare text.',
+  'The body begins like JSON, but is not valid JSON. Check its quotes and line breaks, or send bare text.',
 );
 const BAD_TYPE: Unreadable = {
   code: 'unsupported-type',

@@ -186,7 +186,7 @@ export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
     'the balancer has no server of this id in its configuration; give balancer and servers the same one',
   'duplicate-server':
     'a server with this id is running already; stop that one first, or start this one with another id',
-  'other-cluster': 'it is of another cluster; give balancer and servers the same configuration',
+  'other-cluster': 'it belongs to another cluster; give balancer and servers the same configuration',
   'other-version': 'it speaks another version of the protocol; upgrade one version of synod at a time',
 };
 

@@ -157,10 +157,19 @@ export class ClientRequests {
     if (request.type === 'submit') return this.onSubmit(client, request);
     if (request.type !== 'read' && request.type !== 'chunk' && this.parts.chat.isWebhook(client.person)) {
       const id = 'id' in request ? request.id : 0;
-      return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message: 'a webhook reads nothing' });
+      return this.tell(client, {
+        type: 'error',
+        id,
+        seq: 0,
+        code: 'not-allowed',
+        message: 'a webhook can only post, not read',
+      });
     }
     if (request.type !== 'read' && (request.type === 'pushes') !== maySend(this.parts.chat, client.session)) {
-      const [id, message] = ['id' in request ? request.id : 0, 'only a gateway asks for pushes, and for nothing else'];
+      const [id, message] = [
+        'id' in request ? request.id : 0,
+        'only a gateway may request push notifications, and its push session may request nothing else',
+      ];
       return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message });
     }
     if (request.type === 'typing') return this.typing.onClient(client, request.room, request.on);
@@ -174,7 +183,7 @@ export class ClientRequests {
   }
 
   private tellTooMany(client: AssignedClient, id: number): void {
-    const message = `${this.parts.options.limits.server.queriesOfClient} queries have no answer yet`;
+    const message = `too many queries at once: ${this.parts.options.limits.server.queriesOfClient} are still in progress; try again in a moment`;
     this.tell(client, { type: 'error', id, seq: 0, code: WIRE_TOO_MANY_QUERIES, message });
   }
 
@@ -216,13 +225,14 @@ export class ClientRequests {
     const { firstSeq, commands } = group;
     const count = countOfAll(commands);
     if (count > MAX_SUBMITTED) {
-      const message = `a group has at most ${MAX_SUBMITTED} commands`;
+      const message = `one request can have at most ${MAX_SUBMITTED} commands`;
       this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'bad-request', message });
       return;
     }
     if (versionNeededBy(group) > this.parts.chat.cluster.version) {
       // The client sends the group again, so it is applied once the upgrade is complete.
-      const message = 'this command waits until all servers are upgraded; synod members shows their versions';
+      const message =
+        'this command is not available until all servers are upgraded; synod members shows their versions';
       this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'upgrading', message });
       return;
     }
@@ -279,7 +289,7 @@ export class ClientRequests {
       () => this.afterErasures(reading),
       (result, read) => done(read + (this.isOpen(client, session) ? answer(result) : 0)),
       () => {
-        const message = `a file with these messages is damaged on server ${options.id}; ask who runs it to start synod verify`;
+        const message = `a file with these messages is damaged on server ${options.id}; ask its operator to run synod verify`;
         if (this.isOpen(client, session)) this.tell(client, { type: 'error', id, seq: 0, code: 'damaged', message });
         done(0);
       },
@@ -473,7 +483,7 @@ export class ClientRequests {
     const { chat } = this.parts;
     const room = chat.resolveRoom(client.person, name);
     if (room !== undefined && mayRead(chat, client.person, room)) return room;
-    const message = `there is no room or conversation ${name}`;
+    const message = `there is no room or direct message ${name}`;
     this.tell(client, { type: 'error', id, seq: 0, code: 'no-such-room', message });
     return undefined;
   }

@@ -136,7 +136,7 @@ export class Openings {
       return { code: 'bad-proof', message: 'the signature does not match the key and this connection' };
     }
     if (logId === '' || logId === chat.logId) return undefined;
-    const message = `this cluster has another log than the one that you read before (log ID ${chat.logId}, not ${logId})`;
+    const message = `this cluster was restored or replaced since you last connected (log ID ${chat.logId}, not ${logId})`;
     return { code: 'other-log', message };
   }
 

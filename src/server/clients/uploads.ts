@@ -132,7 +132,7 @@ export class Uploads {
     for (const server of needed > 0 ? this.disks.keys() : []) {
       const free = this.freeOn(server) ?? Number.POSITIVE_INFINITY;
       if (free - needed >= this.parts.options.limits.server.freeBytes) continue;
-      const message = `the disk of server ${server} is nearly full, with ${formatBytes(free)} left; tell whoever runs it`;
+      const message = `the disk of server ${server} is nearly full, with ${formatBytes(free)} left; tell its operator`;
       return { type: 'error', id, seq: 0, code: 'disk-full', message };
     }
     return { type: 'stored', id, chunks, chunkBytes, previewBytes };

@@ -154,7 +154,7 @@ export class Checkpoints {
     if (this.due.length === 1) this.write(checkpoint);
     if (this.due.length > MAX_DUE) this.saveMemory();
     if (!this.isOverloaded) return;
-    const text = 'the disk is too slow for the history: takes no more rounds until more of it is written';
+    const text = 'the disk is too slow: pausing new rounds until more of the history is written';
     this.parts.send({ type: 'log', level: 'warn', text });
   }
 
@@ -269,7 +269,7 @@ export class Checkpoints {
     const problem = yield* checkSnapshot(file);
     if (this.due[0] !== checkpoint) return;
     if (problem) {
-      const text = `${file.name} cannot be read back (${problem.bad}): keeps the log, which grows; please report this bug`;
+      const text = `${file.name} cannot be read back (${problem.bad}): the log is not truncated, and will keep growing; please report this bug`;
       this.parts.send({ type: 'log', level: 'error', text });
       return yield* this.removeUnused();
     }

@@ -99,7 +99,7 @@ export class Founding {
     send({
       type: 'log',
       level: 'info',
-      text: `begins the restored log with servers ${founders.join(', ')}: log ID ${id}`,
+      text: `starting the restored log with servers ${founders.join(', ')}: log ID ${id}`,
     });
     this.commit(encodeBatch(chat, [encodeEntry({ type: 'log-id', id, disks, access: options.access })]));
   }
@@ -110,8 +110,8 @@ export class Founding {
     if (!this.isWaiting && this.logs.ahead.length === 0) return;
     this.hasWarned = true;
     const text = this.isWaiting
-      ? 'was restored, and waits for a majority of the servers: restore the same backup for them, and start them'
-      : 'has no data, and waits until a majority of the servers has the same log: see synod status';
+      ? 'this server was restored, and waits for a majority of the servers: restore the same backup for them, and start them'
+      : 'this server has no data, and waits until a majority of the servers has the same log: see synod status';
     send({ type: 'log', level: 'warn', text });
   }
 

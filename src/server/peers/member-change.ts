@@ -79,7 +79,7 @@ export class ChangeOfMembers {
 
   private refusal(report: MemberReport): string | undefined {
     const reused = this.add.find((id) => report.used.includes(id) && !report.members.includes(id));
-    if (reused !== undefined) return `the id ${reused} was used before; take ${Math.max(...report.used) + 1}`;
+    if (reused !== undefined) return `the id ${reused} was used before; choose ${Math.max(...report.used) + 1}`;
     const { length } = this.futureOf(report);
     if (SIZES.includes(length) || this.isAgreed(report)) return undefined;
     return `the cluster would have ${length} members, allowed: ${SIZES.join(', ')}; add or remove two at once, or replace one`;

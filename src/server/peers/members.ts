@@ -104,7 +104,7 @@ export class Members {
     if (!isLost || !isStuck || this.hasWarned) return;
     this.hasWarned = true;
     const text =
-      'still waits for the log: synod members shows whether the others run; they need this configuration, too';
+      'still waiting for the log from the other servers; check with synod members that they run, and give them this configuration too';
     send({ type: 'log', level: 'warn', text });
   }
 
@@ -114,7 +114,7 @@ export class Members {
     const version = Math.min(this.speaks, ...peers.map(({ id }) => this.spokenBy.get(id) ?? 0));
     if (role !== 'leader' || !hasLogId(chat.logId) || version <= this.version) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
-    send({ type: 'log', level: 'info', text: `switches on protocol version ${version}, as all members speak it` });
+    send({ type: 'log', level: 'info', text: `enabling protocol version ${version}, as all members speak it` });
     propose([encodeEntry({ type: 'version', version })]);
   }
 }

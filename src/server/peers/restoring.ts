@@ -88,7 +88,11 @@ export class Restoring {
   start(peer: number): void {
     // A server must not write to its data folder until it has an incarnation number.
     if (this.active || this.parts.view().standing === 'new') return;
-    this.parts.send({ type: 'log', level: 'info', text: `too far behind: asks server ${peer} for a snapshot` });
+    this.parts.send({
+      type: 'log',
+      level: 'info',
+      text: `this server is too far behind: asking server ${peer} for a snapshot`,
+    });
     this.findSnapshot(this.begin(this.parts.view().committed), peer);
   }
 
@@ -97,7 +101,7 @@ export class Restoring {
     if (this.damaged.has(file.name)) return;
     if (this.sources.count === 0) return this.giveUp(file.name);
     this.damaged.set(file.name, { file, againAtMs: undefined, refusedBy: 'nobody' });
-    const text = `${file.name} is damaged or missing: gets it from another server`;
+    const text = `${file.name} is damaged or missing: fetching it from another server`;
     this.parts.send({ type: 'log', level: 'warn', text });
     this.fetching.add([file]);
   }

@@ -187,7 +187,7 @@ export class Indexer {
   /** Backs off only if the same failure repeats. A first failure may be due to a damaged index, which the rebuild fixes. */
   private onFailure(failure: string): void {
     if (failure === this.lastFailure) this.failedUntilMs = this.nowMs() + PAUSE_MS;
-    else this.parts.send({ type: 'log', level: 'warn', text: `builds the index of the search again: ${failure}` });
+    else this.parts.send({ type: 'log', level: 'warn', text: `rebuilding the search index: ${failure}` });
     this.lastFailure = failure;
   }
 

@@ -62,7 +62,7 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
   const [latest, ...others] = starts;
   if (damage === undefined && damaged.size === 0 && (latest || log.first === 0)) return undefined;
   if (!latest)
-    throw new StorageError('corrupt', 'no snapshot is whole, and the log alone is not enough; restore a backup');
+    throw new StorageError('corrupt', 'no snapshot is intact, and the log alone is not enough; restore a backup');
   const start = others.reduce((best, other) => (isBetter(other, best) ? other : best), latest);
   const { snapshot, check } = start;
   const isWhole = check?.damaged.length === 0;

@@ -227,7 +227,7 @@ export function runsOf(block: Block): readonly EventRun[] {
     const seq = author.seq + reader.signed();
     const texts = readTexts(reader, BINARY.has(kind));
     const isMessage = ALL_MESSAGE_KINDS.has(kind);
-    if (seq < 0 || time < 0 || (texts.count > 1 && !isMessage)) throw new HistoryError('a run that cannot be');
+    if (seq < 0 || time < 0 || (texts.count > 1 && !isMessage)) throw new HistoryError('an invalid run of events');
     const { session, nick, person } = author;
     const index = isMessage ? messages + 1 : messages;
     runs.push({ kind, position, round, time, room, index, session, nick, author: person, seq, texts, target, details });
@@ -235,7 +235,8 @@ export function runsOf(block: Block): readonly EventRun[] {
     position += texts.count;
     if (isMessage) messages += texts.count;
   }
-  if (position !== block.last + 1 || messages !== block.messages) throw new HistoryError('a block of a wrong reach');
+  if (position !== block.last + 1 || messages !== block.messages)
+    throw new HistoryError('a block whose range does not match its contents');
   return runs;
 }
 
@@ -247,6 +248,6 @@ function readTexts(reader: ByteReader, isBinary: boolean): Texts {
     ends.push(end);
   }
   const bytes = reader.raw(end);
-  if (ends.length === 0 || !(isBinary || areUtf8(bytes, ends))) throw new HistoryError('a text that is none');
+  if (ends.length === 0 || !(isBinary || areUtf8(bytes, ends))) throw new HistoryError('an invalid text');
   return new Texts(bytes, ends);
 }

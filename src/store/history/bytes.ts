@@ -152,7 +152,7 @@ export class ByteReader {
   /** Advances by `length` bytes. @returns the offset before advancing */
   private skip(length: number): number {
     const { at } = this;
-    if (at + length > this.bytes.length) throw new HistoryError('something ends too early');
+    if (at + length > this.bytes.length) throw new HistoryError('the data is truncated');
     this.at = at + length;
     return at;
   }

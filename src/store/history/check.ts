@@ -64,7 +64,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     // Skip leftover blocks of expired messages and of rooms that no longer exist.
     if (last <= (floors.get(room)?.position ?? last)) return;
     const known = reached.get(room)?.messages ?? 0;
-    if (block.messagesBefore < known) problems.push(`${room}: message ${known} is there twice`);
+    if (block.messagesBefore < known) problems.push(`${room}: message ${known} appears twice`);
     const runs = runsOf(block);
     onNext(room, block.messagesBefore, { position, time: runs[0]?.time ?? 0 });
     for (const run of runs) {
@@ -77,7 +77,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     if (!(yield* readBlocks(info, onBlock))) damaged.push(info);
     // If the checksums are right but the hash is wrong, there is no way to tell which messages can be trusted.
     else if (!(yield* call('hasItsHash', info.name))) {
-      problems.push(`${info.name} does not have the hash in its name`);
+      problems.push(`${info.name} does not match the hash in its name`);
     }
   }
   for (const { room, messages, lastPosition, lastTime, floor } of rooms) {

@@ -140,7 +140,7 @@ async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
     if (!(cause instanceof SyntaxError || cause instanceof TypeError))
       throw systemFailure(path, 'cannot be read', cause);
   }
-  throw failure('corrupt', path, 'not what was written');
+  throw failure('corrupt', path, 'its contents are not what was written');
 }
 
 function otherFormat(place: string, format: number): StorageError {

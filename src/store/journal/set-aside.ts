@@ -29,7 +29,7 @@ export async function setAside(disk: Disk, place: string, history: boolean): Pro
     if (owner) await writeOwner(disk, place, owner, 'creating');
     return aside;
   } catch (cause) {
-    throw systemFailure(place, 'what is in it cannot be put aside', cause);
+    throw systemFailure(place, 'its contents cannot be moved aside', cause);
   }
 }
 

@@ -52,7 +52,7 @@ function startThread(folder: string | undefined, onExit: () => void): SearchInde
   setFlagsFromString('--max-semi-space-size=1');
   const isSource = WORKER.endsWith('.ts');
   const waiting: ((result: IndexResult) => void)[] = [];
-  let failure = 'its thread has ended';
+  let failure = 'the search thread has exited';
   const worker = new Worker(isSource ? FROM_SOURCE : WORKER, {
     eval: isSource,
     workerData: folder,

@@ -35,7 +35,7 @@ test('a Slack export', async () => {
   expect(messages.slice(0, 3).map(({ target }) => target)).toEqual([undefined, 1, undefined]);
   expect(told).toEqual([
     'stray: left out a folder, as the export lists no such channel, 1 in all',
-    'cafe\u0301/2024-05-17.json: left out a coming, a going or another event, 1 in all',
+    'cafe\u0301/2024-05-17.json: left out a join, a leave or another channel event, 1 in all',
     'cafe\u0301/2024-05-17.json: left out a deleted message, or the record of an edit, 1 in all',
     'cafe\u0301/2024-05-17.json: left out the content of a file, 1 in all',
     'the nick "Build Bot" becomes Build-Bot',
@@ -131,9 +131,9 @@ test('an odd message or file ends nothing, and is counted', async () => {
   });
   expect(said).toEqual(['a message ann: hi']);
   expect(told.map((one) => one.replace(/.*left out /, ''))).toEqual([
-    'a file that is no day of a channel, 1 in all',
+    'a file in a channel folder that is not named after a day, 1 in all',
     'a message without a time, 1 in all',
-    'a message without words, 1 in all',
+    'a message without text, 1 in all',
     'a reaction, 3 in all',
   ]);
 });

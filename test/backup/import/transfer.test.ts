@@ -173,7 +173,7 @@ describe('JSON Lines', () => {
       all: jsonl(other, message({ text: 'x '.repeat(3000) }), message({ id: 7, text: 'this' }), event(7), event(8)),
     });
     expect((await exported(folder)).slice(-3, -1)).toMatchObject([{ id: 3, text: 'this' }, { target: 3 }]);
-    expect(told).toEqual(['left out 1 event, as the target is no earlier message of its room']);
+    expect(told).toEqual(['left out 1 event, whose target is not an earlier message of the same room']);
   });
 
   test('replies and edits keep their messages', async () => {
@@ -282,7 +282,7 @@ describe('JSON Lines', () => {
       },
     );
     expect((await imported({ all })).said).toEqual(['lobby message bob: hi', 'lobby message b0b: hi']);
-    await expect(imported({ all }, 'b0b')).rejects.toThrow('nobody has this nick');
+    await expect(imported({ all }, 'b0b')).rejects.toThrow('nobody in the import has this username');
   });
 
   test('a message for a private room never makes an open one', async () => {
@@ -323,8 +323,8 @@ describe('JSON Lines', () => {
     ['all:1: version', jsonl({ type: 'synod', version: 2 })],
     ['the export is cut off', jsonl({ type: 'synod', version: 1 }, room)],
     ['is cut off', jsonl({ type: 'synod', version: 1 }, room, { type: 'synod', version: 1 }, { type: 'end' })],
-    ['the room "a" is there twice', jsonl(room, room)],
-    ['a key that is there twice', jsonl(...['a', 'b'].map((nick) => ({ type: 'person', nick, key: me.key })))],
+    ['the room "a" appears twice', jsonl(room, room)],
+    ['a key that appears twice', jsonl(...['a', 'b'].map((nick) => ({ type: 'person', nick, key: me.key })))],
     ['all:1: room: expected a list of people', jsonl(message({ room: '@bob' }))],
     ['all:1: not valid JSON', '09:30 <dora> hello'],
     ['is not UTF-8', Buffer.from(jsonl(message({ text: 'ä' })), 'latin1')],

@@ -41,7 +41,7 @@ test('several balancers are shown with their ids', async () => {
 test('the balancer of another cluster is reported as such', async () => {
   const report = await look(config, answering({ ...INFO, cluster: 'theirs' }));
   expect(report.balancer).toEqual({ id: 1, phase: 'other-cluster', cluster: 'theirs' });
-  expect(showReport(report)[1]).toMatch(/^balancer is that of another cluster, theirs;/);
+  expect(showReport(report)[1]).toMatch(/^balancer belongs to another cluster, theirs;/);
 });
 
 // ---- problems, one at a time in an otherwise healthy cluster -------------------------------------------------------

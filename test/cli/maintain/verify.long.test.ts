@@ -247,7 +247,10 @@ test('damaged data of a cluster with several servers are not repaired here, as t
   rmSync(fileOf(folder, 2, 'history', 0));
   const before = readdirSync(path.join(folder, '2'), { recursive: true }).sort();
   const { status, written } = await run(false, true);
-  expect([status, written]).toEqual([EXIT.data, expect.stringContaining('they get what is damaged from each other')]);
+  expect([status, written]).toEqual([
+    EXIT.data,
+    expect.stringContaining('they replace damaged files with copies from each other'),
+  ]);
   expect(readdirSync(path.join(folder, '2'), { recursive: true }).sort()).toEqual(before);
 });
 

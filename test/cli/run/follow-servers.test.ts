@@ -58,8 +58,8 @@ test('a newcomer is let in once its key has arrived, and a removed server no mor
 
 test.each([
   ['member 3 is missing', [1, 2], {}],
-  ['from before the last change', [1, 2, 3], { generation: 0 }],
-  ['of another cluster', [1, 2, 3], { cluster: 'other' }],
+  ['older than the last membership change', [1, 2, 3], { generation: 0 }],
+  ['now describes another cluster', [1, 2, 3], { cluster: 'other' }],
   ['changed without synod members', [1, 2, 4], { founders: undefined }],
 ])('a file is not used: %s', async (expected, ids, more) => {
   const { write, check, seen, warnings } = await following();

@@ -219,7 +219,7 @@ describe('on several hosts', () => {
       ['server 2', 'balancer 2'],
       ['server 3'],
     ]);
-    expect(() => runsIn('.')).toThrow('has nothing that runs on this host');
+    expect(() => runsIn('.')).toThrow('no server or balancer in it has an address of this host');
   });
 
   test.each([

@@ -293,7 +293,7 @@ test('a nick that is in use is named as the reason', async () => {
   const second = { format: jsonFormat, signer: person(2) };
   const { status, out, complaints } = await run('{"type":"post","text":"x"}\n', second, model);
   expect(status).toBe(1);
-  expect(complaints).toEqual(['alice belongs to somebody else']);
+  expect(complaints).toEqual(['the username alice belongs to somebody else']);
   expect(errorsIn(out).map(({ code }) => code)).toEqual(['nick-in-use', 'unconfirmed']);
   input.end('/quit\n');
   expect(await first).toMatchObject({ status: 0 });

@@ -265,7 +265,7 @@ describe('a webhook', () => {
       const answer = webhook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
       await gateway.fire(FILES_MS);
       expect((await answer).status).toBe(200);
-      expect(await texts()).toEqual(['before', 'alert\n[files were left out: they took too long]']);
+      expect(await texts()).toEqual(['before', 'alert\n[files were left out: the upload took too long]']);
     }));
 
   test('whose file waits for a majority has one timeout for the file and the text', () =>

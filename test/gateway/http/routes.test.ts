@@ -113,7 +113,7 @@ test('a response has the common headers unless it sets its own, and only the log
   expect(await sendRequest('POST /upload/token')).toMatchObject({
     status: 500,
     headers: { ...GUARDED, 'cache-control': 'no-store' },
-    body: Buffer.from('this gateway has a fault; see its log\n'),
+    body: Buffer.from('internal error in the gateway; see its log\n'),
   });
   expect(errors).toEqual([expect.stringContaining('not expected')]);
 });

@@ -128,7 +128,7 @@ test('a conversation of three is a channel; typing and mentions reach who can us
     await bob.gets('+typing=active');
     await ann.does(`PRIVMSG ${room} :@here and @cy${runs}`);
     await ann.gets(`cy${runs} is away: lunch`);
-    await bob.gets(`bob${runs}: ann${runs} asks for all who are here`);
+    await bob.gets(`bob${runs}: ann${runs} mentioned @here`);
     expect(withText(await cy.does('INBOX'), '@here and')).toContain(room);
     await ann.does(`JOIN #cy${runs}+bob${runs}`, `PRIVMSG #bob${runs}+cy${runs} :just us`);
     await bob.gets(`JOIN #ann${runs}+cy${runs}`);
@@ -289,7 +289,7 @@ test('clients take a lock in turn, and the room is told', () =>
     await bob.does(...enter('bob'), 'LOCK staging');
     await ann.gets(`NOTICE ${room} :bob${runs} waits for the lock staging, which ann${runs} holds`);
     expect(withText(await bob.does('LOCKS'), 'staging:')).toMatch(/holds it since [\d-]+ \d\d:\d\d: new release$/);
-    expect(withText(await bob.does('UNLOCK other'), 'you neither hold other')).toBeDefined();
+    expect(withText(await bob.does('UNLOCK other'), 'you neither hold the lock other')).toBeDefined();
     await ann.does('UNLOCK staging');
     await bob.gets(`NOTICE ${room} :bob${runs} holds the lock staging`);
   }));

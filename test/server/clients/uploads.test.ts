@@ -71,7 +71,7 @@ test('a disk that is nearly full refuses a file before its first byte, and takes
   send(server, 1, 0);
   server.submit(1, 1, 3, [say('still here')]);
   expect(server.toldTo(1, 'error')).toMatchObject([
-    { message: 'the disk of server 1 is nearly full, with 256 MB left; tell whoever runs it' },
+    { message: 'the disk of server 1 is nearly full, with 256 MB left; tell its operator' },
   ]);
   expect(server.acked(1, 1).at(-1)).toMatchObject({ firstSeq: 3 });
 });

@@ -36,7 +36,7 @@ test.each([0, 1])('segment %d', async (number) => {
   expect(server.toldTo(1, 'error').at(-1)).toMatchObject({
     id: first?.index,
     code: 'damaged',
-    message: 'a file with these messages is damaged on server 1; ask who runs it to start synod verify',
+    message: 'a file with these messages is damaged on server 1; ask its operator to run synod verify',
   });
   const logs = server.effects.filter((effect) => effect.type === 'log' && effect.text.includes('damaged'));
   expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(segments[number] as string) })]);

@@ -147,7 +147,7 @@ test('an answer in the name of another server is dropped', async () => {
     (number) => number,
     (id) => 5 - id,
   );
-  expect(logged[0]).toMatch(/dropped a message from REP of server \d: it says that it is server \d/);
+  expect(logged[0]).toMatch(/dropped a message from REP of server \d: it claims to be server \d/);
 });
 
 /** Server 1 alone. @returns its log, and its network, so that the test can add others */
@@ -197,7 +197,7 @@ test('a message that a server publishes in the name of another one is dropped', 
     publisher.publish(codec.encodePeer({ from: 3, logId: '', requestId: 0, wallMs: 0, message }));
     return logged.length > 0;
   });
-  expect(logged[0]).toMatch(/dropped a message from PUB of server 2: it says that it is server 3/);
+  expect(logged[0]).toMatch(/dropped a message from PUB of server 2: it claims to be server 3/);
 });
 
 test.each([

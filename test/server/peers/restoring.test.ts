@@ -86,5 +86,5 @@ test('a segment that the peers have replaced is not given up while a silent one 
   const repairBoth = (restoring: Restoring) => [replaced, needed].map((segment) => restoring.repair(segment));
   const history = new History([needed, replaced], 4);
   const logs = await logOf({ files, file, isSilent }, 100, repairBoth, { chat, history });
-  expect(logs.filter((text) => !text.endsWith('gets it from another server'))).toEqual([]);
+  expect(logs.filter((text) => !text.endsWith('fetching it from another server'))).toEqual([]);
 });

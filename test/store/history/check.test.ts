@@ -57,6 +57,6 @@ test('a message that is another than it was is seen by the hash of its segment, 
   await disk.rename(wrong.name, right.name);
   expect(await finish(checkHistory([right], [room]), storage)).toMatchObject({
     damaged: [],
-    problems: [`${right.name} does not have the hash in its name`],
+    problems: [`${right.name} does not match the hash in its name`],
   });
 });

@@ -53,7 +53,9 @@ interface Budgets {
 export class Callers {
   private readonly budgets: Budgets = {
     memberBytes: 0,
-    strangers: new FairBudget(TOKEN_BYTES, (request) => request.abort(tooMany('too many unknown tokens wait'))),
+    strangers: new FairBudget(TOKEN_BYTES, (request) =>
+      request.abort(tooMany('too many requests are waiting for their token to be checked')),
+    ),
   };
   private readonly bySecret = new Map<string, Caller>();
   private readonly refusedAtMs = new Map<string, number>();
@@ -155,7 +157,7 @@ export class Caller {
     const total = budgets.memberBytes + more;
     const limit = total > TOTAL_BYTES ? 0 : total > BUSY_BYTES ? SHARE_BYTES : TOKEN_BYTES;
     if (this.isValid && more > 0 && this.bytes + more > limit)
-      throw new HttpError(tooMany('too many requests with this token have no answer yet'));
+      throw new HttpError(tooMany('too many requests with this token are still in progress'));
     if (this.isValid && !this.requests.has(request)) request.http.admit();
     this.requests.set(request, bytes);
     this.bytes += more;

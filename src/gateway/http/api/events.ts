@@ -49,7 +49,7 @@ export class Streams {
     };
     this.ofCaller.set(caller, own);
     if (own.open >= MAX_STREAMS || !own.starts.take(1, nowMs))
-      throw new HttpError(tooMany('this token opens too many streams'));
+      throw new HttpError(tooMany('too many event streams were opened with this token'));
     caller.hold(request, 0);
     own.open += 1;
     try {
@@ -69,7 +69,7 @@ export class Streams {
     let stuck = 0;
     const comment = () => {
       stuck = isFull() ? stuck + 1 : 0;
-      if (stuck >= STUCK_COMMENTS) end('the client does not read');
+      if (stuck >= STUCK_COMMENTS) end('the client stopped reading the event stream');
       // No empty line follows this keep-alive comment, because httpx-sse would report it as an event.
       else if (stuck === 0) outgoing.write(':\n');
     };

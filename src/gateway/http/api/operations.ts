@@ -84,7 +84,7 @@ function actionOf(form: Pick<JsonForm, 'action'>, values: Values): Action {
 }
 
 function commandOf(action: Action): PlainCommand {
-  if (action.type !== 'command') throw new SchemaError('room has to name a room');
+  if (action.type !== 'command') throw new SchemaError('the field room has to be the name of a room');
   return action.command as PlainCommand;
 }
 
@@ -163,10 +163,17 @@ async function forgetClaim({ isLostByClaim }: Caller, values: Values): Promise<o
 async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object | Problem> {
   const key = claimKey(values);
   if (isLostByClaim.get(key))
-    return { code: 'no-claim', message: 'the cluster was rolled back, so your claim has ended; stop, and unlock it' };
+    return {
+      code: 'no-claim',
+      message: 'the cluster was rolled back, so you have lost the lock; stop the work that it protects, and unlock it',
+    };
   remember(isLostByClaim, key, false, REMEMBERED_CLAIMS);
   const rows = await session.query('locks', values.name as string);
-  if (!rows) return { code: 'unconfirmed', message: 'the claim is made, but its state is not known; ask again' };
+  if (!rows)
+    return {
+      code: 'unconfirmed',
+      message: 'the lock was requested, but it is unknown whether you hold it; send the request again',
+    };
   const own = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
   return { holds: own?.holds ?? false, fence: own?.fence ?? 0 };
 }
@@ -283,7 +290,7 @@ function queryOperation(type: keyof typeof RESULTS, summary: string, needed: Fie
   const form = formOf(type);
   const run: Operation['run'] = async ({ caller }, values) => {
     const action = actionOf(form, values);
-    if (action.type !== 'query') throw new SchemaError('room has to name a room');
+    if (action.type !== 'query') throw new SchemaError('the field room has to be the name of a room');
     const answer = await caller.session.sendQuery(action.query);
     if (answer.type === 'error') return answer;
     const { type: _, id, ...rest } = answer;

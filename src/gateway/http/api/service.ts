@@ -83,7 +83,7 @@ async function command(operation: Operation, request: PendingRequest, caller: Ca
   const values = valuesOf(fields, jsonOf(await readBody(request, caller), headers['content-type']), more);
   const key = keyOf(headers, caller);
   if (key && !takesKey) throw new SchemaError(`${name} takes no Idempotency-Key`);
-  if (caller.isSlowed) return tooMany('this token posts too fast');
+  if (caller.isSlowed) return tooMany('this token has exceeded its rate limit');
   // Drop the command if the client has hung up: it may have sent newer commands since, which this one must not undo.
   if (socket.destroyed) request.abortOnHangUp();
   const post: Call['post'] = (command) =>

@@ -21,7 +21,7 @@ const OWN_ROOM = 'own';
 /** How long the text of a form waits for its files, which may be queued behind other uploads of this webhook. */
 export const FILES_MS = 15_000;
 const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webhook; it may have been removed' };
-const NO_ROOM: Problem = { code: 'not-in-room', message: 'this address belongs to no room; add a new webhook' };
+const NO_ROOM: Problem = { code: 'not-in-room', message: 'this webhook no longer has a room; add a new webhook' };
 
 /** The error response for a webhook. The token is part of the URL, so a wrong token is a 404 and not a 401. */
 export function webhookProblem(why: Problem): Response {
@@ -96,7 +96,7 @@ async function storeFiles(
     return stored;
   } catch (error) {
     if (!(error instanceof HttpError) || text === '' || statusOf(error.code) === 503) throw error;
-    const why = error.code === 'cancelled' ? 'they took too long' : error.message;
+    const why = error.code === 'cancelled' ? 'the upload took too long' : error.message;
     return [say(fitted(`${text}\n[files were left out: ${why}]`, limits.textBytes))];
   } finally {
     cancelTimeout?.();

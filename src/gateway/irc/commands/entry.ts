@@ -64,7 +64,7 @@ export function listOf(text = ''): readonly string[] {
 export function targetsIn(reply: Reply, text: string, max: number): readonly string[] {
   const all = listOf(text);
   for (const target of all.slice(max)) {
-    reply.numeric(ERR.TOOMANYTARGETS, target, `Left out: one command can name ${max}`);
+    reply.numeric(ERR.TOOMANYTARGETS, target, `Too many targets: one command can name at most ${max}`);
   }
   return all.slice(0, max);
 }

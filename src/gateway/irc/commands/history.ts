@@ -48,7 +48,7 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
   const [, target = '', from] = params;
   const limit = Math.min(numberIn(params[limitAt]), MAX_MESSAGES);
   const places = verb === 'LATEST' && from === '*' ? [] : params.slice(2, limitAt).map(placeOf);
-  if (limit === 0 || places.includes(undefined)) return fail('INVALID_PARAMS', 'A place or number is not valid');
+  if (limit === 0 || places.includes(undefined)) return fail('INVALID_PARAMS', 'Invalid message reference or limit');
   const room = roomOrNickIn(target);
   const isOutside = !isConversation(room) && !connection.rooms.has(fold(room));
   if (isOutside) return fail('INVALID_TARGET', 'You are not in this room', target);
@@ -63,7 +63,7 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
   const [since = 0, through] = [after, before].map((time) => (time === undefined ? time : toDate(time).getTime()));
   const limit = max === undefined ? DEFAULT_FOUND : Math.min(numberIn(max), MAX_MESSAGES);
   if (limit === 0 || !(since >= 0 && (through ?? 0) >= 0))
-    return reply.fail('SEARCH', 'INVALID_PARAMS', 'A time or number is not valid');
+    return reply.fail('SEARCH', 'INVALID_PARAMS', 'Invalid timestamp or limit');
   const room = target && roomOrNickIn(target);
   const filters = { from, since, until: through === undefined ? 0 : through + 1 };
   const found = await connection.session.sendQuery({ type: 'search', text, room, before: 0, limit, filters });
@@ -71,7 +71,7 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
     return reply.fail('SEARCH', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message);
   const { messages = [], indexed } = found.type === 'found' ? found : {};
   const answers = entriesOf(connection, messages.toReversed(), () => false).flatMap((entry) => entry.answers);
-  const warning = `The index is only ${indexed} % built; the latest messages are left out`;
+  const warning = `The search index is only ${indexed} % built; the latest messages are left out`;
   if (indexed !== undefined) connection.write({ command: 'WARN', params: ['SEARCH', 'INCOMPLETE', warning] });
   if (connection.capabilities.has('batch'))
     reply.only(batchOf(connection.newBatch(), { params: ['soju.im/search'] }, answers));
@@ -201,7 +201,7 @@ function entriesOf(
 async function listTargets(connection: Connection, params: readonly string[], reply: Reply): Promise<void> {
   const [one, other, limit] = [timeIn(params[1]), timeIn(params[2]), numberIn(params[3])];
   if (one === undefined || other === undefined || limit === 0)
-    return reply.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'A time or number is not valid');
+    return reply.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'Invalid timestamp or limit');
   const { session } = connection;
   const found = await session.query('conversations');
   const rooms = [...connection.rooms.values(), ...(found ?? []).slice(-MAX_TARGETS).map(({ name }) => name)];
@@ -225,7 +225,7 @@ async function markRead(connection: Connection, { params: [target, place], reply
   if (target === undefined) return reply.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Name a room or person');
   if (place === undefined) return tellReadMarker(connection, target, reply);
   const time = timeIn(place);
-  if (time === undefined) return reply.fail('MARKREAD', 'INVALID_PARAMS', target, 'That is no time');
+  if (time === undefined) return reply.fail('MARKREAD', 'INVALID_PARAMS', target, 'Invalid timestamp');
   const room = roomOrNickIn(target);
   const { cache, nick, session, gateway } = connection;
   const before = cache.readTimeOf(nick, room);

@@ -23,7 +23,7 @@ export const LOGIN_COMMANDS: Commands = {
   CAP: { help: 'CAP LS|LIST|REQ|END: agree on what both sides can do', early: true, min: 1, run: capabilities },
   AUTHENTICATE: { help: 'AUTHENTICATE PLAIN: log in with a password', early: true, min: 1, run: authenticate },
   PASS: { help: 'PASS [name:]password: log in', early: true, min: 1, run: pass },
-  NICK: { help: 'NICK name: say or change how you are called', early: true, run: nick },
+  NICK: { help: 'NICK name: set or change your nick', early: true, run: nick },
   USER: { help: 'USER name 0 * :real name', early: true, min: 4, run: user },
   QUIT: {
     help: 'QUIT [:why]: leave; only anonymous users leave their rooms with it',
@@ -86,7 +86,7 @@ async function nick(connection: Connection, { params: [wanted = ''], reply }: Ca
 
 async function user(connection: Connection, { params, reply }: Call): Promise<void> {
   const [name = '', , , realName = ''] = params;
-  if (connection.isIn) return reply.numeric(ERR.ALREADYREGISTERED, 'You are in already');
+  if (connection.isIn) return reply.numeric(ERR.ALREADYREGISTERED, 'You may not reregister');
   if (realName === '') return reply.numeric(ERR.NEEDMOREPARAMS, 'USER', 'Not enough parameters');
   connection.user = userName(name);
   connection.realName = realName;
@@ -97,7 +97,7 @@ async function user(connection: Connection, { params, reply }: Call): Promise<vo
 
 /** Stores the password. It is checked later, once the client has also sent NICK and USER. */
 async function pass(connection: Connection, { params, reply }: Call): Promise<void> {
-  if (connection.isIn) return reply.numeric(ERR.ALREADYREGISTERED, 'You are in already');
+  if (connection.isIn) return reply.numeric(ERR.ALREADYREGISTERED, 'You may not reregister');
   connection.password = params.join(' ');
   return connection.enterIfReady();
 }
@@ -130,15 +130,15 @@ function tellLoggedIn({ nick, user, me, account }: Connection, reply: Reply): vo
 // ---- SASL ---------------------------------------------------------------------------------------------------------
 
 async function authenticate(connection: Connection, { params: [part = ''], reply }: Call): Promise<void> {
-  if (!connection.capabilities.has('sasl')) return reply.numeric(ERR.SASLFAIL, 'Ask for the capability sasl first');
+  if (!connection.capabilities.has('sasl')) return reply.numeric(ERR.SASLFAIL, 'Request the sasl capability first');
   if (part === '*') {
     connection.saslParts = undefined;
     return reply.numeric(ERR.SASLABORTED, 'Login stopped');
   }
   if (connection.saslParts === undefined) {
     if (part.toUpperCase() !== 'PLAIN') {
-      reply.numeric(RPL.SASLMECHS, 'PLAIN', 'are the ways to log in');
-      return reply.numeric(ERR.SASLFAIL, 'Only PLAIN is possible');
+      reply.numeric(RPL.SASLMECHS, 'PLAIN', 'are available SASL mechanisms');
+      return reply.numeric(ERR.SASLFAIL, 'Only the SASL mechanism PLAIN is supported');
     }
     connection.saslParts = [];
     return reply.send({ command: 'AUTHENTICATE', params: ['+'] });
@@ -146,13 +146,13 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   if (part.length > SASL_PART || connection.saslParts.length >= MAX_PARTS) {
     const isPart = part.length > SASL_PART;
     connection.saslParts = undefined;
-    return reply.numeric(isPart ? ERR.SASLTOOLONG : ERR.SASLFAIL, 'The answer is too long');
+    return reply.numeric(isPart ? ERR.SASLTOOLONG : ERR.SASLFAIL, 'SASL message too long');
   }
   connection.saslParts.push(part === '+' ? '' : part);
   if (part.length === SASL_PART) return;
   const login = readPlain(connection.saslParts.join(''));
   connection.saslParts = undefined;
-  if (!login) return reply.numeric(ERR.SASLFAIL, 'That is no name and password');
+  if (!login) return reply.numeric(ERR.SASLFAIL, 'SASL authentication failed: expected a name and a password');
   const session = await openAccount(connection, login.name, login.password);
   if (typeof session === 'string') return reply.numeric(ERR.SASLFAIL, session);
   if (connection.isGone) return void session.close();

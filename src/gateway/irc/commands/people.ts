@@ -20,10 +20,10 @@ export const PEOPLE_COMMANDS: Commands = {
   WHO: { help: 'WHO #room|mask [%fields]: who is in a room, or has such a nick', run: who },
   WHOIS: { help: 'WHOIS nick: who somebody is', min: 1, run: whois },
   WHOWAS: {
-    help: 'WHOWAS nick: who had a nick; the chat does not tell',
+    help: 'WHOWAS nick: not supported, as past nicks are not shown',
     min: 1,
     run: (_, { params: [nick = ''], reply }) => {
-      reply.numeric(ERR.WASNOSUCHNICK, nick, 'Nobody keeps who had a nick');
+      reply.numeric(ERR.WASNOSUCHNICK, nick, 'There is no history of nicks');
       reply.numeric(RPL.ENDOFWHOWAS, nick, 'End of WHOWAS');
     },
   },
@@ -143,7 +143,7 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
       await tellPresence(connection, taken, reply);
       if (named.length > left) {
         const max = String(MAX_WATCHED);
-        reply.numeric(ERR.MONLISTFULL, max, named.slice(left).join(','), 'You monitor as many as allowed');
+        reply.numeric(ERR.MONLISTFULL, max, named.slice(left).join(','), 'Monitor list is full');
       }
       return;
     }

@@ -4,7 +4,10 @@ import { parseTags } from '../message';
 import type { Call, Commands } from './entry';
 
 export const PUSH_COMMANDS: Commands = {
-  WEBPUSH: { help: 'WEBPUSH REGISTER endpoint keys, WEBPUSH UNREGISTER endpoint: pushes to your phone', run: webPush },
+  WEBPUSH: {
+    help: 'WEBPUSH REGISTER endpoint keys, WEBPUSH UNREGISTER endpoint: push notifications on your phone',
+    run: webPush,
+  },
 };
 
 const FAILURES: Readonly<Record<string, string>> = {

@@ -245,7 +245,7 @@ async function roomMode(connection: Connection, { params, reply }: Call): Promis
     // Ban masks are not supported, but clients request the ban list, so send an empty one.
     if (letter === 'b') {
       if (people.length === 0) reply.numeric(RPL.ENDOFBANLIST, target, 'End of ban list');
-      else reply.numeric(ERR.UNKNOWNMODE, letter, 'Use KICK, and make the room invite-only');
+      else reply.numeric(ERR.UNKNOWNMODE, letter, 'Bans are not supported; use KICK, and make the room invite-only');
       continue;
     }
     if (letter === 'n') {

@@ -69,8 +69,8 @@ function talk(connection: Connection, call: Call, kind: Exclude<MessageKind, 'ac
   if (kind === 'message') connection.onActive();
   if (tags.batch !== undefined) return addToBatch(connection, call, kind);
   // The RFCs forbid replies to a NOTICE, but programs post alerts with it, and a lost alert must not look delivered.
-  if (listOf(targets).length === 0) return reply.numeric(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
-  if (text === '') return reply.numeric(ERR.NOTEXTTOSEND, 'There is no text');
+  if (listOf(targets).length === 0) return reply.numeric(ERR.NORECIPIENT, 'No recipient given');
+  if (text === '') return reply.numeric(ERR.NOTEXTTOSEND, 'No text to send');
   const read = readText(text, kind);
   if (read === 'ctcp') return connection.notice('requests from client to client (CTCP) are not passed on');
   post(connection, call, targetsIn(reply, targets, MAX_TARGETS), read);
@@ -161,7 +161,7 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
   const { openBatch } = connection;
   if (name.startsWith('+')) {
     if (type !== MULTILINE || target === '' || openBatch)
-      return failBatch(connection, reply, 'MULTILINE_INVALID', 'Only one text at a time');
+      return failBatch(connection, reply, 'MULTILINE_INVALID', 'Only one multiline batch can be open at a time');
     connection.openBatch = { id: name.slice(1), target, tags, reply, joints: [], lines: 0, kind: 'message', text: '' };
     return;
   }
@@ -171,7 +171,7 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
 }
 
 function postBatch(connection: Connection, { target, tags, reply, joints, kind, text }: OpenBatch): void {
-  if (text.trim() === '') return failBatch(connection, reply, 'MULTILINE_INVALID', 'There is no text');
+  if (text.trim() === '') return failBatch(connection, reply, 'MULTILINE_INVALID', 'No text to send');
   const joined = { ...tags, [JOINTS]: joints.join('.') };
   // Omit the line split offsets if adding them would get the client's own tags rejected.
   const fits = joints.length > 0 && !refuseTags(formatTags(joined), connection.gateway);
@@ -185,7 +185,7 @@ function addToBatch(connection: Connection, { params, tags, reply }: Call, kind:
   const isConcat = CONCAT in tags;
   const isValid = openBatch && openBatch.id === tags.batch && fold(openBatch.target) === fold(target);
   if (!isValid || (isConcat && styled === ''))
-    return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line is not part of the text');
+    return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line does not belong to the open multiline batch');
   if (isConcat) openBatch.joints.push(openBatch.text.length);
   openBatch.text += isConcat || openBatch.lines === 0 ? line : `\n${line}`;
   openBatch.lines += 1;
