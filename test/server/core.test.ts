@@ -415,7 +415,11 @@ describe('many queries of one client', () => {
     // Three were answered, and three have to wait.
     expect(server.toldTo(7, 'history').map(({ id }) => id)).toEqual([1, 2, 3]);
     expect(server.toldTo(7, 'error')).toMatchObject(
-      [7, 8, 9, 10, 11, 12].map((id) => ({ id, code: 'too-many-questions', message: expect.stringMatching(/^3 /) })),
+      [7, 8, 9, 10, 11, 12].map((id) => ({
+        id,
+        code: 'too-many-questions',
+        message: expect.stringMatching(/: 3 are still in progress/),
+      })),
     );
     expect(server.toldTo(8, 'history').map(({ id }) => id)).toEqual([1]);
     server.pass(3000);
