@@ -2,7 +2,6 @@
 
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
 import { JOIN_FIRST } from '../client/commands/actions';
-import { helpLines } from '../client/commands/input';
 import { changeList } from '../client/model/changes';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
@@ -57,14 +56,13 @@ export interface Banner {
   readonly action?: { readonly label: string; readonly act: () => void };
 }
 
-const NO_INVITATION = 'You need an invitation. Ask somebody in the chat for a link.';
+const NO_INVITATION = 'You need an invitation. Ask a member of this chat for an invitation link.';
 /** The text shown when the servers refuse this browser's session, by error code. */
 const REFUSALS: Readonly<Record<string, string>> = {
   'bad-nick': NO_INVITATION,
   'not-invited': NO_INVITATION,
-  'bad-code': 'This link was used already, was taken back, or is too old. Ask for a new one.',
-  'other-person':
-    'This link is for somebody else than the person who uses this browser. It still works in another one.',
+  'bad-code': 'This link has expired, was revoked, or has already been used. Ask for a new one.',
+  'other-person': 'This link is for a different account than the one signed in here. Open it in another browser.',
 };
 /** How many recent messages stay in the screen reader's live region, so that it can lag behind by that many. */
 const MAX_SPOKEN = 20;
@@ -242,7 +240,7 @@ export class Chat {
    */
   async prefer(key: string, text: string, isQuiet = false): Promise<string> {
     let result: Preferences | { problem: string } = {
-      problem: 'a browser has only highlights, ignored, joins (on, off) and notify (desktop, off)',
+      problem: 'the web app has only these settings: highlights, ignored, joins (on, off) and notify (desktop, off)',
     };
     const { preferences } = this.model;
     if (key === 'ignored' || key === 'highlights') result = { ...preferences, [key]: text.match(/[^\s,]+/g) ?? [] };
@@ -251,8 +249,7 @@ export class Chat {
       result = { ...preferences, [key]: DEFAULTS[key as keyof Preferences] };
     if (key === 'notify' && text === 'desktop' && (await window.Notification?.requestPermission()) !== 'granted') {
       result = {
-        problem:
-          'allow notifications in the settings of this browser; on a phone, add this page to the home screen first',
+        problem: 'allow notifications in your browser’s settings; on a phone, add this app to the home screen first',
       };
     }
     if (!('problem' in result)) save('preferences', result);
@@ -393,7 +390,10 @@ export class Chat {
     for (const outbox of this.others) {
       const client = this.connect(new GatewaySocket(), outbox, '', (event) => {
         if (event.type === 'ended') client.dispose();
-        if (event.type === 'error') this.act((model) => notice(model, `a post from a closed tab: ${event.message}`));
+        if (event.type === 'error')
+          this.act((model) =>
+            notice(model, `a message from a tab that you closed may not have been sent: ${event.message}`),
+          );
       });
       client.close();
     }
@@ -404,7 +404,7 @@ export class Chat {
       await navigator.clipboard.writeText(text);
       this.toast('Copied.');
     } catch {
-      this.toast('This browser does not let the page copy. Select the text instead.', 'error');
+      this.toast('Could not copy to the clipboard. Select the text and copy it yourself.', 'error');
     }
   }
 
@@ -420,7 +420,7 @@ export class Chat {
       case 'notify':
         return withPush((push) => cause?.type === 'message' && push.showMessage(this, cause));
       case 'help':
-        return this.act((model) => notice(model, helpLines(effect.admins ? 'admins' : '', 'window').join('\n')));
+        return this.show({ type: 'help' });
       case 'copy':
         return void this.copy(effect.text);
       case 'found':
@@ -445,7 +445,7 @@ function withPush(act: (push: typeof import('./push')) => unknown): void {
 
 function endingOf({ code, message }: ErrorEvent): string {
   if (code !== 'device-removed') return sentence(message);
-  return `${sentence(message.split('; ')[0] ?? '')} It needs a new link, from another device of yours or from an admin.`;
+  return `${sentence(message.split('; ')[0] ?? '')} To sign in again, get a new link from another of your devices or from an admin.`;
 }
 
 export function chooseFiles(): void {

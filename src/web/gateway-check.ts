@@ -7,11 +7,11 @@ const SPREAD_MS = 3000;
 const FAILURES = 2;
 
 const NEW_VERSION: Banner = {
-  text: 'There is a new version of this page.',
+  text: 'A new version of Synod is available.',
   action: { label: 'Reload', act: () => location.reload() },
 };
 const NO_WEBSOCKETS: Banner = {
-  text: 'The chat is there, but WebSockets do not get through to it. Try another network, or ask whoever runs the proxy to pass them on.',
+  text: 'Cannot connect: your network or a proxy blocks WebSockets. Try another network, or ask your administrator to allow them.',
 };
 
 export class GatewayCheck {

@@ -12,7 +12,7 @@ export type Panel = { readonly type: 'thread' | 'search' | 'inbox' | 'members' }
 
 /** An overlay covers everything else, and only the topmost one is shown. `near` is the rectangle of the element that opened it. */
 export type Overlay =
-  | { readonly type: 'sidebar' | 'switcher' | 'new-conversation' | 'keys' }
+  | { readonly type: 'sidebar' | 'switcher' | 'new-conversation' }
   | { readonly type: 'dialog'; readonly dialog: Dialog }
   | { readonly type: 'picture' | 'delete'; readonly message: MessageEvent }
   | { readonly type: 'message-menu'; readonly message: MessageEvent; readonly near: DOMRect }

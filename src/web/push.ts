@@ -20,7 +20,7 @@ const LOOK_MS = 1000;
 /** How often an open tab checks that the servers still have its subscription. */
 const RENEW_MS = 60 * 60_000;
 const INPUTS = ['keydown', 'pointerdown', 'pointermove', 'wheel', 'focus'];
-const ONLY_OPEN = 'notifications come only while this page is open';
+const ONLY_OPEN = 'notifications work only while this tab is open';
 
 let state: PushState = 'off';
 
@@ -95,15 +95,15 @@ function show(chat: Chat, next: PushState): void {
 }
 
 async function subscribe(chat: Chat): Promise<string> {
-  if (!('PushManager' in window)) return 'this browser has no Web Push';
-  if (Notification.permission !== 'granted') return 'this browser does not allow them';
+  if (!('PushManager' in window)) return 'this browser does not support push notifications';
+  if (Notification.permission !== 'granted') return 'they are blocked in your browser’s settings';
   const answer = await chat.requests.sendQuery({ type: 'query', what: 'push', name: '' });
   const [known] = answer.type === 'answer' && answer.what === 'push' ? answer.rows : [];
-  if (!known) return 'no gateway of this chat sends pushes';
+  if (!known) return 'push notifications are not set up for this chat';
   const { vapid, subscribed } = known;
   const late = new Promise<undefined>((resolve) => setTimeout(resolve, SUBSCRIBE_MS));
   const subscription = await Promise.race([subscriptionFor(vapid, subscribed), late]);
-  if (!subscription) return 'this browser does not reach its push service';
+  if (!subscription) return 'this browser cannot reach its push service';
   const { endpoint = '', keys: { p256dh = '', auth = '' } = {} } = subscription.toJSON();
   const nicks = chat.model.preferences.ignored
     .map(fold)

@@ -15,6 +15,9 @@ export function screenSize(): Size {
   return root.dataset.screen as Size;
 }
 
+/** The label of the modifier key for shortcuts on this system. */
+export const CONTROL = /Mac|iPhone|iPad/.test(navigator.userAgent) ? '⌘' : 'Ctrl';
+
 /** Whether this is a touch screen, where focusing an input opens the on-screen keyboard. */
 export function isTouch(): boolean {
   return matchMedia('(pointer: coarse)').matches;

@@ -6,7 +6,7 @@
 const COMMAND = /(^|\s)\/[a-z]|\bsynod [a-z]/;
 /** The first words that get capitalized. Any other first word may be a nick or a room name, whose case must be kept. */
 const FIRST_WORD =
-  /^(?=(a|an|allow|ask|in|join|new|no|nobody|not|nothing|notifications|only|others|send|sending|that|the|there|this|too|you|your) )./;
+  /^(?=(a|an|allow|ask|cannot|could|each|in|join|new|no|nobody|not|nothing|notifications|only|others|send|sending|that|the|there|this|too|you|your) )./;
 
 /** @param withCommands whether to keep the hints about commands */
 export function sentence(notice: string, withCommands = false): string {

@@ -5,17 +5,17 @@ import { fromRow, toRow } from '../lib/schema';
 
 const OUTBOX = 'outbox ';
 const NOT_SAVED =
-  'the storage of this browser is full or turned off: keep this page open until the clocks beside your messages are gone';
+  'your unsent messages cannot be saved, because browser storage is full or disabled: keep this tab open until they are sent';
 
 /** This browser's key, created on first use. Scripts can sign with it, but not export it. @throws Error with advice for the user */
 export async function deviceKey(): Promise<DeviceKey> {
-  if (!isSecureContext) throw new Error('This page needs an address that begins with https.');
+  if (!isSecureContext) throw new Error('Synod needs a secure connection. Open it with an https:// address.');
   // The lock keeps two tabs from each creating a key.
   const pair = await navigator.locks.request('key', keptPair).catch(({ name }: Error) => {
     throw new Error(
       name === 'NotSupportedError'
-        ? 'This browser is too old: it has no Ed25519. Update it, or open the link in another one.'
-        : 'This browser cannot keep your key: its storage is full or turned off. Change that, and open the link again.',
+        ? 'This browser is too old: it does not support Ed25519 keys. Update it, or open the link in another one.'
+        : 'Cannot sign you in: browser storage is full or disabled. Free up space or allow site data, then open the link again.',
     );
   });
   return {

@@ -44,7 +44,7 @@ testPage(
     await submit(olga, 'Name', 'launch plan');
     await sees(olga, 'launch-plan', 'h1');
     await press(olga, 'Invite people');
-    await submit(olga, 'Their nick', 'bob');
+    await submit(olga, 'Their username', 'bob');
     const link = await field(olga, 'Link').inputValue();
     await inspect(olga, 'invitation');
     const bob = await enter(link, PHONE);
@@ -68,7 +68,7 @@ testPage(
     // Addresses and tokens work until they are renewed or removed.
     await openSettings(olga, 'Bots and webhooks');
     await submit(olga, /^New webhook/, 'alerts');
-    const webhook = await field(olga, 'Address').inputValue();
+    const webhook = await field(olga, 'URL').inputValue();
     const post = async () => (await fetch(webhook, { method: 'POST', body: 'the disk is full' })).ok;
     expect(await post()).toBe(true);
     await sees(bob, 'the disk is full');
@@ -77,8 +77,8 @@ testPage(
     const headers = { authorization: `Bearer ${await field(olga, 'Token').inputValue()}` };
     expect(await (await fetch(`http://127.0.0.1:${ports.web}/api/me`, { headers })).text()).toContain('deployer');
     await press(olga, 'Done');
-    await confirm(olga, 'Renew: alerts', /stops working/);
-    expect(await field(olga, 'Address').inputValue()).not.toBe(webhook);
+    await confirm(olga, 'Renew: alerts', /will stop working/);
+    expect(await field(olga, 'URL').inputValue()).not.toBe(webhook);
     expect(await post()).toBe(false);
     await close(olga);
     expect(await olga.evaluate('JSON.stringify(localStorage) + document.body.innerHTML')).not.toMatch(/hooks\/|synod_/);
@@ -103,7 +103,7 @@ testPage(
     await flip(olga, /^Muted here/);
     await sees(bob, /muted/);
     await inspect(olga, 'person');
-    await confirm(olga, 'Release', /loses all locks/);
+    await confirm(olga, 'Release', /will lose all locks/);
     await press(olga, 'Kick');
     await submit(olga, /^Reason/, 'until Monday');
     await says(olga, 'Not in this room');
@@ -146,7 +146,7 @@ testPage(
     await confirm(olga, 'Take over: pager', /stays the same/);
     await olga.getByRole('button', { name: 'Take over: pager' }).waitFor({ state: 'detached' });
     await submit(olga, /^Reason/, 'has left');
-    await says(olga, 'Let them back in');
+    await says(olga, 'Restore the account');
     expect(
       (
         await fetch(`http://127.0.0.1:${ports.web}/hooks/${String(pager).split('/').at(-1)}`, {
@@ -159,7 +159,7 @@ testPage(
     await press(olga, /^bob/);
     await confirm(olga, 'Erase', /would remove bob/);
     await sees(bob, /olga has removed you/, 'main');
-    await says(olga, 'Let them back in');
+    await says(olga, 'Restore the account');
   },
   { closed: true },
 );

@@ -68,8 +68,8 @@ testPage(
       ['eve', LAPTOP, PHONE],
     ] as const) {
       await openSettings(host, 'Invite people');
-      await host.getByLabel('Their nick').fill(nick);
-      await press(host, 'Make a link');
+      await host.getByLabel('Their username').fill(nick);
+      await press(host, 'Create link');
       const page = await enter(await takeLink(host), size);
       await say(page, `helo from ${nick}`);
       await message(host, `helo from ${nick}`).waitFor();
@@ -168,7 +168,7 @@ testPage('a link works once, until it is taken back; so does a device', async ()
   const [single, unused] = [await invite('bob'), await invite('tom')];
   // A filter of mail opens the link, and clicks on nothing.
   const filter = await visit(single);
-  await sees(filter, 'You will be bob', 'main');
+  await sees(filter, 'Join as bob', 'main');
   const loaded = await filter.evaluate<string[]>(
     `performance.getEntriesByType('resource').map(({ name }) => name.split('/').at(-1))`,
   );
@@ -177,12 +177,12 @@ testPage('a link works once, until it is taken back; so does a device', async ()
   await inspect(filter, 'join');
   const bob = await enter(single);
   expect(bob.url()).not.toContain('join');
-  await sees(await join(filter), /used already/, 'main');
+  await sees(await join(filter), /already been used/, 'main');
   await bob.goto(unused);
-  await sees(await join(bob), /for somebody else/, 'main');
+  await sees(await join(bob), /for a different account/, 'main');
   await bob.click('a');
   await invite('tom', '--revoke');
-  await refused(unused, /taken back/);
+  await refused(unused, /was revoked/);
 
   const exported = `new Promise((resolve) => { indexedDB.open('synod').onsuccess = ({ target }) => {
     target.result.transaction('keys').objectStore('keys').get('device').onsuccess = ({ target }) =>
@@ -222,7 +222,7 @@ testPage('nothing is lost to a silent network, closed tabs or a full storage', a
   net.set('down');
   await say(one, 'into the void');
   await one.getByLabel('sent').waitFor();
-  await sees(two, 'No connection', STATUS);
+  await sees(two, 'Reconnecting', STATUS);
   await say(two, 'while offline');
   await two.getByLabel('queued').waitFor();
   await inspect(two, 'offline');
@@ -241,7 +241,7 @@ testPage('nothing is lost to a silent network, closed tabs or a full storage', a
     `for (let size = 2 ** 22, key = 0; size >= 1; ) try { localStorage[key++] = 'x'.repeat(size) } catch { size /= 2 }`,
   );
   await say(three, 'with a full storage');
-  await sees(three, /storage of this browser is full/, '.toast');
+  await sees(three, /browser storage is full/, '.toast');
   await ann.sees(['with a full storage']);
   expect(
     ann
@@ -258,7 +258,7 @@ testPage(
     await ann.joined();
     net.set('no WebSockets');
     const page = await join(await visit(await invite('bob', '--url', net.url), PHONE));
-    await sees(page, 'WebSockets do not get through', 'main');
+    await sees(page, 'a proxy blocks WebSockets', 'main');
     await inspect(page, 'no-websockets');
     net.set('up');
     await say(page, '/create plans');
@@ -276,7 +276,7 @@ testPage(
     ann.post('three', 'three', '@bob');
     await page.goto(net.url);
     await sees(page, 'plan', '.past strong');
-    await sees(page, 'No connection', STATUS);
+    await sees(page, 'Showing saved messages', STATUS);
     await press(page, /^Rooms/);
     expect(await shown(page, 'nav li bdi')).toBe('lobby\nplans\nann');
     await press(page, /ann/);
@@ -292,7 +292,7 @@ testPage(
 
     net.set('no WebSockets');
     await page.evaluate(`dispatchEvent(new Event('online'))`);
-    await sees(page, 'WebSockets do not get through', STATUS);
+    await sees(page, 'a proxy blocks WebSockets', STATUS);
     net.set('up');
     await page.evaluate(`dispatchEvent(new Event('online'))`);
     for (const text of ['the plan', '😀']) await message(page, text).waitFor();
@@ -322,7 +322,7 @@ testPage(
     change('main.js', ';window.isNext = true');
     change('service-worker.js', '');
     await cluster.restartGateway('SIGTERM');
-    await sees(page, 'There is a new version', STATUS);
+    await sees(page, 'A new version', STATUS);
     await inspect(page, 'new-version');
     await Promise.all([page.waitForEvent('load'), press(page, 'Reload')]);
     const state = async () => [await page.inputValue('textarea'), await page.evaluate('window.isNext')];
@@ -461,7 +461,7 @@ testPage('code, emphasis and long messages are drawn; levels, the inbox and conv
   await press(page, 'Copy code');
   await sees(page, /copied/i, '.toast');
   expect(await page.evaluate('navigator.clipboard.readText()')).toBe(trace);
-  await press(page, 'Which messages notify you');
+  await press(page, 'Notification level');
   await press(page, 'Mute');
   await page.locator('nav').getByLabel('muted').waitFor();
   expect((await post('the three of us', '--room', '@bob,ann')).status).toBe(0);
@@ -568,8 +568,8 @@ testPage('what Safari and other browsers lack, or do differently, does no harm; 
   await page.locator('dialog').waitFor({ state: 'detached' });
 
   await press(page, 'Invite people');
-  await page.getByLabel('Their nick').fill('eve');
-  await press(page, 'Make a link');
+  await page.getByLabel('Their username').fill('eve');
+  await press(page, 'Create link');
   await press(page, 'Share');
   expect(await page.evaluate('window.shared')).toBe(await takeLink(page));
 });
@@ -633,14 +633,21 @@ testPage(
     await dana.until(({ nick, emoji }) => nick === 'bob' && emoji === '👍', 'the reaction');
     await sees(page, '3 things', '.message:focus');
     await keyboard.type('/help\n');
-    await sees(page, '/join', 'dialog');
+    await sees(page, '/join ROOM', 'dialog section:has(h3:text-is("Room commands"))');
+    await sees(page, '/audit', 'dialog section:has(h3:text-is("Admin commands"))');
+    await sees(page, 'Ctrl K', 'dialog kbd');
+    expect(await shown(page, 'dialog dt')).not.toContain('/clear');
+    await inspect(page, 'help');
     await keyboard.press('Escape');
     await page.locator('textarea:focus').waitFor();
 
     const phone = await enter(await addDevice(page), PHONE);
     await phone.fill('textarea', '/j');
     await inspect(phone, 'phone');
-    await phone.fill('textarea', '');
+    await say(phone, '/help');
+    await sees(phone, '/join ROOM', 'dialog');
+    await inspect(phone, 'phone-help');
+    await press(phone, 'Close');
     await phone.evaluate(`document.documentElement.style.fontSize = '200%'`);
     await inspect(phone, 'phone-large');
     for (const name of ['Rooms', 'Members', 'Search']) {
@@ -719,7 +726,7 @@ testPage(
     expect(await shown(one, 'dialog')).not.toContain('theme');
     await press(one, 'Close');
     await say(one, '/leave');
-    await sees(one, 'You are in no room');
+    await sees(one, 'You are not in any room');
     await one.reload();
     await sees(one, '#lobby', 'h1');
     await one.locator('header .members').waitFor();
@@ -766,7 +773,7 @@ testPage(
 
     const json = cluster.client('bob', await addDevice(page), '--identity', path.join(cluster.folder, 'bob.pem'));
     await openSettings(page, 'Devices');
-    await press(page, 'Make a password');
+    await press(page, 'Create password');
     const password = await page.getByRole('textbox', { name: 'Password', exact: true }).inputValue();
     const irc = closedLater(new IrcClient('bob', [`PASS bob:${password}`]));
     await Promise.all([irc.enter(ports.irc), json.joined()]);

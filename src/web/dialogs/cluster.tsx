@@ -31,7 +31,7 @@ export function Servers() {
         title={title}
         detail={facts(...rest)}
       />
-      <Group hint="Nobody sees a message before most of the servers have it on disk.">
+      <Group hint="A message is delivered only after a majority of the servers has stored it.">
         {servers.map((server) => {
           const { id, state, clients, lag, silentMs } = server;
           return (
@@ -39,10 +39,10 @@ export function Servers() {
               key={id}
               picture={<Tile icon="server" health={votes(server) ? 'well' : state === 'silent' ? 'ill' : 'weak'} />}
               title={`Server ${id}`}
-              tags={[state.replace('-', ' '), id === own && 'serves you']}
+              tags={[state.replace('-', ' '), id === own && 'your server']}
               detail={
                 state === 'silent'
-                  ? `Not heard for ${formatDuration(silentMs)}`
+                  ? `No response for ${formatDuration(silentMs)}`
                   : facts(lag === 0 ? 'Up to date' : `${counted(lag, 'round')} behind`, counted(clients, 'client'))
               }
             />
@@ -67,7 +67,7 @@ export function Audit() {
   return (
     <>
       <Group hint="Only admins see this.">
-        {!first && <p class="nothing">Admins have done nothing yet.</p>}
+        {!first && <p class="nothing">No admin actions yet.</p>}
         {page.messages.toReversed().map(({ position, nick, text, time }) => (
           <Entry
             key={position}
@@ -79,14 +79,14 @@ export function Audit() {
       </Group>
       <div class="ends">
         <button type="button" disabled={pages.length === 1} onClick={() => setPages(pages.slice(0, -1))}>
-          Later
+          Newer
         </button>
         <button
           type="button"
           disabled={!page.more}
           onClick={() => setPages([...new Set([...pages, first?.index ?? 0])])}
         >
-          Earlier
+          Older
         </button>
       </div>
     </>

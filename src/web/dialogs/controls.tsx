@@ -63,7 +63,7 @@ function useDeed(verb: string, details?: ComponentChildren) {
       )}
       {isBusy && chat.model.connection.state !== 'online' && (
         <p class="remark" role="status">
-          This is done as soon as the chat can be reached.
+          You are offline. This will be done when you reconnect.
         </p>
       )}
     </>

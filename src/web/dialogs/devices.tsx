@@ -12,9 +12,9 @@ export function Devices() {
   return (
     <>
       <Group
-        hint={isOnly && 'Your key is in this browser only. Add a second device, so that you cannot be locked out.'}
+        hint={isOnly && 'You are signed in only in this browser. Add a second device so that you cannot be locked out.'}
       >
-        <Entry title="Chat elsewhere" detail="With a QR code or a link">
+        <Entry title="Sign in on another device" detail="With a QR code or a link">
           <Button label="Add a device" look="primary" deed={() => requests.invite({ type: 'invite' })} />
         </Entry>
       </Group>
@@ -23,7 +23,7 @@ export function Devices() {
           <Entry
             picture={<Tile icon="device" />}
             title={device.name}
-            tags={[device.current && 'this one']}
+            tags={[device.current && 'this device']}
             detail={facts(formatLastUse(device, model.time), `added ${relative(device.since, model.time)}`)}
           >
             {!isOnly && (
@@ -31,19 +31,22 @@ export function Devices() {
                 label={device.current ? 'Sign out' : 'Remove'}
                 of={device.name}
                 look="danger"
-                confirmText={`${device.current ? 'This browser' : 'It'} is disconnected at once, and needs a new link to come back. Links that you have made stop working.`}
+                confirmText={`${device.current ? 'This browser' : 'The device'} will be signed out immediately, and needs a new link to sign in again. Unused links that you created will stop working.`}
                 deed={() => requests.post({ type: 'remove-device', device: device.name })}
               />
             )}
           </Entry>
         )}
       </List>
-      <Group title="IRC clients and programs" hint="Each is one more device of yours, and is shown only once.">
-        <Form label="Make a password" deed={(value) => requests.invite({ type: 'add-password', name: value('name') })}>
-          <Field label="IRC client" name="name" placeholder="Its name" />
+      <Group
+        title="IRC clients and programs"
+        hint="A password or token is shown only once, and is then listed as one of your devices."
+      >
+        <Form label="Create password" deed={(value) => requests.invite({ type: 'add-password', name: value('name') })}>
+          <Field label="IRC client" name="name" placeholder="Name" />
         </Form>
-        <Form label="Make a token" deed={(value) => requests.invite({ type: 'add-token', name: value('name') })}>
-          <Field label="Program" name="name" placeholder="Its name" />
+        <Form label="Create token" deed={(value) => requests.invite({ type: 'add-token', name: value('name') })}>
+          <Field label="Program" name="name" placeholder="Name" />
         </Form>
       </Group>
     </>

@@ -15,6 +15,7 @@ const TITLES = {
   locks: 'Locks',
   servers: 'Servers',
   audit: 'Audit log',
+  help: 'Help',
 };
 
 /** Identifies a dialog. `room`, `members`, `add-people`, `programs` and `locks` apply to the current room. */

@@ -7,6 +7,7 @@ import type { Chat } from '../chat';
 import { Audit, Servers } from './cluster';
 import { Devices } from './devices';
 import type { Dialog } from './dialog';
+import { Help } from './help';
 import { Invite } from './invite';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
@@ -34,6 +35,7 @@ const VIEWS = {
   locks: Locks,
   servers: Servers,
   audit: Audit,
+  help: Help,
 };
 
 export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {

@@ -29,9 +29,9 @@ export function Invite() {
   };
   return (
     <>
-      <Group hint="You get a link and a QR code. They need nothing but a browser, and can change their nick later.">
-        <Form label="Make a link" look="primary" deed={(value) => invite(bare(value('nick')), value('room'))}>
-          <Field label="Their nick" name="nick" required placeholder="maria" isFirst />
+      <Group hint="You get a link and a QR code. They only need a browser, and can change their username later.">
+        <Form label="Create link" look="primary" deed={(value) => invite(bare(value('nick')), value('room'))}>
+          <Field label="Their username" name="nick" required placeholder="maria" isFirst />
           {rooms.length > 0 && (
             <label class="field">
               <span>Their first room</span>
@@ -50,23 +50,23 @@ export function Invite() {
         </Form>
       </Group>
       <List
-        title="Not used yet"
+        title="Pending invitations"
         {...invitations}
-        empty="There are no open invitations."
+        empty="No pending invitations."
         filter="Find an invitation"
-        cut="These are the latest ones. The card of a person has their link, too."
+        cut="Only the latest invitations are listed. To find an older one, open the person under People."
       >
         {({ name: nick, by, until }) => (
           <Entry
             picture={<Avatar nick={nick} />}
             title={nick}
-            detail={facts(`Ends ${relative(until, model.time)}`, by !== model.nick && by && `made by ${by}`)}
+            detail={facts(`Expires ${relative(until, model.time)}`, by !== model.nick && by && `created by ${by}`)}
           >
             <Button
-              label="Take back"
+              label="Revoke"
               of={nick}
               look="danger"
-              confirmText={`The link for ${nick} stops working.`}
+              confirmText={`The link for ${nick} will stop working.`}
               deed={() => requests.post({ type: 'uninvite', nick })}
             />
           </Entry>

@@ -110,7 +110,7 @@ export function Missing({ refusal }: { refusal?: string | undefined }) {
   if (refusal) return <p class="nothing">{refusal}</p>;
   return (
     <p class="nothing" aria-busy="true">
-      {isOnline ? 'Loading…' : 'This needs a connection. It appears when that is back.'}
+      {isOnline ? 'Loading…' : 'You are offline. This will load when you reconnect.'}
     </p>
   );
 }
@@ -183,7 +183,7 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
         {first}
         {!rows && <Missing refusal={refusal} />}
         {rows && found.length === 0 && (rows.length > 0 || empty) && (
-          <p class="nothing">{rows.length > 0 ? 'Nothing has that name.' : empty}</p>
+          <p class="nothing">{rows.length > 0 ? 'No matches.' : empty}</p>
         )}
         {found.length > 0 && (
           <ul aria-label={title}>

@@ -43,10 +43,10 @@ export function Locks() {
   return (
     <>
       {me && (
-        <Group hint="A lock says that you are using something. It is yours until you release it. If somebody has it, you wait in the queue.">
-          <Form label="Take" look="primary" deed={(value) => take(bare(value('name')), value('why'))}>
+        <Group hint="A lock tells others that you are using a shared resource. You hold it until you release it. If it is taken, you wait in a queue.">
+          <Form label="Acquire" look="primary" deed={(value) => take(bare(value('name')), value('why'))}>
             <Field label="Lock" name="name" required placeholder="staging" />
-            <Field label="Why (optional)" name="why" placeholder="A test run" autocapitalize="sentences" />
+            <Field label="Reason (optional)" name="why" placeholder="A test run" autocapitalize="sentences" />
           </Form>
         </Group>
       )}
@@ -56,7 +56,7 @@ export function Locks() {
         rows={rows && locks}
         refusal={refusal}
         answered={rows?.length}
-        empty={part === '' ? 'Nobody holds a lock.' : 'Nobody holds such a lock.'}
+        empty={part === '' ? 'Nobody holds a lock.' : 'Nobody holds a lock with that name.'}
         cut="There may be more. Type the whole name of a lock to see it."
       >
         {({ name, claims }) => {
@@ -87,14 +87,16 @@ function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Cla
       {claims.map((one, at) => {
         const { name, nick, holds, since, leaseMs, claim, room, text } = one;
         const isOwn = nick === model.nick && leaseMs === 0;
-        const loss = holds ? `loses ${name}, and may still be working with it` : `no longer waits for ${name}`;
+        const loss = holds
+          ? `will lose the lock ${name}, but may still be using what it protects`
+          : `will be removed from the queue for ${name}`;
         return (
           (isWhole || at < FIRST_CLAIMS || isOwn) && (
             <li key={`${nick} ${since} ${claim}`}>
               <Entry
                 picture={<Avatar nick={nick} size="small" />}
                 title={nick}
-                tags={[holds ? 'holds it' : `waits (${at})`, leaseMs > 0 && 'program']}
+                tags={[holds ? 'holds it' : `waiting (${at})`, leaseMs > 0 && 'program']}
                 detail={facts(text, relative(since, model.time), room && `#${room}`)}
               >
                 {isOwn && (
@@ -106,7 +108,7 @@ function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Cla
                 )}
                 {!isOwn && mayEnd(one) && (
                   <Button
-                    label="End"
+                    label={holds ? 'Force release' : 'Remove'}
                     of={`${nick}, ${name}`}
                     look="danger"
                     confirmText={`${nick} ${loss}.`}

@@ -45,12 +45,12 @@ export function Members() {
         }}
       </List>
       {invited.length > 0 && (
-        <List title="Invited, and not in the room" rows={invited} filter="Find somebody who is invited">
+        <List title="Invited, not in the room" rows={invited} filter="Find an invited person">
           {(row) => (
             <Entry {...about(row)}>
               {mayModerate && (
                 <Button
-                  label="Take back"
+                  label="Revoke"
                   of={row.name}
                   look="danger"
                   deed={() => requests.post({ type: 'kick', room, who: row.name, text: '' })}
@@ -83,7 +83,7 @@ export function AddPeople() {
   if (!mayLetIn(settings)) return <Missing refusal="This room is private. Only its moderators can add people." />;
   return (
     <Directory
-      beside={<InviteButton label="Somebody new" />}
+      beside={<InviteButton label="Invite someone new" />}
       keeps={({ name, state, bot }) => state !== 'removed' && !bot && !inside.has(name)}
     >
       {(row) => <InviteToRoom room={settings.name} nick={row.name} {...about(row)} />}

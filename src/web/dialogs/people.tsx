@@ -40,15 +40,15 @@ export function Directory({ beside, keeps = () => true, children }: DirectoryPro
   return (
     <>
       <div class="finder">
-        <Filter label="Find somebody" value={typed} onInput={setTyped} isFirst />
+        <Filter label="Find a person" value={typed} onInput={setTyped} isFirst />
         {beside}
       </div>
       <List
         rows={rows?.filter(keeps)}
         refusal={refusal}
         answered={rows?.length}
-        empty={typed === '' ? 'There is nobody else.' : 'Nobody has such a nick.'}
-        cut="There are more people. Type a part of a nick to find them."
+        empty={typed === '' ? 'There is nobody else.' : 'Nobody has that username.'}
+        cut="There are more people. Type part of a username to find them."
       >
         {children}
       </List>

@@ -43,7 +43,7 @@ export function Person({ nick: requested }: { nick: string }) {
           {!isSelf && (
             <Switch
               title="Ignore"
-              detail="Hides what they write, in this browser"
+              detail="Hides their messages in this browser"
               value={isIgnored(chat.model.preferences.ignored, nick)}
               set={(on) => ignore(chat, nick, on)}
             />
@@ -82,7 +82,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
     <Group title={`In #${room}`}>
       {maySetModerator && (
         <Switch
-          title="Moderator of the room"
+          title="Room moderator"
           detail="Can change its settings, and remove people"
           value={person.moderatorOf.includes(room)}
           confirmOff={isSelf ? 'Only another moderator can make you one again.' : undefined}
@@ -109,7 +109,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
             <Button
               label="Kick"
               look="danger"
-              confirmText={`${who} leaves #${room}, with their bots and webhooks. ${comesBack}`}
+              confirmText={`${who} will be removed from #${room}, with their bots and webhooks. ${comesBack}`}
               hasWhy
               deed={({ why }) => requests.post({ type: 'kick', room, who, text: why })}
             />
@@ -135,7 +135,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
       <Group title="Account" hint="Only admins see this.">
         {inviter && <Entry title={isProgram ? 'Owner' : 'Invited by'} detail={inviter} />}
         {invited.length > 0 && <Entry title="Has invited" detail={invited.join(', ')} />}
-        {formerNicks.length > 0 && <Entry title="Earlier nicks" detail={formerNicks.join(', ')} />}
+        {formerNicks.length > 0 && <Entry title="Previous usernames" detail={formerNicks.join(', ')} />}
         {devices.map((device) => (
           <Entry
             key={device.key}
@@ -146,11 +146,11 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
         ))}
         {devices.length === 0 && <Entry title="No devices" />}
         {linkUntil > 0 && (
-          <Entry title="Has an open link" detail={`Ends ${relative(linkUntil, model.time)}`}>
+          <Entry title="Has an unused link" detail={`Expires ${relative(linkUntil, model.time)}`}>
             <Button
-              label="Take back"
+              label="Revoke"
               look="danger"
-              confirmText={`The link for ${who} stops working.`}
+              confirmText={`The link for ${who} will stop working.`}
               deed={() => requests.post({ type: 'uninvite', nick: who })}
             />
           </Entry>
@@ -162,15 +162,15 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             title="Admin"
             detail="Can manage all people and rooms"
             value={role === 'admin'}
-            confirmOn={`${who} can then enter every room, and remove or become anybody, also you.`}
+            confirmOn={`${who} will be able to enter every room, and to remove or take over any account, including yours.`}
             confirmOff={isSelf ? 'Only another admin can make you one again.' : undefined}
             set={(on) => requests.post({ type: 'role', who, role: on ? 'admin' : 'member' })}
           />
         )}
         {program && (
           <Switch
-            title="Own budget"
-            detail={`Has its own rates and quotas, and does not share those of ${inviter}`}
+            title="Separate limits"
+            detail={`Has its own rate limits and quotas instead of sharing those of ${inviter}`}
             value={program.ownBudget}
             set={(own) => requests.post({ type: 'set-bot-budget', nick: who, own })}
           />
@@ -179,32 +179,36 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           <Entry title={muted ? 'Muted everywhere' : 'Mute everywhere'} detail="Can read, but not post in any room">
             <Button
               label={muted ? 'Unmute' : 'Mute'}
-              confirmText={muted ? undefined : `All rooms of ${who} are told.`}
+              confirmText={muted ? undefined : `This will be announced in every room that ${who} is in.`}
               hasWhy
               deed={({ why }) => requests.post({ type: 'mute', who, on: !muted, text: why })}
             />
           </Entry>
         )}
         {!isSelf && !isRemoved && (
-          <Entry title="Release their locks" detail="Also those of their bots">
+          <Entry title="Release their locks" detail="Including locks held by their bots">
             <Button
               label="Release"
-              confirmText={`${who} loses all locks and places in the queue, and may still be working.`}
+              confirmText={`${who} will lose all locks and places in queues. Work that they started under a lock may still be running.`}
               deed={() => requests.post({ type: 'unlock', name: '*', claim: '', nick: who })}
             />
           </Entry>
         )}
         {!isSelf && isPerson && (
           <Entry
-            title={isRemoved ? 'Let them back in' : 'Recover the account'}
+            title={isRemoved ? 'Restore the account' : 'Recover the account'}
             detail={
-              isRemoved ? 'Gives you a new link for them' : 'For lost devices: ends all, and gives you a new link'
+              isRemoved
+                ? 'Gives you a new link for them'
+                : 'For lost devices: signs out all their devices, and gives you a new link for them'
             }
           >
             <Button
               label="Recover"
               confirmText={
-                devices.length > 0 ? `All devices, passwords and tokens of ${who} stop working at once.` : undefined
+                devices.length > 0
+                  ? `All devices, passwords and tokens of ${who} will stop working immediately.`
+                  : undefined
               }
               details={affected}
               deed={() => requests.invite({ type: 'recover', nick: who })}
@@ -212,11 +216,11 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           </Entry>
         )}
         {!isSelf && !isRemoved && (
-          <Entry title="Remove from the chat" detail="Their messages and their nick stay">
+          <Entry title="Remove from the chat" detail="Their messages are kept, and their username stays reserved">
             <Button
               label="Remove"
               look="danger"
-              confirmText={`${who} is disconnected at once, and leaves all rooms.`}
+              confirmText={`${who} will be signed out immediately and removed from all rooms.`}
               hasWhy
               details={affected}
               deed={({ why }) => requests.post({ type: 'remove-person', who, text: why })}
@@ -226,7 +230,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
         {!isSelf && invited.length > 0 && (
           <Entry
             title="Remove with invitees"
-            detail="Also everybody whom they invited, and all their bots and webhooks"
+            detail="Also removes everyone they invited, and all their bots and webhooks"
           >
             <Button
               label="Remove all"
@@ -236,7 +240,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           </Entry>
         )}
         {!isSelf && (
-          <Entry title="Erase all they wrote" detail="Removes them, too. This cannot be undone">
+          <Entry title="Erase all their messages" detail="Also removes them from the chat. This cannot be undone">
             <Button
               label="Erase"
               look="danger"

@@ -26,11 +26,11 @@ export function Profile() {
       <Group>
         <Form
           label="Save"
-          of="Nick"
+          of="Username"
           done="Saved."
           deed={(value) => requests.post({ type: 'nick', nick: bare(value('nick')) })}
         >
-          <Field label="Nick" name="nick" required defaultValue={nick} />
+          <Field label="Username" name="nick" required defaultValue={nick} />
         </Form>
         {me?.away ? (
           <Entry title="You are away" detail={me.away}>
@@ -47,7 +47,7 @@ export function Profile() {
           to={{ type: 'notifications' }}
           picture={<Tile icon="bell" />}
           title="Notifications"
-          detail="What notifies you, and what you do not want to see"
+          detail="Mentions, keywords and ignored people"
         />
         <Way
           to={{ type: 'devices' }}
@@ -65,7 +65,7 @@ export function Profile() {
           to={{ type: 'servers' }}
           picture={<Tile icon="server" />}
           title="Servers"
-          detail="Which are up, and how many may fail"
+          detail="Status of the servers that run this chat"
         />
         {me?.admin && (
           <Way
@@ -115,8 +115,8 @@ export function LevelChoice({ room, title, detail }: { room: string; title: stri
 const REACH: Readonly<Record<PushState, string>> = {
   off: '',
   trying: '',
-  on: ', also when this page is closed',
-  failed: ', but only while this page is open',
+  on: ', even when this tab is closed',
+  failed: ', but only while this tab is open',
 };
 
 export function Notifications() {
@@ -127,7 +127,7 @@ export function Notifications() {
       <Group title="In this browser">
         <Switch
           title="Notify me"
-          detail={`About mentions, conversations, and the rooms that you choose below${REACH[pushState()]}`}
+          detail={`About mentions, direct messages, and the rooms that you choose below${REACH[pushState()]}`}
           value={notify !== 'off'}
           set={(on) => prefer(chat, 'notify', on ? 'desktop' : 'off')}
         />
@@ -148,19 +148,19 @@ export function Notifications() {
       <List
         title="On all your devices"
         rows={roomsOf(chat.model).filter(({ name }) => name !== NO_ROOM)}
-        empty="You are in no room."
+        empty="You are not in any room."
         filter="Find a room"
       >
         {({ name }) => <LevelChoice room={name} title={roomLabel(name)} />}
       </List>
-      <Group title="People you ignore" hint="This browser hides what they write. They are not told.">
+      <Group title="People you ignore" hint="Their messages are hidden in this browser. They are not notified.">
         {ignored.map((nick) => (
           <Entry key={nick} picture={<Avatar nick={nick} />} title={nick}>
             <Button label="Stop ignoring" of={nick} deed={() => ignore(chat, nick, false)} />
           </Entry>
         ))}
         <Form label="Ignore" deed={(value) => ignore(chat, bare(value('nick')), true)}>
-          <Field label="Nick to ignore" name="nick" required />
+          <Field label="Username to ignore" name="nick" required />
         </Form>
       </Group>
     </>

@@ -12,16 +12,16 @@ const KINDS = {
   webhook: {
     title: 'Webhooks',
     name: 'webhook',
-    secret: 'address',
+    secret: 'URL',
     example: 'alerts',
-    hint: 'A webhook is an address that posts into one room. It takes what programs send to Slack, Mattermost or Discord.',
+    hint: 'A webhook is a URL that programs use to post in one room. It accepts the formats of Slack, Mattermost and Discord.',
   },
   bot: {
     title: 'Bots',
     name: 'bot',
     secret: 'token',
     example: 'deployer',
-    hint: 'A bot reads and writes in the rooms that you let it into, by the HTTP API or the library.',
+    hint: 'A bot reads and posts in the rooms that you add it to, using the HTTP API or the client library.',
   },
 } as const;
 
@@ -62,7 +62,7 @@ function OfKind({ kind, room }: KindProps) {
       {...{ title, hint }}
       {...useRows(`${kind}s`, '', true)}
       filter={`Find a ${name}`}
-      cut="These are the oldest ones. People has all of them."
+      cut="Only the oldest are listed. You can find the others under People."
       first={form}
     >
       {(row) => <Program {...{ kind, room, row }} />}
@@ -76,7 +76,10 @@ export function AffectedPrograms({ owner }: { owner: string }) {
   if (rows.length === 0) return null;
   return (
     <div class="affected">
-      <p>These stop working, too, and their rooms are told. To keep one, take it over or renew it first.</p>
+      <p>
+        These bots and webhooks will also stop working, with a notice in their rooms. To keep one, take it over or renew
+        it first.
+      </p>
       {rows.map((row) => (
         <Program key={row.name} kind={row.role} room={undefined} row={row} />
       ))}
@@ -105,19 +108,19 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         <Button
           label="Take over"
           of={nick}
-          confirmText={`You become the owner of ${nick}, and its ${secret} ${hasToken ? 'stays the same' : 'works again'}. Whoever knows it can still use it.`}
+          confirmText={`You become the owner of ${nick}, and its ${secret} ${hasToken ? 'stays the same' : 'works again'}. Anyone who knows it can still use it.`}
           deed={() => requests.post({ type: 'take-over-bot', nick })}
         />
       )}
       {room !== undefined && mayEnter && (
-        <Button label="Let in here" of={nick} deed={() => requests.post({ type: 'invite-to-room', room, nick })} />
+        <Button label="Add to this room" of={nick} deed={() => requests.post({ type: 'invite-to-room', room, nick })} />
       )}
       <Button
         label="Renew"
         of={nick}
         confirmText={
           hasToken
-            ? `The ${secret} of ${nick} stops working, and you get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
+            ? `The ${secret} of ${nick} will stop working, and you will get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
             : undefined
         }
         deed={() => requests.invite({ type: `add-${kind}`, nick, room: '', renew: true })}
@@ -126,7 +129,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         label="Remove"
         of={nick}
         look="danger"
-        confirmText={`The ${secret} of ${nick} stops working, and it leaves its rooms. Its messages stay.`}
+        confirmText={`The ${secret} of ${nick} will stop working, and it will be removed from its rooms. Its messages are kept.`}
         deed={() => requests.post({ type: 'remove-bot', nick })}
       />
     </Entry>

@@ -109,7 +109,7 @@ function OptionsSummary({ options, retention }: Settings) {
     ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
   );
   return (
-    <Group title="Options" hint="The moderators of the room set them.">
+    <Group title="Options" hint="Only the room’s moderators can change these.">
       <Entry
         title="Who can post"
         detail={
@@ -120,7 +120,7 @@ function OptionsSummary({ options, retention }: Settings) {
               : 'All members'
         }
       />
-      <Entry title="What is kept" detail={facts(...limits) || 'Everything'} />
+      <Entry title="Message retention" detail={facts(...limits) || 'No limit'} />
     </Group>
   );
 }
@@ -143,15 +143,15 @@ function Options({ name: room, options, retention }: Settings) {
         <Switch
           title="Private"
           detail="Only people who are invited can see it and join"
-          confirmOff={`Everybody in the chat can then read all that was ever said in #${room}.`}
+          confirmOff={`Everyone in the chat will be able to read the entire history of #${room}.`}
           {...option('invite-only')}
         />
         <Switch title="Moderated" detail="Only moderators, and people with voice, can post" {...option('moderated')} />
         <Switch title="Open topic" detail="Every member can change the topic" {...option('free-topic')} />
-        {me?.admin && <Switch title="New people start here" {...option('auto-join')} />}
+        {me?.admin && <Switch title="New people join automatically" {...option('auto-join')} />}
       </Group>
-      <Group title="Keep at most" hint="Older messages are deleted for everybody. An empty field is no limit.">
-        <Form label="Save" of="What is kept" done="Saved." deed={retain}>
+      <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave a field empty for no limit.">
+        <Form label="Save" of="Message retention" done="Saved." deed={retain}>
           {KEPT.map(({ name, label, size }) => (
             <Field
               key={name}

@@ -37,7 +37,7 @@ export function Rooms() {
           New room
         </button>
       </div>
-      <List {...rooms} empty="You see no such room." cut="There are more rooms. Type a part of a name to find them.">
+      <List {...rooms} empty="No rooms found." cut="There are more rooms. Type part of a name to find them.">
         {(room) => (
           <Entry
             picture={<Tile icon={room.private ? 'lock' : 'hash'} />}
@@ -57,7 +57,10 @@ export function Rooms() {
       </List>
       {name !== '' && rooms.rows?.length === 0 && (
         <Group>
-          <Entry title={`#${name}`} detail="A private room is not listed. If you were invited, join it by its name">
+          <Entry
+            title={`#${name}`}
+            detail="Private rooms are not listed. If you were invited to this one, you can join it"
+          >
             <Button label="Join" deed={() => enter(name)} />
           </Entry>
         </Group>

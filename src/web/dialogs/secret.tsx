@@ -8,26 +8,30 @@ import { Button } from './controls';
 import { Tile } from './layout';
 import { useRows, useScene } from './queries';
 
-const ONLY_NOW = 'Copy it now: it is not shown again.';
+const ONLY_NOW = 'Copy it now: it will not be shown again.';
 
 /** @returns the heading, the label of the secret, and advice on using it */
 function textsFor({ what, nick }: InvitedEvent): readonly [string, string, string] {
-  const week = `Whoever opens it first is ${nick}, so send it only to them. It works once, within a week.`;
+  const week = `Anyone who opens this link is signed in as ${nick}, so send it only to them. It works once and expires in a week.`;
   switch (what) {
     case 'invite':
-      return ['Scan this with your new device', 'Link', 'Whoever opens it is you. It works once, within ten minutes.'];
+      return [
+        'Scan this with your new device',
+        'Link',
+        'Anyone who opens this link is signed in as you. It works once and expires in ten minutes.',
+      ];
     case 'invite-person':
-      return [`The invitation for ${nick}`, 'Link', week];
+      return [`Invitation for ${nick}`, 'Link', week];
     case 'recover':
-      return [`The new link for ${nick}`, 'Link', week];
+      return [`New link for ${nick}`, 'Link', week];
     case 'add-password':
-      return ['Your password for IRC', 'Password', `Log in with it as ${nick}. ${ONLY_NOW}`];
+      return ['Your IRC password', 'Password', `Log in with it as ${nick}. ${ONLY_NOW}`];
     case 'add-token':
       return ['Your token', 'Token', `A program with this token acts as you. ${ONLY_NOW}`];
     case 'add-bot':
-      return [`The token of ${nick}`, 'Token', `A program with this token is ${nick}. ${ONLY_NOW}`];
+      return [`Token for ${nick}`, 'Token', `A program with this token acts as ${nick}. ${ONLY_NOW}`];
     case 'add-webhook':
-      return [`The address of ${nick}`, 'Address', `What is sent there is posted as ${nick}. ${ONLY_NOW}`];
+      return [`Webhook URL for ${nick}`, 'URL', `Messages sent to this URL are posted as ${nick}. ${ONLY_NOW}`];
   }
 }
 
@@ -43,7 +47,7 @@ function useArrival({ what, nick }: InvitedEvent): string {
   const [before, said] = [useRef(devices), useRef('')];
   before.current ??= devices;
   const added = devices?.find(({ key }) => !before.current?.some((one) => one.key === key));
-  said.current ||= added ? `${added.name} is now a device of yours` : person?.online ? `${nick} has joined` : '';
+  said.current ||= added ? `${added.name} was added to your devices` : person?.online ? `${nick} has joined` : '';
   return said.current;
 }
 
@@ -67,13 +71,13 @@ export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): voi
           {example && <Copyable name="Example" text={example} isWhole />}
           {what === 'invite' && (
             <p class="hint">
-              No camera? Open this page there, and enter <code>{code}</code>
+              No camera? Open this site on the new device and enter <code>{code}</code>
             </p>
           )}
         </>
       )}
       <div class="ends">
-        {url && !arrival && <Button label="Take it back" look="danger" deed={takeBack} />}
+        {url && !arrival && <Button label="Revoke" look="danger" deed={takeBack} />}
         {url && !arrival && 'share' in navigator && (
           <button type="button" onClick={() => navigator.share({ url }).catch(() => {})}>
             Share
@@ -100,7 +104,7 @@ function Copyable({ name, text, isMain, isWhole }: CopyableProps) {
   const copy = () =>
     navigator.clipboard.writeText(text).then(
       () => setSaid('Copied.'),
-      () => setSaid('This browser does not let the page copy. Select the text instead.'),
+      () => setSaid('Could not copy to the clipboard. Select the text and copy it yourself.'),
     );
   return (
     <div class="entry">

@@ -11,6 +11,7 @@ import { run } from '../../client/model/run-command';
 import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { screenSize, watchScreen } from '../screen';
+import { sentence } from '../sentence';
 import { Nicks } from './avatar';
 import { Composer } from './composer';
 import { Conversation } from './conversation';
@@ -160,11 +161,11 @@ function Banner({ chat }: { chat: Chat }) {
 
 function statusOf({ connection, troubleSince = 0, time, connecting, current }: ChatModel): string {
   if (connecting && current.entries.at(0)?.type === 'past')
-    return 'No connection yet. These are the last messages that you had. What you write is sent later.';
+    return 'Connecting. Showing saved messages. Your new messages will be sent.';
   if (connection.state === 'online' || time - troubleSince < MOMENT_MS) return '';
-  return connection.state === 'connecting'
-    ? 'No connection. What you write is sent when it is back.'
-    : connection.reason;
+  // Only a rate limit or a server's refusal is about this user. Details of an outage are in the Servers dialog.
+  const isAboutUser = connection.state === 'slowed' || (connection.state === 'waiting' && connection.server !== 0);
+  return isAboutUser ? sentence(connection.reason) : 'Reconnecting. Your messages will be sent.';
 }
 
 /** The banner shown after a kick. The room's messages stay visible until the user closes the room. */

@@ -17,10 +17,10 @@ export function Beginning({ chat }: { chat: Chat }) {
     return (
       <div class="beginning empty">
         <Icon name="compass" />
-        <h2>You are in no room</h2>
+        <h2>You are not in any room</h2>
         <div class="choices">
           {button('compass', 'Find a room', { type: 'rooms' })}
-          {button('plus', 'Make one', { type: 'new-room' })}
+          {button('plus', 'Create a room', { type: 'new-room' })}
         </div>
       </div>
     );
@@ -31,7 +31,7 @@ export function Beginning({ chat }: { chat: Chat }) {
         <h2>
           You and <bdi>{sanitize(nicksIn(name).join(', '))}</bdi>
         </h2>
-        <p>This is the beginning of your conversation.</p>
+        <p>This is the beginning of your direct messages.</p>
       </div>
     );
   return (
@@ -40,8 +40,12 @@ export function Beginning({ chat }: { chat: Chat }) {
       <h2>
         Welcome to #<bdi>{sanitize(name)}</bdi>
       </h2>
-      <p>{isPrivate ? 'This room is for those who are invited.' : 'Everybody in this chat can join this room.'}</p>
-      <div class="choices">{button('invite', 'Bring somebody in', { type: isPrivate ? 'add-people' : 'invite' })}</div>
+      <p>
+        {isPrivate
+          ? 'This room is private. Only invited people can join.'
+          : 'Everybody in this chat can join this room.'}
+      </p>
+      <div class="choices">{button('invite', 'Add people', { type: isPrivate ? 'add-people' : 'invite' })}</div>
     </div>
   );
 }

@@ -171,7 +171,7 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
     const { draft, menu } = this;
     const { text, about, isEdit } = draft;
     const label =
-      place === 'thread' ? 'Reply in the thread' : name ? `Message ${roomLabel(name)}` : 'Join a room to write';
+      place === 'thread' ? 'Reply in the thread' : name ? `Message ${roomLabel(name)}` : 'Join a room to send messages';
     return (
       <form class="composer" onSubmit={this.onSubmit}>
         {menu && <Completions menu={menu} onChoose={(at) => this.complete({ ...menu, at })} />}

@@ -228,7 +228,7 @@ export class Conversation extends Component<{ chat: Chat }> {
         {scrolled && (
           <button type="button" class={unread > 0 ? 'to-end primary' : 'to-end'} onClick={this.toEnd}>
             <Icon name="down" />
-            {unread + scrolled.notices.length > 0 ? `${unread + scrolled.notices.length} new below` : 'To the end'}
+            {unread + scrolled.notices.length > 0 ? `${unread + scrolled.notices.length} new below` : 'Jump to latest'}
           </button>
         )}
       </div>

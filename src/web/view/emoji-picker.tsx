@@ -73,7 +73,7 @@ export class EmojiPicker extends Component<{ onChoose: (emoji: string) => void }
         </div>
         {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
         <div key={group} class="grid" onKeyDown={(event) => onArrows(event, 'button', COLUMNS)}>
-          {shown.length === 0 && <p class="empty">No emoji has such a name.</p>}
+          {shown.length === 0 && <p class="empty">No emoji found.</p>}
           {shown.map((emoji, at) => (
             <button
               key={emoji}

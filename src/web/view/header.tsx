@@ -19,7 +19,7 @@ import { Count } from './sidebar';
 
 const LEVELS: readonly (readonly [Level, IconName, string])[] = [
   ['all', 'bell', 'Notify me of all messages'],
-  ['mentions', 'at', 'Only of mentions'],
+  ['mentions', 'at', 'Notify me of mentions only'],
   ['muted', 'bell-off', 'Mute'],
 ];
 
@@ -74,7 +74,7 @@ export function Header({ chat }: { chat: Chat }) {
       {name !== NO_ROOM && (
         <IconButton
           icon={level === 'muted' ? 'bell-off' : 'bell'}
-          label="Which messages notify you"
+          label="Notification level"
           onClick={(event) => navigation.open({ type: 'levels', near: placeOf(event) })}
         />
       )}
@@ -87,7 +87,7 @@ export function Header({ chat }: { chat: Chat }) {
         aria-expanded={navigation.panel === 'search'}
         onClick={() => showSearch(chat)}
       />
-      {isConversation(name) && <IconButton icon="leave" label="Close the conversation" onClick={leave} />}
+      {isConversation(name) && <IconButton icon="leave" label="Close direct message" onClick={leave} />}
     </header>
   );
 }
@@ -111,5 +111,5 @@ export function LevelMenu({ chat, near }: { chat: Chat; near: DOMRect }) {
     isChosen: level === present,
     act: () => chat.act((model) => run(model, post({ type: 'level', room, level }))),
   }));
-  return <Menu chat={chat} title="Which messages notify you" near={near} choices={choices} />;
+  return <Menu chat={chat} title="Notification level" near={near} choices={choices} />;
 }

@@ -49,8 +49,8 @@ export class Inbox extends Component<{ chat: Chat }> {
       <Panel chat={chat} title="Inbox">
         <div class="cards">
           {model.inbox && items.length === 0 && (
-            <Empty icon="check" title="Nothing waits for you">
-              Mentions of you and unread conversations gather here.
+            <Empty icon="check" title="You are all caught up">
+              Mentions and unread direct messages appear here.
             </Empty>
           )}
           <ul>

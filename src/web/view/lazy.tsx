@@ -19,7 +19,9 @@ export function lazy<Props extends object>(load: () => Promise<ComponentType<Pro
     render(props: Props) {
       if (Loaded) return <Loaded {...props} />;
       return (
-        <p class="empty">{this.state.hasFailed ? 'This could not be loaded. Load the page again.' : 'Loading…'}</p>
+        <p class="empty">
+          {this.state.hasFailed ? 'Could not load this view. Check your connection and reload the page.' : 'Loading…'}
+        </p>
       );
     }
   };

@@ -155,10 +155,10 @@ export function DeleteMessage({ chat, message }: Props) {
       <blockquote>
         <bdi>{sanitizeLine(quotation(message.index, message))}</bdi>
       </blockquote>
-      <p>It is erased from all servers, and nobody can bring it back.</p>
+      <p>It will be deleted for everyone. This cannot be undone.</p>
       <div class="choices">
         <button type="button" onClick={() => chat.navigation.close()}>
-          Keep it
+          Cancel
         </button>
         <button type="button" class="primary danger" onClick={confirm}>
           Delete

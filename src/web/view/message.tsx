@@ -130,7 +130,7 @@ export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Ec
       )}
       <Text said={echo} />
       {state !== 'committed' && (
-        <span class="mark" title={state === 'sent' ? 'Sent, and not agreed on yet' : 'Waits for a connection'}>
+        <span class="mark" title={state === 'sent' ? 'Sending…' : 'Waiting for a connection'}>
           <Icon name="clock" label={state} />
           {state === 'queued' && (
             <button type="button" class="link" onClick={cancel}>

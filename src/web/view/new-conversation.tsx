@@ -27,7 +27,7 @@ export class NewConversation extends Component<{ chat: Chat }, { typed: string; 
       goTo(chat, `@${nicks.join()}`);
     };
     return (
-      <Modal chat={chat} class="new-conversation" title="New conversation">
+      <Modal chat={chat} class="new-conversation" title="New direct message">
         <form onSubmit={onSubmit}>
           <input
             aria-label="Find a person"
@@ -39,7 +39,7 @@ export class NewConversation extends Component<{ chat: Chat }, { typed: string; 
           <div class="people">
             {found.length === 0 && (
               <p class="empty">
-                {name ? 'Nobody in your rooms has such a nick.' : 'Nobody else is in your rooms yet.'}
+                {name ? 'Nobody in your rooms has that username.' : 'Nobody else is in your rooms yet.'}
               </p>
             )}
             {found.slice(0, MAX_SHOWN).map((person) => (
@@ -55,7 +55,7 @@ export class NewConversation extends Component<{ chat: Chat }, { typed: string; 
             ))}
           </div>
           <button type="submit" class="primary" disabled={nicks.length === 0}>
-            {nicks.length === 0 ? 'Choose one or more' : `Write to ${nicks.join(', ')}`}
+            {nicks.length === 0 ? 'Choose one or more people' : `Message ${nicks.join(', ')}`}
           </button>
         </form>
       </Modal>

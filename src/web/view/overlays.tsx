@@ -4,7 +4,6 @@ import type { Chat } from '../chat';
 import { titleOf } from '../dialogs/dialog';
 import { loadEmojiNames } from '../emoji-names';
 import { LevelMenu } from './header';
-import { Keys } from './keys';
 import { lazy } from './lazy';
 import { withLinks } from './markdown';
 import { DeleteMessage, MessageMenu } from './message-menu';
@@ -31,7 +30,7 @@ export function Overlays({ chat }: { chat: Chat }) {
       );
     case 'sidebar':
       return (
-        <Modal key="sidebar" chat={chat} class="drawer" title="Rooms and conversations" isBare>
+        <Modal key="sidebar" chat={chat} class="drawer" title="Rooms and direct messages" isBare>
           <Sidebar chat={chat} />
         </Modal>
       );
@@ -60,15 +59,9 @@ export function Overlays({ chat }: { chat: Chat }) {
         </Modal>
       );
     }
-    case 'keys':
-      return (
-        <Modal key="keys" chat={chat} class="keys" title="Keyboard and formatting">
-          <Keys />
-        </Modal>
-      );
     case 'text':
       return (
-        <Modal key={overlay.text} chat={chat} class="answer" title="Answer">
+        <Modal key={overlay.text} chat={chat} class="answer" title="Result">
           {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus */}
           <pre tabIndex={0}>{withLinks(overlay.text)}</pre>
         </Modal>

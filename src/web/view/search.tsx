@@ -61,7 +61,7 @@ export class Search extends Component<{ chat: Chat }> {
     const { search, current, nick } = chat.model;
     const messages = foundItems(chat.model);
     const filters = [
-      ...(current.name === NO_ROOM ? [] : [['Only here', `in:${current.name}`] as const]),
+      ...(current.name === NO_ROOM ? [] : [['In this room', `in:${current.name}`] as const]),
       ['From me', `from:${nick}`],
       ['Files', 'has:file'],
       ['Links', 'has:link'],
@@ -95,8 +95,8 @@ export class Search extends Component<{ chat: Chat }> {
         </form>
         <div class="cards found">
           {messages.length === 0 && !search?.isRequested && (
-            <Empty icon="search" title={search ? 'Nothing was found' : 'Find what was said'}>
-              Try words, a "phrase", <code>from:nick</code>, <code>in:room</code>, <code>before:2026-11</code> or{' '}
+            <Empty icon="search" title={search ? 'No results' : 'Search messages'}>
+              Try words, a "phrase", <code>from:username</code>, <code>in:room</code>, <code>before:2026-11</code> or{' '}
               <code>after:2026-11-24</code>.
             </Empty>
           )}

@@ -7,11 +7,11 @@ import type { RoomModel } from '../../client/model/room';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import type { Chat } from '../chat';
 import type { Dialog } from '../dialogs/dialog';
+import { CONTROL } from '../screen';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
 import { showInbox } from './inbox';
-import { CONTROL } from './keys';
 import { Menu, placeOf } from './menu';
 import { findPerson, presenceOf } from './people';
 import { Pure } from './pure';
@@ -25,13 +25,11 @@ const SETTINGS: readonly (readonly [IconName, string, Dialog])[] = [
   ['people', 'People', { type: 'people' }],
   ['bot', 'Bots and webhooks', { type: 'programs' }],
   ['lock', 'Locks', { type: 'locks' }],
+  ['key', 'Help and shortcuts', { type: 'help' }],
 ];
 
 export function settingsOf(chat: Chat) {
-  return [
-    ...SETTINGS.map(([icon, label, dialog]) => ({ icon, label, act: () => chat.show(dialog) })),
-    { icon: 'key', label: 'Keyboard and formatting', act: () => chat.navigation.open({ type: 'keys' }) } as const,
-  ];
+  return SETTINGS.map(([icon, label, dialog]) => ({ icon, label, act: () => chat.show(dialog) }));
 }
 
 export function SettingsMenu({ chat, near }: { chat: Chat; near: DOMRect }) {
@@ -104,13 +102,13 @@ export function Sidebar({ chat }: { chat: Chat }) {
           <Icon name="compass" /> Browse rooms
         </button>
         <div class="heading">
-          <h2>Conversations</h2>
-          <IconButton icon="plus" label="New conversation" onClick={begin} />
+          <h2>Direct messages</h2>
+          <IconButton icon="plus" label="New direct message" onClick={begin} />
         </div>
         <ul>{list(true)}</ul>
         {!all.some(({ name }) => isConversation(name)) && (
           <button type="button" class="item muted" onClick={begin}>
-            <Icon name="thread" /> Write to somebody
+            <Icon name="thread" /> New message
           </button>
         )}
       </div>

@@ -82,13 +82,13 @@ export class Switcher extends Component<{ chat: Chat }> {
           aria-expanded="true"
           aria-controls="targets"
           aria-activedescendant={`target-${this.at}`}
-          placeholder="A room, a person, a setting, or words to find"
+          placeholder="Search rooms, people, settings and messages"
           autocapitalize="none"
           autocomplete="off"
           onInput={this.onInput}
           onKeyDown={this.onKeyDown}
         />
-        <div id="targets" role="listbox" aria-label="Places">
+        <div id="targets" role="listbox" aria-label="Suggestions">
           {this.targets.map((target, at) => (
             <button
               key={target.name}
@@ -147,7 +147,7 @@ function allTargets(chat: Chat): readonly Target[] {
     { icon: 'inbox', label: 'Inbox', act: () => showInbox(chat) },
     { icon: 'compass', label: 'Browse rooms', act: () => chat.show({ type: 'rooms' }) },
     { icon: 'plus', label: 'New room', act: () => chat.show({ type: 'new-room' }) },
-    { icon: 'plus', label: 'New conversation', act: () => navigation.open({ type: 'new-conversation' }) },
+    { icon: 'plus', label: 'New direct message', act: () => navigation.open({ type: 'new-conversation' }) },
     ...(name === NO_ROOM || isConversation(name)
       ? []
       : [{ icon: 'settings', label: 'Room settings', act: () => chat.show({ type: 'room' }) } as const]),

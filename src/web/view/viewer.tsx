@@ -59,8 +59,8 @@ export class Viewer extends Component<{ chat: Chat; message: MessageEvent }, { z
                 {formatBytes(bytes)}
               </small>
             </p>
-            {this.neighbour(-1) && <IconButton icon="back" label="The picture before" onClick={() => this.go(-1)} />}
-            {this.neighbour(1) && <IconButton icon="next" label="The next picture" onClick={() => this.go(1)} />}
+            {this.neighbour(-1) && <IconButton icon="back" label="Previous image" onClick={() => this.go(-1)} />}
+            {this.neighbour(1) && <IconButton icon="next" label="Next image" onClick={() => this.go(1)} />}
             <a class="icon-button" href={url} download={name} aria-label="Download" title="Download">
               <Icon name="download" />
             </a>
@@ -69,7 +69,7 @@ export class Viewer extends Component<{ chat: Chat; message: MessageEvent }, { z
           <div class="stage" onTouchStart={this.onTouch} onTouchEnd={this.onTouch}>
             <button
               type="button"
-              aria-label="Show it in its own size"
+              aria-label="Show actual size"
               aria-pressed={isZoomed}
               onClick={() => this.setState({ zoomed: isZoomed ? 0 : message.index })}
             >

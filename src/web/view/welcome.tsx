@@ -24,16 +24,16 @@ export function Joining({ nick, onJoin }: { nick: string; onJoin: () => void }) 
         <p class="invited">
           <Avatar nick={nick} />
           <span>
-            You will be <Nick nick={nick} />
+            Join as <Nick nick={nick} />
           </span>
         </p>
       )}
       <button type="button" class="primary" onClick={onJoin}>
         Join
       </button>
-      <small>There is no password: this browser gets a key of its own. The link works once.</small>
+      <small>You need no password: this browser stays signed in. The link works only once.</small>
       <small>
-        For a terminal, run <code>synod chat LINK</code> with it instead.
+        To use a terminal instead, run <code>synod chat LINK</code> with this link.
       </small>
     </Card>
   );
@@ -44,7 +44,7 @@ export function Waiting({ text }: { text: string }) {
   return (
     <Card title="No connection">
       <p role="alert">{text}</p>
-      <small>This page goes on trying.</small>
+      <small>Retrying automatically.</small>
     </Card>
   );
 }
@@ -61,17 +61,17 @@ export function Ending({ text, unsent }: { text: string; unsent?: string }) {
       <p role="alert">{text}</p>
       {unsent && (
         <label>
-          <small>This may not have been posted:</small>
+          <small>This text may not have been sent:</small>
           <textarea readOnly value={unsent} />
         </label>
       )}
       <form onSubmit={onSubmit}>
-        <input aria-label="A link or a code" placeholder="Paste a link or a code" autocapitalize="none" required />
+        <input aria-label="Link or code" placeholder="Paste a link or a code" autocapitalize="none" required />
         <button type="submit" class="primary">
-          Use it
+          Continue
         </button>
       </form>
-      <small>In the chat on another device, or in another app? Get a code there: Devices, Add a device.</small>
+      <small>Already signed in on another device? To get a code, open Devices there and choose Add a device.</small>
       <a href=".">Open the chat again</a>
     </Card>
   );

@@ -75,7 +75,7 @@ export async function onClick(notification: Notification): Promise<void> {
 export async function onSubscriptionChange(): Promise<void> {
   const [tab] = await self.clients.matchAll({ type: 'window' });
   if (tab) return tab.postMessage('renew');
-  const body = 'Open the chat once, and they go on.';
+  const body = 'Open the chat to turn them back on.';
   await self.registration.showNotification('Notifications have stopped', { body, tag: 'renew', icon });
 }
 
