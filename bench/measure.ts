@@ -25,7 +25,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 };
 
 /** Those of them that post without pause: there is a ceiling to each. */
-const STEADY: readonly string[] = ['throughput', 'latency', 'delivery'];
+const SUSTAINED: readonly string[] = ['throughput', 'latency', 'delivery'];
 
 /** Those whose clients post at a pace of their own, whatever is outstanding. */
 const PACED: readonly string[] = ['flood'];
@@ -49,7 +49,7 @@ export async function measure(measurement: Measurement): Promise<Result> {
   const settings = { ...measurement, warmUpSeconds, progress };
   const figures = await ofProduct(measurement, settings);
   // What it could be at most, on the same machine a moment later.
-  const max = STEADY.includes(workload) ? await ceiling(settings) : {};
+  const max = SUSTAINED.includes(workload) ? await ceiling(settings) : {};
   const beside = measurement.peers ? compare(figures, await peers(settings)) : undefined;
   progress('');
   return {

@@ -42,7 +42,7 @@ export async function fill(config: ClusterConfig, settings: Fill): Promise<void>
   const round = roundIn(folder) ?? (await write(config, settings));
   const vector = new Array<number>(config.servers.length).fill(1);
   const promised = { counter: 1, server: 1 };
-  const state = { promised, committed: round, incarnation: 1, standing: 'voter', vector, spoken: [] } as const;
+  const state = { promised, committed: round, incarnation: 1, standing: 'voter', vector, voteSummary: [] } as const;
   for (const server of config.servers) {
     const storage = await openStorage(server.dataDir, identityOf(config, server));
     await storage.load();

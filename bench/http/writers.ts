@@ -3,7 +3,7 @@
  * need more of the processors than what is measured.
  */
 import { connect } from 'node:net';
-import { steady } from '../lib/steady';
+import { measureSustained } from '../lib/sustained';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 
 export interface Endpoint {
@@ -26,7 +26,7 @@ export async function write(
 ): Promise<Figures> {
   const writers = new Writers(endpoint);
   const ended = Promise.all(Array.from({ length: settings.clients }, () => writers.add()));
-  const measured = steady(
+  const measured = measureSustained(
     {
       reset: () => {
         writers.latenciesMs = [];

@@ -2,9 +2,9 @@
 import type { BenchCluster } from './cluster';
 import type { Figure } from './figures';
 import type { LoadSettings } from './load';
-import type { SteadySettings } from './steady';
+import type { SustainedSettings } from './sustained';
 
-export interface WorkloadSettings extends Omit<LoadSettings, 'name'>, SteadySettings {
+export interface WorkloadSettings extends Omit<LoadSettings, 'name'>, SustainedSettings {
   /** Servers to kill, for `failover`. */
   readonly kills: number;
   /** Posts of each client that are sent and not acknowledged. */

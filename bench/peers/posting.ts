@@ -1,6 +1,6 @@
 /** Posts to a peer without pause, as the product's load does, and counts by the same code. */
 import type { Figure } from '../lib/figures';
-import { steady } from '../lib/steady';
+import { measureSustained } from '../lib/sustained';
 import type { WorkloadSettings } from '../lib/workload';
 import type { PeerNodes } from './nodes';
 import { NODES, type PeerClient, type PeerCluster, type PeerSettings } from './peer';
@@ -16,7 +16,7 @@ export async function posting(
   const posters = (await Promise.all(connecting)).map((client) => new Poster(client));
   if (settings.deliver) await Promise.all(posters.map((poster) => poster.read()));
   for (const poster of posters) poster.start(settings.window);
-  const { deliveriesPerSec, ...acknowledged } = await steady(
+  const { deliveriesPerSec, ...acknowledged } = await measureSustained(
     {
       reset: () => {
         for (const poster of posters) poster.reset();

@@ -10,7 +10,7 @@ import { defaultLimits } from '../../src/config/limits';
 import type { KeyPair } from '../../src/protocol/transport/security';
 import { removeFolder, temporaryFolder } from '../lib/folders';
 import { freePorts } from '../lib/ports';
-import { steady } from '../lib/steady';
+import { measureSustained } from '../lib/sustained';
 import { cpuMsOf } from '../lib/usage';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import {
@@ -38,7 +38,7 @@ export async function ceiling(settings: CeilingSettings): Promise<Figures> {
     const clients = Array.from({ length: settings.clients }, () => new CeilingClient(parts, settings));
     await Promise.all(clients.map((client) => client.online));
     for (const client of clients) client.post(settings.window);
-    const seen = await steady(
+    const seen = await measureSustained(
       {
         reset: () => {
           for (const client of clients) client.reset();

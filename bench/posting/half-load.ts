@@ -3,14 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { figure, quantile } from '../lib/figures';
 import type { Load } from '../lib/load';
 import { Pacer } from '../lib/pacer';
-import type { SteadySettings } from '../lib/steady';
+import type { SustainedSettings } from '../lib/sustained';
 import type { Figures } from '../lib/workload';
 
 /** @param maxPerSec posts that were acknowledged without any pause */
 export async function halfLoad(
   load: Load,
   maxPerSec: number,
-  { seconds, warmUpSeconds, runs, progress }: SteadySettings,
+  { seconds, warmUpSeconds, runs, progress }: SustainedSettings,
 ): Promise<Figures> {
   const seen: (readonly [posts: number, p50: number, p99: number])[] = [];
   for (let run = 1; run <= runs; run += 1) {

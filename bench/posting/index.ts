@@ -2,7 +2,7 @@
 import type { BenchCluster } from '../lib/cluster';
 import { figure } from '../lib/figures';
 import { Load } from '../lib/load';
-import { type Steady, steady } from '../lib/steady';
+import { type Sustained, measureSustained } from '../lib/sustained';
 import { verified } from '../lib/verify';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import { halfLoad } from './half-load';
@@ -34,9 +34,9 @@ async function onLoad(
   return { ...figures, elections, verified: await verified(cluster, load.told, settings) };
 }
 
-async function full(cluster: BenchCluster, load: Load, settings: WorkloadSettings): Promise<Figures & Steady> {
+async function full(cluster: BenchCluster, load: Load, settings: WorkloadSettings): Promise<Figures & Sustained> {
   load.start(settings.window);
-  const seen = await steady(
+  const seen = await measureSustained(
     {
       reset: () => load.reset(),
       latenciesMs: () => load.posters.flatMap((poster) => poster.latenciesMs),

@@ -12,7 +12,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from
 import path from 'node:path';
 import * as z from 'zod';
 import { NEVER_ERASED } from '../chat/erasure';
-import { areOfOneLog } from '../chat/log-id';
+import { areSameLog } from '../chat/log-id';
 import type { ChatMachine } from '../chat/machine';
 import { parseJson } from '../config/json';
 import { syncDirectory } from '../lib/directories';
@@ -112,7 +112,7 @@ export class Backup {
     if (label.logId !== chat.logId) throw refusal('is of another cluster, or from before a restore');
     if (label.round > round) throw refusal('has more than the cluster');
     const earlier = await openStored(this.files, label.snapshot);
-    if ('bad' in earlier || areOfOneLog(earlier.chat, chat)) return;
+    if ('bad' in earlier || areSameLog(earlier.chat, chat)) return;
     throw refusal('has messages that the cluster lost when it was rolled back to older copies');
   }
 

@@ -97,9 +97,9 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
 /** The first journal write. All servers count as past voters, so a majority can start, and an empty server recovers from it. */
 function firstWrite(round: number, { members }: StorageIdentity): DurableWrite {
   const vector = members.map(() => 1);
-  const spoken = members.map(() => ({ ballot: NO_BALLOT, votes: 0 }));
+  const voteSummary = members.map(() => ({ ballot: NO_BALLOT, votes: 0 }));
   return {
-    state: { promised: NO_BALLOT, committed: round, incarnation: 1, standing: 'voter', vector, spoken },
+    state: { promised: NO_BALLOT, committed: round, incarnation: 1, standing: 'voter', vector, voteSummary },
     cut: round,
   };
 }

@@ -8,7 +8,7 @@ import {
   RETRIES_PER_TICK,
 } from '../config/balancer-limits';
 import type { PeerKey } from '../protocol/transport/transport';
-import { type ClientFrame, isSpoken, SPOKEN_VERSIONS } from '../protocol/wire/frames';
+import { type ClientFrame, isSupportedVersion, SUPPORTED_VERSIONS } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
 import type { EffectQueue } from './effects';
 import type { FlowControl } from './flow-control';
@@ -132,8 +132,8 @@ export class ClientLifecycle {
   }
 
   private refusalOf(hello: Hello, known: Client | undefined): string | undefined {
-    if (!isSpoken(hello.version)) {
-      return `this cluster speaks protocol version ${SPOKEN_VERSIONS}, not ${hello.version}`;
+    if (!isSupportedVersion(hello.version)) {
+      return `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not ${hello.version}`;
     }
     if (hello.cluster !== '' && hello.cluster !== this.cluster) {
       return `this is cluster ${this.cluster}, not ${hello.cluster}`;

@@ -11,10 +11,10 @@
 import {
   type BalancerLimits,
   DROPPED_BYTES,
-  DROPS_BEFORE_REST,
-  LONGEST_REST_MS,
+  DROPS_BEFORE_PAUSE,
+  MAX_PAUSE_MS,
   LONGEST_SLEEP_MS,
-  REST_MS,
+  PAUSE_MS,
   TICK_MS,
 } from '../config/balancer-limits';
 import { Throttle } from '../lib/rate';
@@ -71,7 +71,7 @@ export class Balancer {
   private readonly clientLifecycle: ClientLifecycle;
   private readonly badFrames = new Throttle(1000);
   private readonly tooFast = new Throttle(1000);
-  /** Client frames dropped since the last pause in reading (see DROPS_BEFORE_REST). */
+  /** Client frames dropped since the last pause in reading (see DROPS_BEFORE_PAUSE). */
   private dropped = 0;
   private throttled = 0;
   /** When the balancer last handled an event. A long gap means that this process was paused. */
@@ -371,9 +371,9 @@ export class Balancer {
     const { framesPerSec } = this.options.limits;
     this.throttled += 1;
     this.dropped += 1 + Math.floor(payload.length / DROPPED_BYTES);
-    const rests = Math.floor(this.dropped / DROPS_BEFORE_REST);
-    this.dropped %= DROPS_BEFORE_REST;
-    if (rests > 0) this.out.push({ type: 'rest', ms: Math.min(rests * REST_MS, LONGEST_REST_MS) });
+    const pauses = Math.floor(this.dropped / DROPS_BEFORE_PAUSE);
+    this.dropped %= DROPS_BEFORE_PAUSE;
+    if (pauses > 0) this.out.push({ type: 'rest', ms: Math.min(pauses * PAUSE_MS, MAX_PAUSE_MS) });
     if (pace === 'tell') this.out.answer(peer, { type: 'throttled', framesPerSec });
     const heldBack = this.tooFast.pass(nowMs);
     if (heldBack === undefined) return;

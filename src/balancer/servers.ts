@@ -5,7 +5,7 @@
 
 import { CLAIM_SETTLES_MS } from '../config/balancer-limits';
 import type { PeerKey } from '../protocol/transport/transport';
-import { isSpoken, type RefuseReason, type ServerFrame } from '../protocol/wire/frames';
+import { isSupportedVersion, type RefuseReason, type ServerFrame } from '../protocol/wire/frames';
 
 export type Beat = Extract<ServerFrame, { readonly type: 'beat' }>;
 
@@ -36,7 +36,7 @@ export interface ConnectedServer {
  * A process that tries to register with the id of a server that may still be alive. It is refused if that server sends another
  * heartbeat, and admitted if that server turns out to be dead.
  */
-interface Claim {
+interface Contender {
   readonly peer: PeerKey;
   readonly beat: Beat;
   readonly sinceMs: number;
@@ -53,7 +53,7 @@ export type Registration =
 export class Servers {
   private readonly connected = new Map<number, ConnectedServer>();
   private readonly byPeer = new Map<PeerKey, ConnectedServer>();
-  private readonly claims = new Map<number, Claim>();
+  private readonly claims = new Map<number, Contender>();
   private registrations = 0;
 
   constructor(
@@ -74,7 +74,7 @@ export class Servers {
 
   /** Handles a server's heartbeat. The first one registers the server. */
   onBeat(peer: PeerKey, beat: Beat, nowMs: number): Registration {
-    if (!isSpoken(beat.version)) return { type: 'refused', reason: 'other-version' };
+    if (!isSupportedVersion(beat.version)) return { type: 'refused', reason: 'other-version' };
     if (beat.cluster !== this.cluster) return { type: 'refused', reason: 'other-cluster' };
     if (!this.ids.includes(beat.server)) return { type: 'refused', reason: 'unknown-server' };
     const holder = this.connected.get(beat.server);
@@ -93,7 +93,7 @@ export class Servers {
    * Call after a heartbeat from server `id`. Removes and returns the process that claims the same id, which must be refused. A
    * heartbeat just after the claim does not count: the server may have sent it before it was killed.
    */
-  takeClaim(id: number, nowMs: number): PeerKey | undefined {
+  takeContender(id: number, nowMs: number): PeerKey | undefined {
     const claim = this.claims.get(id);
     if (!claim || nowMs - claim.sinceMs < CLAIM_SETTLES_MS) return undefined;
     this.claims.delete(id);

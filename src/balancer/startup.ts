@@ -10,7 +10,7 @@ import type { WaitReason } from '../protocol/wire/frames';
 import type { Servers } from './servers';
 
 /** The status sent to clients that wait for a server: why, and how many servers are connected and needed. */
-export interface Standing {
+export interface WaitStatus {
   readonly reason: WaitReason;
   readonly connected: number;
   readonly needed: number;
@@ -61,7 +61,7 @@ export class Startup {
     return this.opened ? this.majority() : this.servers.ids.length;
   }
 
-  standing(): Standing {
+  standing(): WaitStatus {
     const servers = this.servers.all();
     const [connected, needed] = [servers.length, this.needed()];
     if (!this.opened) return { reason: 'starting', connected, needed };

@@ -11,13 +11,13 @@ import {
   type Identity,
   identify,
   isGateway,
-  isMeant,
+  isRequestedPerson,
   mayStay,
   NO_ANONYMOUS_USERS,
   NOT_INVITED,
   otherPerson,
 } from './credentials';
-import { isReader, madeUpKey, type PersonKey, withoutCommand } from './ids';
+import { isReader, syntheticKey, type PersonKey, withoutCommand } from './ids';
 import { nickName } from './names';
 import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';
@@ -102,7 +102,7 @@ function refuseAdmission(application: Application, open: Open, identity: Identit
     return crowded ?? refuseNick(state, open.nick, '');
   }
   const { person } = identity;
-  if (open.code !== '' || isMeant(state, person, open)) return undefined;
+  if (open.code !== '' || isRequestedPerson(state, person, open)) return undefined;
   return person.cameAs === 'command' ? refuseNick(state, open.nick, person.key) : otherPerson(person);
 }
 
@@ -159,7 +159,7 @@ function longestOffline(state: ChatState, person: PersonKey): Session | undefine
 /** Returns the person key for a new session. Adds the person or the device if they are new. */
 function admit(application: Application, open: Open, identity: Identity): PersonKey {
   const { state, round, runs, work } = application;
-  if (identity.kind === 'reader') return madeUpKey('read', open.session, round, state.position);
+  if (identity.kind === 'reader') return syntheticKey('read', open.session, round, state.position);
   const first = runs.length;
   const person =
     identity.kind === 'known' ? state.editPerson(identity.person.key) : addPerson(application, open, identity.role);
@@ -167,7 +167,7 @@ function admit(application: Application, open: Open, identity: Identity): Person
   makeFirstAdmin(application);
   if (person.cameAs === 'command' && open.visit === undefined) {
     person.cameAs = 'chat';
-    if (open.code === '' && !isMeant(state, person, open))
+    if (open.code === '' && !isRequestedPerson(state, person, open))
       application.rename(person, nickName(open.nick, state.limits) as string);
   }
   work.charge(person.key, runs, first);
@@ -189,7 +189,7 @@ function makeFirstAdmin(application: Application): void {
 }
 
 function addPerson({ state, round }: Application, open: Open, role: Role): EditablePerson {
-  const key = role === 'anonymous' ? madeUpKey(ANONYMOUS_KEY_KIND, open.session, round, state.position) : open.key;
+  const key = role === 'anonymous' ? syntheticKey(ANONYMOUS_KEY_KIND, open.session, round, state.position) : open.key;
   const person = newPerson(key, nickName(open.nick, state.limits) as string);
   return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }

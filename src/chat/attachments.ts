@@ -73,7 +73,7 @@ export function safeName(wanted: string): string {
   return WINDOWS_DEVICE.test(name) ? `_${name}` : name;
 }
 
-/** @param page the URL of the web app; a fragment is ignored */
+/** @param webUrl the URL of the web app; a fragment is ignored */
 export function urlOfFile(webUrl: string, { id, name }: Pick<Attachment, 'id' | 'name'>): string {
   // Also escape `!'()*`, which link detectors would treat as punctuation after the URL.
   const escaped = encodeURIComponent(name).replace(/[!'()*]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);

@@ -66,7 +66,7 @@ export function nameTaken(name: string): Refusal {
 
 /** Scripts may still post to a room's former name, so only those who may rename that room can give the name to another room. */
 export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
-  return requireKeeper(state, holder, key, '') && nameTaken(name);
+  return requireLifecycleRight(state, holder, key, '') && nameTaken(name);
 }
 
 /** The key for a new room: its case-folded name, plus the log position if a renamed or deleted room already has that key. */
@@ -140,7 +140,7 @@ function moderatorsOf({ people }: ChatState, { moderators }: Room): readonly Per
 }
 
 /** Requires a moderator or an admin, for drastic actions. Unlike the usual check, a room without moderators requires an admin. */
-export function requireOwner(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
+export function requireStrictModerator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   const isOrphan = moderatorsOf(state, room).length === 0;
   return isOrphan
     ? requireAdmin(state, key, `${what}, as #${room.name} has none`)
@@ -148,8 +148,8 @@ export function requireOwner(state: ChatState, room: Room, key: PersonKey, what:
 }
 
 /** Checks the right to rename, archive or delete a room: moderators and admins have it, but only admins for an auto-join room. */
-export function requireKeeper(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
-  return room.options.includes('auto-join') ? requireAdmin(state, key, what) : requireOwner(state, room, key, what);
+export function requireLifecycleRight(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
+  return room.options.includes('auto-join') ? requireAdmin(state, key, what) : requireStrictModerator(state, room, key, what);
 }
 
 /** Requires a moderator or an admin, unless the room has no moderators. @param what the action, which completes the refusal's `… may` */
@@ -201,7 +201,7 @@ export function requireAdmin(state: ChatState, key: PersonKey, what: string): Re
 }
 
 /** Whether the person may manage this bot or webhook: its owner and admins may. */
-export function mayRun(state: ChatState, { key }: Person, bot: Person): boolean {
+export function mayManageBot(state: ChatState, { key }: Person, bot: Person): boolean {
   return isBot(bot) && (bot.inviter === key || state.isAdmin(key));
 }
 

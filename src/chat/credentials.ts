@@ -48,7 +48,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
 }
 
 /** Whether the client asked for this person, or for nobody in particular. A former nick matches too, unless somebody else has it now. */
-export function isMeant({ nicks }: ChatState, { key, formerNicks }: Person, { named, nick }: Open): boolean {
+export function isRequestedPerson({ nicks }: ChatState, { key, formerNicks }: Person, { named, nick }: Open): boolean {
   const holder = nicks.holderOf(nick);
   return !named || (holder === undefined ? formerNicks.some((one) => fold(one) === fold(nick)) : holder === key);
 }
@@ -59,7 +59,7 @@ export function otherPerson({ nick }: Person): Refusal {
 
 function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
   const { nick } = person;
-  if (!isMeant(state, person, open)) return otherPerson(person);
+  if (!isRequestedPerson(state, person, open)) return otherPerson(person);
   if (person.state === 'removed') return { code: 'removed', message: `an admin has removed ${nick} from this chat` };
   const advice = 'a link from another device of yours (/devices add) or from an admin lets it in again';
   return { code: 'device-removed', message: `this is no longer a device of ${nick}; ${advice}` };

@@ -82,7 +82,7 @@ export class Erasure {
     return [...this.filesByKey.values()];
   }
 
-  get hasRoomForFile(): boolean {
+  get hasCapacityForFile(): boolean {
     return this.filesByKey.size < MAX_UNERASED;
   }
 

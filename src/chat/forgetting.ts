@@ -15,7 +15,7 @@ export const MAX_ORPHANED = 256;
 /** The maximum number of people that one sweep forgets. The round's work budget may allow fewer. */
 const MAX_FORGOTTEN = 2000;
 
-/** Whether a sweep would forget the person, or expire their one-time code. @param steady now, on the log's monotonic clock */
+/** Whether a sweep would forget the person, or expire their one-time code. @param monotonicTime now, on the log's monotonic clock */
 export function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {
   if (person.key === HOST_ADMIN) return expiredHostTokens(state, monotonicTime).length > 0;
   if (person.until > 0) return person.until < monotonicTime && !state.isOnline(person.key);

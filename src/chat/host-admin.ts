@@ -46,7 +46,7 @@ export function addHostToken(application: Application, code: string): void {
   application.audit(withoutCommand(HOST_ADMIN_NICK), 'was used for a command on the host of a server');
 }
 
-/** @param steady now, on the log's monotonic clock */
+/** @param monotonicTime now, on the log's monotonic clock */
 export function expiredHostTokens({ people }: ChatState, monotonicTime: number): readonly Device[] {
   return people.get(HOST_ADMIN)?.devices.filter(({ since }) => since + HOST_TOKEN_MS < monotonicTime) ?? [];
 }

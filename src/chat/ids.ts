@@ -25,7 +25,7 @@ export const PersonKey = textLike(PERSON_KEY, "a person's key");
 export type PersonKey = string;
 
 /** Generates an ID in the form of a key, which no device owns. @param step distinguishes IDs from the same session and round */
-export function madeUpKey(
+export function syntheticKey(
   kind: typeof ANONYMOUS_KEY_KIND | 'link' | 'read' | 'bot' | 'host',
   session: SessionId,
   round: number,
@@ -37,7 +37,7 @@ export function madeUpKey(
 }
 
 /** The key of the host admin, the account that an operator uses by presenting a server's key (host-admin.ts). */
-export const HOST_ADMIN: PersonKey = madeUpKey('host', NO_SESSION, 0, 0);
+export const HOST_ADMIN: PersonKey = syntheticKey('host', NO_SESSION, 0, 0);
 
 /** Whether this is the placeholder key of a read-only session, which has no person (`Visit` in commands.ts). */
 export function isReader(key: PersonKey): boolean {

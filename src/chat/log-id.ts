@@ -48,7 +48,7 @@ interface Log {
 }
 
 /** Whether two states belong to the same log without a fork, as far as their log IDs and epochs show. */
-export function areOfOneLog(one: Log, other: Log): boolean {
+export function areSameLog(one: Log, other: Log): boolean {
   const forks = (own: Log, { epochs, position }: Log) => {
     const tip = epochs.tipAt(position);
     return tip && own.epochs.forksFrom(tip, own.position);

@@ -140,7 +140,7 @@ export class ChatMachine extends ChatState {
 
   /**
    * Whether a sweep would change anything.
-   * @param steady the time of the sweep on the log's monotonic clock
+   * @param monotonicTime the time of the sweep on the log's monotonic clock
    */
   sweepDue(monotonicTime: number): boolean {
     for (const session of this.sessions.values()) if (this.isExpired(session, monotonicTime)) return true;
@@ -169,8 +169,8 @@ function membersOf(people: readonly Person[]): ReadonlyMap<string, readonly Pers
   const joins = people.flatMap(({ key, rooms }) => Array.from(rooms, ([room, from]) => ({ key, room, from })));
   const members = new Map<string, PersonKey[]>();
   for (const { key, room } of joins.sort((a, b) => a.from - b.from)) {
-    const sofar = members.get(room);
-    if (sofar) sofar.push(key);
+    const existing = members.get(room);
+    if (existing) existing.push(key);
     else members.set(room, [key]);
   }
   return members;

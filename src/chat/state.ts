@@ -91,8 +91,8 @@ export class ChatState extends PeopleState {
     if (!isConversation(room.key)) return;
     addTo(this.numberedTable, conversationNumber(room.key), room.key);
     for (const person of new Set(conversationOf(room.key))) {
-      const sofar = this.conversationTable.get(person);
-      if (sofar) sofar.push(room.key);
+      const existing = this.conversationTable.get(person);
+      if (existing) existing.push(room.key);
       else this.conversationTable.set(person, [room.key]);
     }
   }

@@ -37,7 +37,7 @@ export interface Table<Row = unknown> {
   onRoomDeleted?(room: string): void;
   /** The room is no longer in the state, and another room may get its key. */
   onRoomRemoved?(room: string): void;
-  /** Whether the leader should propose a sweep for this table. @param steady now, on the log's monotonic clock */
+  /** Whether the leader should propose a sweep for this table. @param monotonicTime now, on the log's monotonic clock */
   isSweepDue?(monotonicTime: number): boolean;
   onSweep?(monotonicTime: number): void;
 }

@@ -195,7 +195,7 @@ export class Texts {
 /**
  * The schema of `Texts`: two values in a row, the byte length of each text and the concatenated UTF-8. It is hand-written for
  * speed, because every post passes through it.
- * @param most the maximum number of texts
+ * @param max the maximum number of texts
  */
 export function textsTo(max: number): Schema<Texts> {
   return custom('texts', {

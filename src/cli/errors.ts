@@ -1,7 +1,7 @@
 /** Turns the expected errors of all parts into an exit status and one line of text. */
 import { ConfigError } from '../config/problems';
 import { EXIT, ExitError } from '../lib/exit';
-import { fileProblem, isOfDisk, systemTrouble } from '../lib/system-errors';
+import { fileProblem, isDiskError, formatSystemError } from '../lib/system-errors';
 import { TransportError } from '../protocol/transport/transport';
 import { HistoryError } from '../store/history/bytes';
 import { StorageError, type StorageErrorCode } from '../store/journal/storage';
@@ -36,9 +36,9 @@ export function toExitError(error: unknown): ExitError | undefined {
 /** Maps a failed system call that no command has handled to an ExitError; undefined for any other error. */
 function ofSystem(cause: unknown): ExitError | undefined {
   const { syscall, path, dest = path } = (cause ?? {}) as NodeJS.ErrnoException & { dest?: string };
-  if (syscall === undefined || systemTrouble(cause, '.') === undefined) return undefined;
+  if (syscall === undefined || formatSystemError(cause, '.') === undefined) return undefined;
   const place = dest ?? (syscall === 'uv_cwd' ? 'the current folder' : 'a file');
-  return new ExitError(isOfDisk(cause) ? EXIT.disk : EXIT.system, fileProblem(place, 'cannot be used', cause), {
+  return new ExitError(isDiskError(cause) ? EXIT.disk : EXIT.system, fileProblem(place, 'cannot be used', cause), {
     cause,
   });
 }

@@ -33,15 +33,15 @@ export interface BalancerLimits {
 /** ZeroMQ's memory overhead per message besides the payload, in bytes, for three parts and a routing frame. */
 export const MESSAGE_BYTES = 256;
 /**
- * After this many dropped frames the balancer pauses reading from clients for `REST_MS`. A large frame counts several
- * times, and causes a pause of up to `LONGEST_REST_MS`. Dropping a frame is not free, because it has to be received and
+ * After this many dropped frames the balancer pauses reading from clients for `PAUSE_MS`. A large frame counts several
+ * times, and causes a pause of up to `MAX_PAUSE_MS`. Dropping a frame is not free, because it has to be received and
  * decrypted first. The pauses limit that work, and others hardly notice them.
  */
-export const DROPS_BEFORE_REST = 16;
+export const DROPS_BEFORE_PAUSE = 16;
 /** A large dropped frame counts several times: once more for every `DROPPED_BYTES` bytes of its payload. */
 export const DROPPED_BYTES = 2048;
-export const REST_MS = 2;
-export const LONGEST_REST_MS = 8;
+export const PAUSE_MS = 2;
+export const MAX_PAUSE_MS = 8;
 /** A gateway connection may have up to this many times `clientQueueBytes` unread, since it carries many clients. */
 export const CONNECTION_QUEUES = 8;
 

@@ -19,7 +19,7 @@ export interface ClientLimits {
   readonly pingMs: number;
   /** A balancer that is silent for this long counts as gone. */
   readonly silenceMs: number;
-  /** A command or question without an answer is sent again after this time. The pause doubles up to `resendMaxMs`. */
+  /** A command or query without an answer is sent again after this time. The pause doubles up to `resendMaxMs`. */
   readonly resendMs: number;
   readonly resendMaxMs: number;
 }

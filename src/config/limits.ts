@@ -128,7 +128,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       requestTimeoutMs,
       batchBytes,
       pageBytes: Math.min(DEFAULT_PAXOS_LIMITS.pageBytes, settings.snapshotBytes),
-      roomBytes: 4 * batchBytes,
+      capacityBytes: 4 * batchBytes,
       backlogBytes: 16 * MIB + 4 * batchBytes,
     },
     chat: {
@@ -257,7 +257,7 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   );
   invariant(client.window <= server.pendingCommands, 'a server has room for all commands of a client');
   invariant(client.windowBytes <= server.pendingBytes, 'a server has room for all bytes of a client');
-  invariant(paxos.roomBytes + 2 * largest <= paxos.backlogBytes, 'a server with room can take any message');
+  invariant(paxos.capacityBytes + 2 * largest <= paxos.backlogBytes, 'a server with room can take any message');
   invariant(server.pendingBytes <= server.pendingBytesOfAll, 'there is room for at least one session');
   const inFlight = paxos.windowRounds * paxos.batchBytes;
   invariant(2 * inFlight <= server.waitingBytes, 'a slow disk can take everything in flight');

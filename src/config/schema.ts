@@ -278,7 +278,7 @@ export function endpointsOf({ balancers }: Pick<ClusterConfig, 'balancers'>): re
 }
 
 /** Whether a host name or IP address is a loopback one, and so unusable from other hosts. */
-export function isThisHost(host: string): boolean {
+export function isLoopbackHost(host: string): boolean {
   return /^(localhost|127\..*|\[::1\])$/.test(host);
 }
 

@@ -49,7 +49,7 @@ type Verdict = 'right' | 'wrong' | 'not-tried';
  * Throttles password guessing with exponential backoff, per account and per address. An account that has logged in from an
  * address before is limited there only by its own failures from that address.
  */
-export class Guesses {
+export class FailedLogins {
   /** Failure counts, keyed by account and address, by account, and by address. */
   private readonly wrong = new Map<string, { readonly count: number; readonly atMs: number }>();
   /** The account and address pairs that have logged in successfully. */

@@ -11,7 +11,7 @@ export interface ClusterConnection extends Balancers {
   readonly sharedConnection: SharedConnection;
   readonly limits: ClientLimits;
   /** Returns the part that all invitation links of this cluster share (config/keys/invitation-link.ts). */
-  readonly wayIn?: () => string;
+  readonly baseLink?: () => string;
 }
 
 /** Creates a chat client that logs in with these credentials. */

@@ -29,7 +29,7 @@ export interface SocketHandlers {
   /** @param line without its line ending, decoded as Latin-1 (one character per byte) */
   onLine(line: string): void;
   /** Called when the client can no longer be written to. Lines that it sent earlier may still arrive. */
-  onDeaf(): void;
+  onWriteFailed(): void;
   /** @param isClean whether the client closed the connection, after reading all that was sent */
   onClose(isClean: boolean): void;
 }
@@ -43,10 +43,10 @@ export interface Handler {
   /** @param line decoded as Latin-1 (one character per byte). The handler calls `output.onLineDone` once per line */
   onLine(line: string): void;
   onClose(isClean: boolean): void;
-  /** Called every second, but not during `restMs`. */
+  /** Called every second, but not during `idleMs`. */
   tick(): void;
   /** How long `tick` can be skipped, unless the client sends or receives something. If absent, ticks are never skipped. */
-  readonly restMs?: number;
+  readonly idleMs?: number;
   /** Finishes the client's pending commands and tells it to reconnect. Resolves when the log has all that the next gateway needs. */
   shutdown(): Promise<void>;
 }
@@ -66,7 +66,7 @@ const FLOOD_PAUSE_MS = 20;
 /** Ticks are spread over this many slots per second, so that the connections do not all act at the same moment. */
 const SLOTS = 20;
 
-const IGNORED: SocketHandlers = { onLine: () => {}, onDeaf: () => {}, onClose: () => {} };
+const IGNORED: SocketHandlers = { onLine: () => {}, onWriteFailed: () => {}, onClose: () => {} };
 
 interface Entry {
   readonly socket: ClientSocket;
@@ -111,7 +111,7 @@ export class Connections {
     const { handler } = entry;
     return {
       onLine: (line) => this.onLine(entry, line),
-      onDeaf: () => handler.output.close(),
+      onWriteFailed: () => handler.output.close(),
       onClose: (isClean) => {
         entry.isClosed = true;
         if (!handler.isGone) handler.onClose(isClean);
@@ -206,10 +206,10 @@ export class Connections {
       const { handler } = entry;
       if (handler.isGone) continue;
       handler.tick();
-      const { restMs = 0 } = handler;
-      if (restMs <= 0 || this.dirty.has(entry)) continue;
+      const { idleMs = 0 } = handler;
+      if (idleMs <= 0 || this.dirty.has(entry)) continue;
       slot.delete(entry);
-      entry.wakeUp = this.timers.after(restMs, () => this.wake(entry));
+      entry.wakeUp = this.timers.after(idleMs, () => this.wake(entry));
     }
     if (this.slots.some(({ size }) => size > 0)) return;
     this.stopTicking?.();

@@ -18,7 +18,7 @@ interface Pems {
 }
 
 /** How often the files are checked for a change. */
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 
 /** @throws ExitError that names the file */
 export function readTls(files: TlsFiles): Pems {
@@ -59,9 +59,9 @@ export class GatewayTls {
     const onChange = () => {
       clearTimeout(timer);
       // Wait for one more check, because the certificate and the key are not written at the same moment.
-      timer = setTimeout(() => this.reread(), LOOK_MS + 1000).unref();
+      timer = setTimeout(() => this.reread(), POLL_MS + 1000).unref();
     };
-    for (const file of [files.cert, files.key]) watchFile(file, { interval: LOOK_MS, persistent: false }, onChange);
+    for (const file of [files.cert, files.key]) watchFile(file, { interval: POLL_MS, persistent: false }, onChange);
   }
 
   onRenewed(listener: (pems: Pems) => void): void {

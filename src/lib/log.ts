@@ -36,7 +36,7 @@ export interface Logger {
 /**
  * A logger that calls `write` with lines such as `server 1 warn: text`.
  * @param part the component that logs, such as `server 1`
- * @param least the minimum level; lower ones are dropped
+ * @param min the minimum level; lower ones are dropped
  */
 export function createLogger(part: string, min: LogLevel, write: (line: string) => void): Logger {
   const at = (level: LogLevel) => {

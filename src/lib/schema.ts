@@ -118,7 +118,7 @@ export function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 && !Object.is(value, -0);
 }
 
-/** A whole number from `least` to `most`, both included. */
+/** A whole number from `min` to `max`, both included. */
 export function countFrom(min: number, max = Number.MAX_SAFE_INTEGER): Schema<number> {
   return leaf({ kind: 'count', min, max }, (value, name) => {
     if (isCount(value) && value >= min && value <= max) return value;

@@ -21,7 +21,7 @@ const ERROR_TEXTS: Readonly<Record<string, string>> = {
 };
 
 /** Whether a call failed because of the disk, and not because of a path or a permission. */
-export function isOfDisk(error: unknown): boolean {
+export function isDiskError(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT', 'EIO'].includes(errorCode(error));
 }
 
@@ -30,7 +30,7 @@ export function isOfDisk(error: unknown): boolean {
  * @param file used if the error has no path
  * @returns undefined if there is no advice for this error code
  */
-export function systemTrouble(error: unknown, file: string): string | undefined {
+export function formatSystemError(error: unknown, file: string): string | undefined {
   const { code = '', path: failed = file, dest } = error as NodeJS.ErrnoException & { dest?: string };
   if (code === 'EISDIR') return `${dest ?? failed} is a folder; name a file instead, or move it away`;
   if (code !== 'EACCES' && code !== 'EPERM' && code !== 'ENOTDIR') return ERROR_TEXTS[code];
@@ -43,7 +43,7 @@ export function systemTrouble(error: unknown, file: string): string | undefined 
 
 /** A complete error message with file, error code and advice. @param what the failure, such as `cannot be read` */
 export function fileProblem(file: string, what: string, error: unknown): string {
-  return `${file}: ${what} (${errorCode(error)}): ${systemTrouble(error, file) ?? 'check the path'}`;
+  return `${file}: ${what} (${errorCode(error)}): ${formatSystemError(error, file) ?? 'check the path'}`;
 }
 
 /** The path itself or its nearest ancestor for which `stat` succeeds, with its owner and mode. */

@@ -3,10 +3,10 @@ import { X509Certificate } from 'node:crypto';
 import type { Logger } from '../lib/log';
 import { Alarm, type Machine } from '../lib/machine';
 import type { GatewayFigures } from './metrics';
-import { formatValidity, runsOut, type Validity, validityOf } from './validity';
+import { formatValidity, isExpiring, type Validity, validityOf } from './validity';
 import { visit } from './visit';
 
-const LOOK_MS = 3_600_000;
+const POLL_MS = 3_600_000;
 /** The retry delay if the proxy presented no certificate. It may start after the gateway, and must first obtain one. */
 const RETRY_MS = 60_000;
 const REPEAT_MS = 86_400_000;
@@ -42,7 +42,7 @@ export class Certificates {
 
   figures(): GatewayFigures['certificates'] {
     const nowMs = this.machine.clock.wallMs();
-    return Array.from(this.known, ([of, known]) => ({ of, untilMs: known.untilMs, runsOut: runsOut(known, nowMs) }));
+    return Array.from(this.known, ([of, known]) => ({ of, untilMs: known.untilMs, isExpiring: isExpiring(known, nowMs) }));
   }
 
   private async look(): Promise<void> {
@@ -60,10 +60,10 @@ export class Certificates {
   private warn(): void {
     const nowMs = this.machine.clock.wallMs();
     for (const known of this.known.values()) {
-      if (!runsOut(known, nowMs) || nowMs - (known.warnedMs ?? 0) < REPEAT_MS) continue;
+      if (!isExpiring(known, nowMs) || nowMs - (known.warnedMs ?? 0) < REPEAT_MS) continue;
       known.warnedMs = nowMs;
       this.log.warn(`the certificate of ${known.name} ${formatValidity(known, nowMs)}; renew it`);
     }
-    this.alarm.within(LOOK_MS);
+    this.alarm.within(POLL_MS);
   }
 }

@@ -2,7 +2,7 @@
 import { counted, formatDuration } from '../lib/format';
 import type { Checkup, DiskCheck, Reach } from '../protocol/wire/peer';
 import type { Port } from './checkup';
-import { formatValidity, runsOut, type Validity } from './validity';
+import { formatValidity, isExpiring, type Validity } from './validity';
 import type { Visit } from './visit';
 
 /** The tolerated clock skew. A clock that is further off is evidently not synchronized. */
@@ -216,7 +216,7 @@ function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict
 function ofCertificates({ nowMs, webApp, own }: GatewayCheck): readonly Verdict[] {
   const judge = (name: string, validity: Validity, distrust?: string) => {
     const text = `the certificate of ${name} ${formatValidity(validity, nowMs)}`;
-    if (runsOut(validity, nowMs))
+    if (isExpiring(validity, nowMs))
       return (validity.untilMs <= nowMs ? problem : warning)(
         text,
         'renew it. If Caddy or certbot should have, read their log',

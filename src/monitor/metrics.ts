@@ -115,7 +115,7 @@ export function balancerMetrics(figures: BalancerFigures): readonly Metric[] {
 
 export interface GatewayFigures {
   readonly connections: number;
-  readonly certificates: readonly { readonly of: string; readonly untilMs: number; readonly runsOut: boolean }[];
+  readonly certificates: readonly { readonly of: string; readonly untilMs: number; readonly isExpiring: boolean }[];
 }
 
 export function gatewayHealth(hasBalancer: boolean): Health {
@@ -124,7 +124,7 @@ export function gatewayHealth(hasBalancer: boolean): Health {
 
 export function gatewayMetrics({ connections, certificates }: GatewayFigures): readonly Metric[] {
   const ends = certificates.map(({ of, untilMs }) => ({ labels: { of }, value: untilMs / 1000 }));
-  const late = certificates.filter(({ runsOut }) => runsOut);
+  const late = certificates.filter(({ isExpiring }) => isExpiring);
   return [
     gauge('gateway_connections', 'IRC clients and browsers that are connected', connections),
     gauge(

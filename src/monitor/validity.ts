@@ -16,7 +16,7 @@ export function validityOf({ validFrom, validTo }: { readonly validFrom: string;
 }
 
 /** Whether a certificate is so close to expiry, or past it, that it should have been renewed by now. */
-export function runsOut({ fromMs, untilMs }: Validity, nowMs: number): boolean {
+export function isExpiring({ fromMs, untilMs }: Validity, nowMs: number): boolean {
   return untilMs - nowMs <= Math.min(SOON_MS, SOON_SHARE * (untilMs - fromMs));
 }
 

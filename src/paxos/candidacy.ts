@@ -117,7 +117,7 @@ export class PhaseOne {
       return this.parts.ignore('stale incarnation');
     const tooFar = promise.accepted.some(({ round }) => round >= this.parts.memory.committed + ROUNDS_AHEAD);
     if (tooFar) return this.parts.ignore('too far ahead');
-    this.parts.memory.noteSpoken(position, promise.ballot, 0);
+    this.parts.memory.noteVoteSummary(position, promise.ballot, 0);
     for (const value of promise.accepted) this.adopt(value);
     if (promise.next > promise.from) return this.sendRequest(from, promise.next);
     this.awaited.delete(from);
@@ -154,8 +154,8 @@ export class PhaseOne {
 
   private adopt(value: AcceptedValue): void {
     if (value.round < this.from) return;
-    const sofar = this.adopted.get(value.round);
-    if (!sofar || compareBallots(value.ballot, sofar.ballot) > 0) this.adopted.set(value.round, value);
+    const existing = this.adopted.get(value.round);
+    if (!existing || compareBallots(value.ballot, existing.ballot) > 0) this.adopted.set(value.round, value);
   }
 }
 

@@ -36,7 +36,7 @@ export class CatchUp {
 
   tick(): void {
     const { memory, nowMs, limits } = this.parts;
-    if (this.requested && nowMs - this.requested.sinceMs >= this.patienceMs(this.requested.peer)) this.onNoProgress();
+    if (this.requested && nowMs - this.requested.sinceMs >= this.timeoutMs(this.requested.peer)) this.onNoProgress();
     if (this.behind === 0) this.goal = undefined;
     else if (!this.goal || memory.committed >= this.goal.round) this.setGoal();
     else if (!this.requested && nowMs - this.goal.sinceMs >= limits.heartbeatMs) this.sendRequest(this.nextPeer());
@@ -95,7 +95,7 @@ export class CatchUp {
   }
 
   /** The request timeout: shorter for a disconnected peer, which is probably down. Values in a late reply are still used. */
-  private patienceMs(peer: ServerId): number {
+  private timeoutMs(peer: ServerId): number {
     const { peers, limits } = this.parts;
     return peers.get(peer).connected ? limits.requestTimeoutMs : limits.heartbeatMs;
   }

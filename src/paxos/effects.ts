@@ -7,8 +7,8 @@ import type {
   CrashVector,
   PaxosReply,
   PaxosRequest,
-  Spoken,
-  Standing,
+  VoteSummary,
+  VoterStanding,
 } from './messages';
 
 /** What must survive a crash, besides the accepted values. */
@@ -19,10 +19,10 @@ export interface HardState {
   readonly committed: Round;
   /** This server's incarnation number (identity.ts); 0 if it has none yet. */
   readonly incarnation: number;
-  readonly standing: Standing;
+  readonly standing: VoterStanding;
   readonly vector: CrashVector;
   /** The highest ballot and the vote count that each server reported in its incarnation in `vector`, in the same order. */
-  readonly spoken: readonly Spoken[];
+  readonly voteSummary: readonly VoteSummary[];
   /** The current membership; absent until this server issues a ticket or enters a later generation. `disk`: its disk ID, or ''. */
   readonly members?: { readonly generation: number; readonly servers: readonly ServerId[]; readonly disk: string };
 }

@@ -51,7 +51,7 @@ export class Forwarder {
   }
 
   /** Schedules a retry, one heartbeat interval from now, of the batch that the leader refused because its queue is full. */
-  onNoRoom(): void {
+  onNoCapacity(): void {
     if (this.out) this.out.dueMs = this.parts.nowMs + this.parts.limits.heartbeatMs;
     this.answeredMs = this.parts.nowMs;
   }

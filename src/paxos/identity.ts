@@ -4,7 +4,7 @@
  * the highest known incarnation of each other in a crash vector. (Michael, Ports, Sharma, Szekeres: Recovering Shared Objects
  * Without Stable Storage, DISC 2017.)
  *
- *   Recover(0) ─▶ RecoverReply(known, spoken)     what has the peer recorded about this server?
+ *   Recover(0) ─▶ RecoverReply(known, voteSummary) what has the peer recorded about this server?
  *
  *   found on disk    peers report        then it is       and votes once
  *   incarnation i    nothing newer       voter, i         now
@@ -22,14 +22,14 @@
  */
 import { type Ballot, compareBallots, type ServerId } from './ballot';
 import type { RequestId } from './effects';
-import type { Recover, RecoverReply, Standing } from './messages';
+import type { Recover, RecoverReply, VoterStanding } from './messages';
 import type { Parts } from './parts';
 import { Recovery, RecoveryRequests, replyTo } from './recovery';
 
 /** What one peer knows of this server. */
 interface PeerReport {
   /** The standing and the incarnation of the peer itself. */
-  readonly standing: Standing;
+  readonly standing: VoterStanding;
   readonly incarnation: number;
   /** The highest incarnation of this server that the peer had heard of; 0: none. */
   readonly known: number;
@@ -129,9 +129,9 @@ export class Identity {
    * Whether a peer has recorded a promise or vote of this incarnation that is missing from the disk. This applies even before
    * this server is a voter: the disk may be a copy from that stage, and the server may have voted after the copy was made.
    */
-  private hasForgotten({ known, spoken }: RecoverReply): boolean {
+  private hasForgotten({ known, voteSummary }: RecoverReply): boolean {
     const { memory } = this.parts;
-    return !this.becoming && known === memory.incarnation && !memory.remembers(spoken);
+    return !this.becoming && known === memory.incarnation && !memory.remembers(voteSummary);
   }
 
   /** Called when a peer turns out to be reachable. Sends it a request soon if its reply is still needed. */
@@ -182,7 +182,7 @@ export class Identity {
     this.requests.requestAll();
   }
 
-  private startAs(standing: Standing, incarnation: number): void {
+  private startAs(standing: VoterStanding, incarnation: number): void {
     this.becoming = undefined;
     this.answers.clear();
     this.parts.memory.become(standing, incarnation);

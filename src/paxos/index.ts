@@ -12,7 +12,7 @@
  *   const replica = new Replica(options, stored);     // stored: what this server wrote before its last crash
  *   perform(replica.start(nowMs));                    // once, first
  *   perform(replica.tick(nowMs));                     // every 10 ms, and when a `wake` effect says so
- *   perform(replica.step(from, message, nowMs, question));
+ *   perform(replica.step(from, message, nowMs, requestId));
  *   perform(replica.propose(commands, nowMs));
  *
  * Carry out the effects of each call in their order, before the next call. If carrying out an effect leads to another

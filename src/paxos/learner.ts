@@ -52,7 +52,7 @@ export class Learner {
     const incarnation = vector[position] ?? 0;
     if (incarnation === 0 || incarnation < this.parts.incarnationOf(from))
       return this.parts.ignore('stale incarnation');
-    if (from !== this.parts.me) this.parts.memory.noteSpoken(position, ballot, votes);
+    if (from !== this.parts.me) this.parts.memory.noteVoteSummary(position, ballot, votes);
     for (const range of rounds) this.count(range, ballot, from, incarnation);
     this.commitChosen();
   }

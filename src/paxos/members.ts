@@ -15,7 +15,7 @@
  *   another disk                     recovering               it has lost its state
  */
 import { generationOf, type ServerId } from './ballot';
-import type { PaxosMessage, Standing } from './messages';
+import type { PaxosMessage, VoterStanding } from './messages';
 
 /** Identifies the disk and the process of a future member in a membership change. Created by `Replica.issueTicket`. */
 export interface Ticket {
@@ -34,7 +34,7 @@ export interface Change {
 }
 
 /** A server's voting status on entering a generation. @param named its ticket in the change; undefined if it is not a member */
-export function standingOnEntry(named: Ticket | undefined, disk: string, thisProcess: string): Standing {
+export function standingOnEntry(named: Ticket | undefined, disk: string, thisProcess: string): VoterStanding {
   if (named?.disk !== disk) return 'recovering';
   return named.process === thisProcess ? 'voter' : 'starting';
 }

@@ -18,18 +18,18 @@ import {
 import type { DurableWrite, HardState, StoredState } from './effects';
 import { PaxosError } from './error';
 import { Log } from './log';
-import type { AcceptedValue, CrashVector, Spoken, Standing } from './messages';
+import type { AcceptedValue, CrashVector, VoteSummary, VoterStanding } from './messages';
 
-const NOTHING_SPOKEN: Spoken = { ballot: NO_BALLOT, votes: 0 };
+const NO_VOTES: VoteSummary = { ballot: NO_BALLOT, votes: 0 };
 
 export class Memory {
   readonly log: Log;
   private highestPromise: Ballot = NO_BALLOT;
   private ownIncarnation = 0;
-  private ownStanding: Standing = 'new';
+  private ownStanding: VoterStanding = 'new';
   private incarnations: CrashVector;
   /** Each server's highest ballot and vote count, in crash vector order. This server's own entry counts its own votes. */
-  private spoken: Spoken[];
+  private voteSummary: VoteSummary[];
   private members: HardState['members'];
 
   private unsavedValues: AcceptedValue[] = [];
@@ -46,7 +46,7 @@ export class Memory {
     stored: StoredState | undefined,
   ) {
     this.incarnations = new Array<number>(servers).fill(0);
-    this.spoken = new Array<Spoken>(servers).fill(NOTHING_SPOKEN);
+    this.voteSummary = new Array<VoteSummary>(servers).fill(NO_VOTES);
     this.log = new Log(stored?.first);
     if (stored) this.load(stored);
   }
@@ -61,7 +61,7 @@ export class Memory {
     return this.ownIncarnation;
   }
 
-  get standing(): Standing {
+  get standing(): VoterStanding {
     return this.ownStanding;
   }
 
@@ -71,7 +71,7 @@ export class Memory {
 
   /** How many values this server has accepted in its incarnation. */
   get votes(): number {
-    return this.spokenBy(this.position).votes;
+    return this.voteSummaryOf(this.position).votes;
   }
 
   get committed(): Round {
@@ -99,7 +99,7 @@ export class Memory {
   }
 
   /** Begins a generation, in which nobody has promised or accepted anything. Only the committed rounds stay. */
-  enter(generation: number, servers: readonly ServerId[], me: ServerId, standing: Standing): void {
+  enter(generation: number, servers: readonly ServerId[], me: ServerId, standing: VoterStanding): void {
     this.members = { generation, servers, disk: this.disk };
     this.position = servers.indexOf(me);
     this.log.dropOpen();
@@ -107,7 +107,7 @@ export class Memory {
     this.ownStanding = standing;
     this.ownIncarnation = standing === 'recovering' ? 0 : this.firstIncarnation;
     this.incarnations = servers.map(() => this.ownIncarnation);
-    this.spoken = servers.map(() => NOTHING_SPOKEN);
+    this.voteSummary = servers.map(() => NO_VOTES);
   }
 
   promise(ballot: Ballot): void {
@@ -132,7 +132,7 @@ export class Memory {
   /** Holds a value that this server is about to vote for, and counts the vote. */
   accept(entry: AcceptedValue): void {
     this.hold(entry);
-    this.noteSpoken(this.position, entry.ballot, this.votes + 1);
+    this.noteVoteSummary(this.position, entry.ballot, this.votes + 1);
   }
 
   commitNext(): AcceptedValue {
@@ -154,7 +154,7 @@ export class Memory {
     this.mustWrite = true;
   }
 
-  become(standing: Standing, incarnation: number): void {
+  become(standing: VoterStanding, incarnation: number): void {
     invariant(incarnation >= this.ownIncarnation, 'an incarnation never goes back');
     this.ownStanding = standing;
     this.ownIncarnation = incarnation;
@@ -179,27 +179,27 @@ export class Memory {
   noteIncarnation(position: number, incarnation: number): boolean {
     if (position >= this.incarnations.length || incarnation <= (this.incarnations[position] ?? 0)) return false;
     this.incarnations = this.incarnations.with(position, incarnation);
-    this.spoken[position] = NOTHING_SPOKEN;
+    this.voteSummary[position] = NO_VOTES;
     this.hintsChanged = true;
     return true;
   }
 
   /** Records that a server, in its current incarnation, promised or voted in `ballot` and has accepted `votes` values. */
-  noteSpoken(position: number, ballot: Ballot, votes: number): void {
-    const before = this.spokenBy(position);
+  noteVoteSummary(position: number, ballot: Ballot, votes: number): void {
+    const before = this.voteSummaryOf(position);
     const highest = compareBallots(ballot, before.ballot) > 0 ? ballot : before.ballot;
     if (highest === before.ballot && votes <= before.votes) return;
-    this.spoken[position] = { ballot: highest, votes: Math.max(votes, before.votes) };
+    this.voteSummary[position] = { ballot: highest, votes: Math.max(votes, before.votes) };
     this.hintsChanged = true;
   }
 
   /** The highest ballot and the vote count that a server has reported in its current incarnation. */
-  spokenBy(position: number): Spoken {
-    return this.spoken[position] ?? NOTHING_SPOKEN;
+  voteSummaryOf(position: number): VoteSummary {
+    return this.voteSummary[position] ?? NO_VOTES;
   }
 
   /** Whether this server's state includes the promise and votes that a peer has recorded for it. False means an outdated disk. */
-  remembers({ ballot, votes }: Spoken): boolean {
+  remembers({ ballot, votes }: VoteSummary): boolean {
     return compareBallots(ballot, this.highestPromise) <= 0 && votes <= this.votes;
   }
 
@@ -236,7 +236,7 @@ export class Memory {
       incarnation: this.ownIncarnation,
       standing: this.ownStanding,
       vector: this.incarnations,
-      spoken: [...this.spoken],
+      voteSummary: [...this.voteSummary],
       ...(this.members && { members: this.members }),
     };
   }
@@ -252,7 +252,7 @@ export class Memory {
     // The disk may have been restored from a backup, so do not vote until the peers confirm that it is current.
     this.ownStanding = state.standing === 'voter' ? 'starting' : state.standing;
     this.incarnations = state.vector;
-    for (const [position, spoken] of state.spoken.entries()) this.spoken[position] = spoken;
+    for (const [position, voteSummary] of state.voteSummary.entries()) this.voteSummary[position] = voteSummary;
     this.members = state.members;
     for (const entry of accepted) {
       const isVoid = entry.round >= state.committed && generationOf(entry.ballot.counter) < this.generation;

@@ -32,13 +32,13 @@ export const CrashVector = listOf(countTo(2 ** 48), MAX_SERVERS);
 export type CrashVector = Of<typeof CrashVector>;
 
 /** A summary of the promises and votes that a server has sent. If its own disk shows less, the disk is an outdated copy. */
-export const Spoken = record({
+export const VoteSummary = record({
   /** The highest ballot that the server promised or voted in. */
   ballot: Ballot,
   /** How many values the server has accepted in its incarnation. Its highest round would miss votes that fill a gap below it. */
   votes: count,
 });
-export type Spoken = Of<typeof Spoken>;
+export type VoteSummary = Of<typeof VoteSummary>;
 
 /** A range of rounds, inclusive at both ends. */
 export const RoundRange = checked(
@@ -192,8 +192,8 @@ export type NotLeader = Of<typeof NotLeader>;
  *   recovering  its disk was empty. It must recover the lost promises and votes from its peers
  *   voter       it votes
  */
-export const Standing = oneOf(['new', 'starting', 'outdated', 'recovering', 'voter']);
-export type Standing = Of<typeof Standing>;
+export const VoterStanding = oneOf(['new', 'starting', 'outdated', 'recovering', 'voter']);
+export type VoterStanding = Of<typeof VoterStanding>;
 
 export const RecoverReply = typed('RecoverReply', {
   /** The incarnation in the Recover request. */
@@ -201,9 +201,9 @@ export const RecoverReply = typed('RecoverReply', {
   /** The requester's highest incarnation that the sender knew before this request; 0 if none. */
   known: count,
   /** The highest ballot and the vote count that the sender has recorded for the requester's latest incarnation. */
-  spoken: Spoken,
+  voteSummary: VoteSummary,
   /** The sender's voting status. */
-  standing: Standing,
+  standing: VoterStanding,
   promised: Ballot,
   /** The first round of this page, copied from the Recover request. */
   from: count,

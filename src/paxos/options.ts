@@ -24,7 +24,7 @@ export interface PaxosLimits {
   readonly pageBytes: number;
   readonly pageRounds: number;
   /** Backpressure threshold: more commands from a server are taken only while fewer than this many of its bytes are queued. */
-  readonly roomBytes: number;
+  readonly capacityBytes: number;
   /** The hard limit on one server's queued commands, in bytes. `propose` drops commands that would exceed it. */
   readonly backlogBytes: number;
   /** A lagging server accepts new rounds until it holds this many uncommitted bytes. Then it must catch up first. */
@@ -45,7 +45,7 @@ export const DEFAULT_PAXOS_LIMITS: PaxosLimits = {
   batchBytes: 256 * KIB,
   pageBytes: MIB,
   pageRounds: 1024,
-  roomBytes: MIB,
+  capacityBytes: MIB,
   backlogBytes: 17 * MIB,
   aheadBytes: 32 * MIB,
 };

@@ -2,7 +2,7 @@
 import type { Round, ServerId } from './ballot';
 import type { Effect, RequestId, StoredState } from './effects';
 import { Memory } from './memory';
-import type { BroadcastMessage, PaxosReply, PaxosRequest, Standing } from './messages';
+import type { BroadcastMessage, PaxosReply, PaxosRequest, VoterStanding } from './messages';
 import type { ReplicaOptions } from './options';
 import { Membership } from './quorum';
 
@@ -42,7 +42,7 @@ export class Parts {
   }
 
   /** Begins a generation (members.ts). */
-  enter(generation: number, servers: readonly ServerId[], standing: Standing): void {
+  enter(generation: number, servers: readonly ServerId[], standing: VoterStanding): void {
     this.membership = new Membership(this.me, servers);
     this.memory.enter(generation, servers, this.me, standing);
     this.peers.setMembers(this.membership);

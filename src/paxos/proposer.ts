@@ -104,7 +104,7 @@ export class Proposer {
     const { me, limits } = this.parts;
     const backlog = this.backlogs.get(from);
     // A follower keeps and retries refused commands, so its limit is lower than that of this server's own commands.
-    if (backlog && (from === me || backlog.bytes < limits.roomBytes) && backlog.add(commands)) return true;
+    if (backlog && (from === me || backlog.bytes < limits.capacityBytes) && backlog.add(commands)) return true;
     this.parts.ignore('backlog full');
     return false;
   }
@@ -130,11 +130,11 @@ export class Proposer {
    */
   tick(): void {
     const { memory, nowMs, limits } = this.parts;
-    const patienceMs = Math.max(limits.retransmitMs, REPEAT_TRIPS * this.tripMs);
+    const timeoutMs = Math.max(limits.retransmitMs, REPEAT_TRIPS * this.tripMs);
     const maxMs = MAX_TIMEOUTS * limits.electionTimeoutMs;
     for (let round = memory.committed; round < this.next; round += 1) {
       const flight = this.flight(round);
-      const lateMs = Math.min(maxMs, patienceMs * 2 ** Math.min(flight.repeats, MAX_DOUBLINGS));
+      const lateMs = Math.min(maxMs, timeoutMs * 2 ** Math.min(flight.repeats, MAX_DOUBLINGS));
       const waitedMs = nowMs - flight.sentMs;
       const wasMissed = this.hasNewListener && (flight.repeats > 0 || waitedMs >= limits.heartbeatMs);
       if (waitedMs < lateMs && !wasMissed) continue;

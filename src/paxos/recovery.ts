@@ -19,13 +19,13 @@
  */
 import { type Ballot, compareBallots, NO_BALLOT, type Round, type ServerId } from './ballot';
 import type { Page } from './log';
-import type { AcceptedValue, Recover, RecoverReply, Standing } from './messages';
+import type { AcceptedValue, Recover, RecoverReply, VoterStanding } from './messages';
 import { ROUNDS_AHEAD } from './options';
 import type { Parts } from './parts';
 
 /** The progress of one peer's recovery replies, in that peer's current incarnation. */
 interface Told {
-  readonly standing: Standing;
+  readonly standing: VoterStanding;
   readonly incarnation: number;
   /** Whether the peer has recorded this server's new incarnation. */
   readonly noted: boolean;
@@ -138,8 +138,8 @@ export class Recovery {
     if (!remembersAll(reply.standing)) return;
     if (compareBallots(reply.promised, this.promised) > 0) this.promised = reply.promised;
     for (const value of reply.accepted) {
-      const sofar = this.accepted.get(value.round);
-      if (!sofar || compareBallots(value.ballot, sofar.ballot) > 0) this.accepted.set(value.round, value);
+      const existing = this.accepted.get(value.round);
+      if (!existing || compareBallots(value.ballot, existing.ballot) > 0) this.accepted.set(value.round, value);
     }
   }
 
@@ -234,7 +234,7 @@ export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start
     type: 'RecoverReply',
     incarnation,
     known,
-    spoken: memory.spokenBy(membership.position(from)),
+    voteSummary: memory.voteSummaryOf(membership.position(from)),
     standing: memory.standing,
     promised: memory.promised,
     from: start,
@@ -255,6 +255,6 @@ function pageFrom({ memory, limits }: Parts, start: Round): Page {
 }
 
 /** Whether a server's report of its promises and votes is usable. That of an outdated server is complete as of an earlier time. */
-function remembersAll(standing: Standing): boolean {
+function remembersAll(standing: VoterStanding): boolean {
   return standing === 'voter' || standing === 'outdated';
 }

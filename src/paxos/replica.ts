@@ -89,7 +89,7 @@ export class Replica {
 
   /**
    * Handles a message from a peer, or from this server itself through a `loopback` effect.
-   * @param question for a request: any number that identifies it. The `reply` effect carries the same number
+   * @param requestId for a request: any number that identifies it. The `reply` effect carries the same number
    */
   step(from: ServerId, message: PaxosMessage, nowMs: number, requestId?: RequestId): Effect[] {
     this.parts.nowMs = nowMs;
@@ -118,11 +118,11 @@ export class Replica {
   }
 
   /** Backpressure: how many more bytes of commands `propose` should be given now. 0 if there is no leader. */
-  get roomBytes(): number {
+  get capacityBytes(): number {
     const { me, limits } = this.parts;
     const { role, leader } = this.election;
-    if (role === 'leader') return Math.max(0, limits.roomBytes - this.proposer.backlogBytes(me));
-    return leader.server === 0 ? 0 : Math.max(0, limits.roomBytes - this.forwarder.backlog.bytes);
+    if (role === 'leader') return Math.max(0, limits.capacityBytes - this.proposer.backlogBytes(me));
+    return leader.server === 0 ? 0 : Math.max(0, limits.capacityBytes - this.forwarder.backlog.bytes);
   }
 
   /** Call this about every 10 ms. Nothing depends on the exact interval. */
@@ -403,7 +403,7 @@ export class Replica {
 
   /** Phase 1a. A candidate durably promises its own ballot before it sends Prepare, so this counts as its promise. */
   private onPrepare(from: ServerId, message: Prepare, requestId: RequestId): void {
-    this.parts.memory.noteSpoken(this.parts.membership.position(from), message.ballot, 0);
+    this.parts.memory.noteVoteSummary(this.parts.membership.position(from), message.ballot, 0);
     if (this.acceptor.onPrepare(from, message, requestId)) this.election.onPromised(message.ballot);
   }
 
@@ -441,7 +441,7 @@ export class Replica {
 
   private onNotLeader(from: ServerId, { serial, leader }: NotLeader): void {
     if (!this.forwarder.isAnswer(from, serial)) return this.parts.ignore('late answer');
-    this.forwarder.onNoRoom();
+    this.forwarder.onNoCapacity();
     this.election.onNotLeader(from, leader);
   }
 

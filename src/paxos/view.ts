@@ -2,7 +2,7 @@
 import type { Ballot, Round, ServerId } from './ballot';
 import type { Role } from './effects';
 import type { Election } from './election';
-import type { Standing } from './messages';
+import type { VoterStanding } from './messages';
 import type { Parts } from './parts';
 
 /** What this replica knows about one peer. */
@@ -23,7 +23,7 @@ export interface ReplicaView {
   readonly generation: number;
   readonly servers: readonly ServerId[];
   readonly role: Role;
-  readonly standing: Standing;
+  readonly standing: VoterStanding;
   /** Increases each time this server starts with lost or outdated state; 0 until it has learned the number from its peers. */
   readonly incarnation: number;
   /** The ballot in which this server is a candidate or leader, or that of the leader it follows; NO_BALLOT if there is none. */

@@ -20,7 +20,7 @@ import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Bad } from '../protocol/wire/msgpack';
 import { type AssignedClient, address } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
-import type { PresenceNews } from './clients/presence-updates';
+import type { PresenceUpdates } from './clients/presence-updates';
 import { payerFor } from './clients/tree-rate';
 import type { Checkpoints } from './disk/checkpoints';
 import type { ServerParts } from './parts';
@@ -34,7 +34,7 @@ export class Applier {
   constructor(
     private readonly parts: ServerParts,
     private readonly checkpoints: Checkpoints,
-    private readonly presence: PresenceNews,
+    private readonly presence: PresenceUpdates,
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
     public applied: number,

@@ -33,11 +33,11 @@ import { AssignedClients, assignmentOf } from './clients/assigned';
 import { Balancers } from './clients/balancers';
 import { ClientRequests } from './clients/client-requests';
 import { Pending } from './clients/pending';
-import { PresenceNews } from './clients/presence-updates';
+import { PresenceUpdates } from './clients/presence-updates';
 import { QueryQueue } from './clients/query-queue';
 import { RateLimiter } from './clients/rate-limiter';
 import { payerFor } from './clients/tree-rate';
-import { TypingNews } from './clients/typing-updates';
+import { TypingUpdates } from './clients/typing-updates';
 import { Uploads } from './clients/uploads';
 import { Checkpoints } from './disk/checkpoints';
 import { Eraser } from './disk/eraser';
@@ -64,12 +64,12 @@ import { Indexer } from './search/indexer';
 const CATCHING_UP: readonly MessageOfServer['type'][] = ['Values', 'LatestSnapshot', 'FileChunk'];
 
 /** The messages that servers exchange even when idle. They do not count as activity. */
-const AT_REST: readonly MessageOfServer['type'][] = ['Heartbeat', 'Alive', 'Forward', 'Taken', 'StateDigest'];
+const IDLE_MESSAGES: readonly MessageOfServer['type'][] = ['Heartbeat', 'Alive', 'Forward', 'Taken', 'StateDigest'];
 /** The tick interval while active, and the upper bound on the leader's tick interval while idle. Milliseconds. */
 const TICK_MS = 10;
-const REST_TICK_MS = 100;
+const IDLE_TICK_MS = 100;
 /** A server goes idle, and ticks less often, after this long without activity. */
-const REST_AFTER_MS = 1000;
+const IDLE_AFTER_MS = 1000;
 
 export class ServerCore {
   readonly logClock: LogClock;
@@ -87,8 +87,8 @@ export class ServerCore {
   private readonly uploads: Uploads;
   private readonly fileSender: FileSender;
   private readonly restoring: Restoring;
-  private readonly presence: PresenceNews;
-  private readonly typing: TypingNews;
+  private readonly presence: PresenceUpdates;
+  private readonly typing: TypingUpdates;
   private readonly applier: Applier;
   private readonly requests: ClientRequests;
   private readonly housekeeping: Housekeeping;
@@ -104,9 +104,9 @@ export class ServerCore {
   private draining = false;
   private retryDueMs = 0;
   /** Whether there has been activity since the last tick, and when a tick last saw activity. */
-  private isStirred = true;
-  private stirredMs = 0;
-  private restMs = 0;
+  private isActive = true;
+  private lastActiveMs = 0;
+  private idleTickMs = 0;
 
   constructor(
     private readonly options: ServerCoreOptions,
@@ -164,11 +164,11 @@ export class ServerCore {
     this.indexer = new Indexer(this.parts, () => this.housekeeping.serving());
     this.uploads = new Uploads(this.parts);
     this.eraser = new Eraser(this.parts, this.checkpoints, this.indexer, stored);
-    this.presence = new PresenceNews(this.parts);
+    this.presence = new PresenceUpdates(this.parts);
     const pushes = new PushRequests(this.parts);
     const applied = stored.snapshot?.round ?? 0;
     this.applier = new Applier(this.parts, this.checkpoints, this.presence, this.indexer, pushes, applied);
-    this.typing = new TypingNews(this.parts);
+    this.typing = new TypingUpdates(this.parts);
     this.requests = new ClientRequests(this.parts, this.typing, this.uploads, this.indexer, pushes);
     this.housekeeping = new Housekeeping(this.parts);
     this.leases = new Leases(this.parts);
@@ -198,7 +198,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Handles a message from a peer. `question` is set if it is a request over REQ/REP, which needs exactly one reply. */
+  /** Handles a message from a peer. `requestId` is set if it is a request over REQ/REP, which needs exactly one reply. */
   onPeer(
     from: number,
     logId: string,
@@ -207,7 +207,7 @@ export class ServerCore {
     tip?: Tip,
   ): readonly ServerEffect[] {
     const { logs, founding } = this;
-    if (!AT_REST.includes(message.type)) this.isStirred = true;
+    if (!IDLE_MESSAGES.includes(message.type)) this.isActive = true;
     logs.onHeard(from, logId, tip, message);
     if (message.type === 'NoLogId') founding.onNoLogId(from, logId, message.disk);
     if (message.type === 'Values' && founding.isWaiting) {
@@ -236,7 +236,7 @@ export class ServerCore {
 
   /** The transport reports that the connection to a peer opened or closed. This is only a hint. */
   onConnectionChange(peer: number, state: 'up' | 'down'): readonly ServerEffect[] {
-    this.isStirred = true;
+    this.isActive = true;
     this.members.onConnectionChange(peer, state);
     if (state === 'down') this.logs.onConnectionDown(peer);
     this.carry(this.replica.onConnectionChange(peer, state, this.nowMs()));
@@ -281,7 +281,7 @@ export class ServerCore {
 
   /** Takes the result of the task of a `files` effect. */
   onFiles(id: number, result: unknown): readonly ServerEffect[] {
-    this.isStirred = true;
+    this.isActive = true;
     this.files.onResult(id, result);
     return this.take();
   }
@@ -335,18 +335,18 @@ export class ServerCore {
 
   /** A client's request, or the reason why it could not be decoded. */
   onClient(assignment: Assignment, request: ClientRequest | { readonly bad: string }): readonly ServerEffect[] {
-    this.isStirred = true;
+    this.isActive = true;
     this.requests.onRequest(assignment, request);
     return this.take();
   }
 
-  get isResting(): boolean {
-    return !this.isStirred && this.restMs > 0;
+  get isIdle(): boolean {
+    return !this.isActive && this.idleTickMs > 0;
   }
 
   /** How long after the last tick the next one is due, milliseconds. Any call may shorten it. */
   get tickMs(): number {
-    return this.isResting ? this.restMs : TICK_MS;
+    return this.isIdle ? this.idleTickMs : TICK_MS;
   }
 
   /** Call this about every `tickMs`. Nothing depends on the exact interval. */
@@ -366,22 +366,22 @@ export class ServerCore {
     this.indexer.tick();
     this.eraser.tick(this.nowMs());
     if (this.nowMs() >= this.retryDueMs) this.retry();
-    this.maybeRest(this.nowMs());
+    this.maybeBecomeIdle(this.nowMs());
     return this.take();
   }
 
   /** Sets the idle tick interval: the leader wakes every second heartbeat, a follower when one is overdue, so failover is no slower. */
-  private maybeRest(nowMs: number): void {
-    if (this.isStirred) this.stirredMs = nowMs;
-    this.isStirred = false;
-    this.restMs = 0;
-    if (nowMs - this.stirredMs < REST_AFTER_MS || !this.housekeeping.serving()) return;
+  private maybeBecomeIdle(nowMs: number): void {
+    if (this.isActive) this.lastActiveMs = nowMs;
+    this.isActive = false;
+    this.idleTickMs = 0;
+    if (nowMs - this.lastActiveMs < IDLE_AFTER_MS || !this.housekeeping.serving()) return;
     const { heartbeatMs } = this.options.limits.paxos;
     const { leader, peers } = this.replica.view();
-    const restMs = Math.min(2 * heartbeatMs, REST_TICK_MS);
+    const idleTickMs = Math.min(2 * heartbeatMs, IDLE_TICK_MS);
     const heardMs = peers.find(({ id }) => id === leader)?.lastHeardMs;
-    const lateMs = heardMs === undefined ? restMs : Math.round(heardMs + restMs + heartbeatMs - nowMs);
-    this.restMs = Math.max(0, Math.min(lateMs, 1.5 * REST_TICK_MS));
+    const lateMs = heardMs === undefined ? idleTickMs : Math.round(heardMs + idleTickMs + heartbeatMs - nowMs);
+    this.idleTickMs = Math.max(0, Math.min(lateMs, 1.5 * IDLE_TICK_MS));
   }
 
   /** Call when the delay of a `wake` effect has passed, so that waiting commands are proposed. */
@@ -549,7 +549,7 @@ export class ServerCore {
         break;
       case 'persist':
       case 'wake':
-        this.isStirred = true;
+        this.isActive = true;
         this.out.push(effect);
         break;
       case 'request':
@@ -623,7 +623,7 @@ export class ServerCore {
 
   /** Commands proposed under the last leader may be lost. Proposes them again, in order for each session. */
   private onRole({ role, leader, reason }: Extract<Effect, { readonly type: 'role' }>): void {
-    this.isStirred = true;
+    this.isActive = true;
     this.logClock.onLeader(role === 'leader');
     const who = role === 'leader' ? 'this server' : `server ${leader.server}`;
     const without = role === 'candidate' ? 'stands for election' : 'no leader';

@@ -6,22 +6,22 @@ import { type Claim, Locks } from '../chat/features/locks';
 import { encodeEntry } from '../protocol/wire/batch';
 import type { ServerParts } from './parts';
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** The maximum number of expirations proposed per scan. The rest wait for the next scan. */
 const MAX_AT_ONCE = 256;
 
 export class Leases {
   /** When to propose each claim's expiry. Any change of a claim creates a new object and restarts the timer, which only extends it. */
   private readonly dueMs = new WeakMap<Claim, number>();
-  private lookDueMs = 0;
+  private pollDueMs = 0;
 
   constructor(private readonly parts: ServerParts) {}
 
   tick(nowMs: number): void {
     const { chat, view, propose, options } = this.parts;
     const locks = chat.table(Locks).byName;
-    if (locks.size === 0 || nowMs < this.lookDueMs || view().role !== 'leader') return;
-    this.lookDueMs = nowMs + LOOK_MS;
+    if (locks.size === 0 || nowMs < this.pollDueMs || view().role !== 'leader') return;
+    this.pollDueMs = nowMs + POLL_MS;
     const entries: Uint8Array[] = [];
     for (const { name: lock, claims } of locks.values()) {
       for (const claim of claims.filter(({ leaseMs }) => leaseMs > 0)) {

@@ -9,7 +9,7 @@ import type { ClientCodec } from '../protocol/wire/client';
 import { type Addressee, encodeServer, type ServerFrame } from '../protocol/wire/frames';
 import type { PeerCodec, PeerEnvelope } from '../protocol/wire/peer';
 import { isDamagedFile, type Storage, StorageError } from '../store/journal/storage';
-import { carryOut, type FileTask } from '../store/journal/work';
+import { executeTask, type FileTask } from '../store/journal/work';
 import type { IndexTask } from '../store/search/tasks';
 import { balancerOf, onWire } from './clients/assigned';
 import type { ServerCore } from './core';
@@ -145,7 +145,7 @@ export class Performer {
 
   private async work(id: number, task: FileTask): Promise<void> {
     try {
-      this.options.onFiles(id, await carryOut(task, this.options.storage));
+      this.options.onFiles(id, await executeTask(task, this.options.storage));
     } catch (error) {
       if (isDamagedFile(error)) this.options.onDamagedFile(id, error);
       else this.options.onDiskFailure(error);

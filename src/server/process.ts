@@ -26,9 +26,9 @@ import { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
 import { NO_ANSWER, PeerRequests } from './peers/peer-requests';
 import { MAX_REQUEST_ID, Performer } from './perform';
-import { isOfBackup } from './reports/backup-requests';
+import { isBackupMessage } from './reports/backup-requests';
 import type { ServerFigures } from './reports/metrics';
-import { isOfTools, ToolRequests } from './reports/tool-requests';
+import { isToolMessage, ToolRequests } from './reports/tool-requests';
 
 /** How often the free space on the disk is looked up, milliseconds. */
 const DISK_MS = 2000;
@@ -272,8 +272,8 @@ class ServerProcess implements RunningServer {
       this.onBadInput('a request', envelope.bad);
       return answer(NO_ANSWER);
     }
-    if (isOfTools(envelope.message)) return answer(this.toTool(envelope));
-    if (isOfBackup(envelope)) {
+    if (isToolMessage(envelope.message)) return answer(this.toTool(envelope));
+    if (isBackupMessage(envelope)) {
       const id = this.requests.receive(envelope.from, envelope.message.type, envelope.requestId, answer);
       if (id !== undefined && this.core) this.perform(this.core.onBackup(envelope.message, id));
       return;
@@ -287,7 +287,7 @@ class ServerProcess implements RunningServer {
   }
 
   private toCore({ from, logId, wallMs, message, tip }: PeerEnvelope, requestId?: number): void {
-    if (!this.core || this.ended || isOfTools(message)) return;
+    if (!this.core || this.ended || isToolMessage(message)) return;
     const servers = this.options.config.founders;
     if ('vector' in message && message.vector.length !== servers.length && senderGeneration(message) === 0) {
       // A peer configured with a different number of servers would compute a different majority. A server without a data folder
@@ -298,7 +298,7 @@ class ServerProcess implements RunningServer {
     this.core.logClock.onHeard(from, wallMs);
     this.perform(this.core.onPeer(from, logId, message, requestId, tip));
     // Run an idle follower's tick now, while it is awake anyway. Its own timer then fires only if a heartbeat is missed.
-    if (message.type === 'Heartbeat' && this.core.isResting && !this.ended) this.alarm?.fire();
+    if (message.type === 'Heartbeat' && this.core.isIdle && !this.ended) this.alarm?.fire();
   }
 
   private toTool({ requestId, message: request }: PeerEnvelope): Uint8Array {

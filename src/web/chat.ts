@@ -33,7 +33,7 @@ import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
 import type { Dialog } from './dialogs/dialog';
 import { toSend } from './files';
-import { isPutOut, LastSeenStore } from './last-seen-store';
+import { isAccessRevoked, LastSeenStore } from './last-seen-store';
 import { Navigation } from './navigation';
 import { sentence } from './sentence';
 import type { Greeting } from './socket';
@@ -67,7 +67,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
     'This link is for somebody else than the person who uses this browser. It still works in another one.',
 };
 /** How many recent messages stay in the screen reader's live region, so that it can lag behind by that many. */
-const MAX_SPOKEN = 20;
+const MAX_ANNOUNCEMENTS = 20;
 const HISTORY_MESSAGES = 50;
 const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
 
@@ -76,7 +76,7 @@ export class Chat {
   /** Why the session has ended; '' while it is running. */
   ending = '';
   /** The latest texts for the screen reader's live region, each with a number that serves as its key. */
-  spoken: readonly (readonly [number, string])[] = [];
+  announcements: readonly (readonly [number, string])[] = [];
   /** Set when the user tried to open a room that does not exist. Holds similar room names to offer. */
   missingRoom: AnswerEvent<'similar'> | undefined;
   /** The banner about a connection problem or a new version, if any. */
@@ -124,7 +124,7 @@ export class Chat {
     const outbox = parts.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.others = parts.outboxes.filter((other) => other !== outbox && other.saved);
     this.client = this.connect(parts.socket, outbox, code, (event) => this.onEvent(event));
-    for (const effect of effects) this.carryOut(effect);
+    for (const effect of effects) this.executeTask(effect);
     this.listen();
     // An invitation code may switch this browser to another person, so the offline copy is not shown then.
     if (code === '') this.lastSeen.showUntilOnline();
@@ -150,7 +150,7 @@ export class Chat {
     const last = name === before.current.name && entries.at(-1) !== before.current.entries.at(-1) && entries.at(-1);
     if (last && last.type === 'failed') this.speak(this.formatNotice(last.reason));
     this.tell(model.notices ?? [], cause);
-    for (const effect of effects) this.carryOut(effect, cause);
+    for (const effect of effects) this.executeTask(effect, cause);
     this.redraw();
   }
 
@@ -232,7 +232,7 @@ export class Chat {
   setCovered(isCovered: boolean): void {
     if (isCovered === this.isCovered) return;
     this.isCovered = isCovered;
-    this.onLook();
+    this.onViewChange();
   }
 
   /**
@@ -279,7 +279,7 @@ export class Chat {
       signer,
       device: deviceName(navigator.userAgent),
       code,
-      wayIn: () => `${new URL('.', location.href)}${transport.wayIn}`,
+      baseLink: () => `${new URL('.', location.href)}${transport.baseLink}`,
       history: HISTORY_MESSAGES,
       limits,
       transport,
@@ -290,13 +290,13 @@ export class Chat {
     });
   }
 
-  private readonly onLook = () => {
+  private readonly onViewChange = () => {
     this.act((model) => onFocus(model, !this.isCovered && !document.hidden && document.hasFocus()));
     this.saveDrafts();
   };
 
   private listen(): void {
-    for (const type of ['focus', 'blur', 'visibilitychange', 'pagehide']) addEventListener(type, this.onLook);
+    for (const type of ['focus', 'blur', 'visibilitychange', 'pagehide']) addEventListener(type, this.onViewChange);
     addEventListener(
       'storage',
       ({ key }) => key === 'preferences' && this.act((model) => ({ ...model, preferences: savedPreferences() })),
@@ -313,7 +313,7 @@ export class Chat {
       if (!this.ending) this.act((model) => onTick(model, this.client.nextTryMs));
       this.saveDrafts();
     }, 1000);
-    this.onLook();
+    this.onViewChange();
   }
 
   private takeFiles(event: Event, data: DataTransfer | null): void {
@@ -362,7 +362,7 @@ export class Chat {
     this.writing.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
-    if (isPutOut(event)) withPush((push) => push.closeAll());
+    if (isAccessRevoked(event)) withPush((push) => push.closeAll());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const said = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
       if (event.room === before.current.name) this.speak(said);
@@ -378,7 +378,7 @@ export class Chat {
   /** Removes a deleted message from outside the model: open overlays, the screen reader's live region, and notifications. */
   private forgetCopies(event: RoomEvent): void {
     this.navigation.closeAll((layer) => 'message' in layer && changeList([layer.message], event)[0]?.deleted === true);
-    this.spoken = this.spoken.map(([number]) => [number, '']);
+    this.announcements = this.announcements.map(([number]) => [number, '']);
     withPush((push) => push.closeDeleted(event));
   }
 
@@ -409,10 +409,10 @@ export class Chat {
   }
 
   private speak(text: string): void {
-    this.spoken = [...this.spoken.slice(1 - MAX_SPOKEN), [(this.spoken.at(-1)?.[0] ?? 0) + 1, text]];
+    this.announcements = [...this.announcements.slice(1 - MAX_ANNOUNCEMENTS), [(this.announcements.at(-1)?.[0] ?? 0) + 1, text]];
   }
 
-  private carryOut(effect: Effect, cause?: ClientEvent): void {
+  private executeTask(effect: Effect, cause?: ClientEvent): void {
     passToSession(this.client, effect);
     switch (effect.type) {
       case 'set-preference':

@@ -10,14 +10,14 @@ const NAME = 'last seen 2';
 /** The offline copy is shown only if connecting takes longer than this. Milliseconds. */
 const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
-const PUT_OUT = ['removed', 'device-removed', 'not-invited', 'bad-nick'];
+const REVOKED_CODES = ['removed', 'device-removed', 'not-invited', 'bad-nick'];
 /** Events that schedule a save. `welcome` is included because it may be the only event, if the user has lost all their rooms. */
 const CHANGES = ['welcome', 'message', 'history'];
 const ERASING = ['delete', 'erased', 'edit', 'room-deleted'];
 
 /** Whether the event means that this browser has no access to the chat, for example because its device was removed. */
-export function isPutOut(event: ClientEvent): boolean {
-  return event.type === 'error' && event.id === undefined && PUT_OUT.includes(event.code);
+export function isAccessRevoked(event: ClientEvent): boolean {
+  return event.type === 'error' && event.id === undefined && REVOKED_CODES.includes(event.code);
 }
 
 export class LastSeenStore {
@@ -38,7 +38,7 @@ export class LastSeenStore {
   /** Call this before the event is passed to the model. */
   onEvent(event: ClientEvent): void {
     if (event.type === 'welcome') this.hide();
-    if (isPutOut(event)) return this.forget();
+    if (isAccessRevoked(event)) return this.forget();
     // Save at once after a deletion or an edit, so that the old text does not stay in storage if the tab is killed.
     if (event.type === 'room-event' && ERASING.includes(event.event)) return this.saveAfter(0);
     const isChange = CHANGES.includes(event.type) || (event.type === 'room-event' && event.room !== '');

@@ -11,7 +11,7 @@ import { App } from './view/app';
 import { Ending, Joining, Waiting } from './view/welcome';
 
 /** After a render, wait this multiple of its duration before the next, so that typing stays responsive in a flood of messages. */
-const REST_SHARE = 2;
+const PAUSE_FACTOR = 2;
 
 async function start(): Promise<void> {
   let onGreeting = (_: Greeting) => {};
@@ -57,7 +57,7 @@ function drawing(draw: () => void): () => void {
       isDue = false;
       const startMs = performance.now();
       draw();
-      restedMs = performance.now() + Math.min(100, REST_SHARE * (performance.now() - startMs));
+      restedMs = performance.now() + Math.min(100, PAUSE_FACTOR * (performance.now() - startMs));
     }, restedMs - performance.now());
   };
 }

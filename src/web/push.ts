@@ -6,7 +6,7 @@ import { MAX_IGNORED, MAX_IGNORED_UNITS } from '../chat/features/push';
 import { fold } from '../chat/names';
 import { errorNotice, findRoom, roomsOf } from '../client/model/rooms';
 import type { MessageEvent, RoomEvent } from '../client/session/events';
-import { isOfSafari, type Note, noteOf } from '../client/text/notes';
+import { isSafariEndpoint, type Note, noteOf } from '../client/text/notes';
 import { keyText } from '../lib/signer';
 import type { Chat } from './chat';
 import { load, save } from './storage';
@@ -16,7 +16,7 @@ export type PushState = 'off' | 'trying' | 'on' | 'failed';
 
 /** The timeout for subscribing, which never settles if the browser cannot reach its push service. */
 const SUBSCRIBE_MS = 15_000;
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 /** How often an open tab checks that the servers still have its subscription. */
 const RENEW_MS = 60 * 60_000;
 const INPUTS = ['keydown', 'pointerdown', 'pointermove', 'wheel', 'focus'];
@@ -54,7 +54,7 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
     if (wanted !== before || performance.now() - renewedMs > RENEW_MS) follow(wanted !== before);
     if (now !== read) void close(({ room, index }) => index <= (findRoom(chat.model, room)?.readThrough ?? 0));
     read = now;
-  }, LOOK_MS);
+  }, POLL_MS);
 }
 
 function wantedBy({ model: { preferences } }: Chat): string {
@@ -130,7 +130,7 @@ async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSub
 /** Notifies of a message via the service worker, which deduplicates across tabs and pushes. Not in Safari, which shows the push too. */
 export async function showMessage(chat: Chat, message: MessageEvent): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
-  if (state === 'on' && isOfSafari(endpoint)) return;
+  if (state === 'on' && isSafariEndpoint(endpoint)) return;
   (await navigator.serviceWorker.ready).active?.postMessage(noteOf(message, chat.model.nick));
 }
 

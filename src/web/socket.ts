@@ -15,7 +15,7 @@ const LONGEST_PAUSE_MS = 4000;
 const RETURNS = ['focus', 'visibilitychange'];
 
 /** Callbacks for the connection's events. */
-export interface SocketNews {
+export interface SocketCallbacks {
   onGreeting(greeting: Greeting): void;
   onOpened(): void;
   /** Called when a connection attempt ends before the WebSocket has opened. */
@@ -30,7 +30,7 @@ export class GatewaySocket implements ClientTransport {
     timers: { ...systemTimers, soon: (act) => queueMicrotask(act) },
   };
   /** The suffix that links append to the web app's URL. The gateway sends it only to clients that are logged in. */
-  wayIn = '#';
+  baseLink = '#';
   private socket: WebSocket | undefined;
   private greeting: Greeting | undefined;
   private hasOpened = false;
@@ -44,7 +44,7 @@ export class GatewaySocket implements ClientTransport {
   private onMessage: (frames: Frames) => unknown = () => {};
   private onConnectionChange: OnConnectionChange = () => {};
 
-  constructor(private readonly news?: SocketNews) {
+  constructor(private readonly news?: SocketCallbacks) {
     this.connect();
     addEventListener('online', this.connect);
     for (const type of RETURNS) addEventListener(type, this.onActivity);
@@ -111,7 +111,7 @@ export class GatewaySocket implements ClientTransport {
     if (line === 'ping') return this.socket?.send('pong');
     if (line === 'pong') return;
     if (line.startsWith('#')) {
-      this.wayIn = line;
+      this.baseLink = line;
       return;
     }
     if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));

@@ -80,7 +80,7 @@ function after(thread: Thread, event: Later): Thread {
   return messages === thread.messages ? thread : { messages, more: thread.more };
 }
 
-/** Truncates a thread to `MAX_THREAD_LINES`, keeping the first message and the latest ones. */
+/** Truncates a thread to `MAX_THREAD_MESSAGES`, keeping the first message and the latest ones. */
 function capped(messages: readonly MessageEvent[], more: boolean): Thread {
   const dropped = messages.length - MAX_THREAD_MESSAGES;
   return dropped > 0 ? { messages: messages.toSpliced(1, dropped), more: true } : { messages, more };

@@ -1,5 +1,5 @@
 /** Which server a client gets, and what it is told while it waits. */
-import { SPOKEN_VERSIONS } from '../../src/protocol/wire/frames';
+import { SUPPORTED_VERSIONS } from '../../src/protocol/wire/frames';
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
 /** A short form of what a client was told. */
@@ -77,7 +77,7 @@ describe('an assignment', () => {
 
 describe('a hello is refused', () => {
   test.each([
-    ['of another version', { version: 99 }, `this cluster speaks protocol version ${SPOKEN_VERSIONS}, not 99`],
+    ['of another version', { version: 99 }, `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not 99`],
     ['to another cluster', { cluster: 'other' }, 'this is cluster test, not other'],
   ])('%s', (_, fields, reason) => {
     const world = World.open();

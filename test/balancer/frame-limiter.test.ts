@@ -1,7 +1,7 @@
 /** A client that sends more frames than allowed is told so, and the rest is dropped. */
 
 import { FrameLimiter } from '../../src/balancer/flow-control';
-import { DROPPED_BYTES, DROPS_BEFORE_REST, LONGEST_REST_MS, REST_MS } from '../../src/config/balancer-limits';
+import { DROPPED_BYTES, DROPS_BEFORE_PAUSE, MAX_PAUSE_MS, PAUSE_MS } from '../../src/config/balancer-limits';
 import { type FakeClient, LIMITS, World } from './world';
 
 const { framesPerSec, framesAtOnce, frameBytes } = LIMITS;
@@ -57,13 +57,13 @@ describe('a client that sends too fast', () => {
     const rests = () => world.effects.filter(({ type }) => type === 'rest').length;
     answered(world, client, framesAtOnce - 1);
     expect(rests()).toBe(0);
-    answered(world, client, 10 * DROPS_BEFORE_REST);
+    answered(world, client, 10 * DROPS_BEFORE_PAUSE);
     expect(rests()).toBe(10);
-    const large = new Uint8Array(3 * DROPS_BEFORE_REST * DROPPED_BYTES);
+    const large = new Uint8Array(3 * DROPS_BEFORE_PAUSE * DROPPED_BYTES);
     world.fromClient(client, { type: 'data', assignment: client.assignment }, large);
-    expect(world.effects.at(-1)).toEqual({ type: 'rest', ms: 3 * REST_MS });
-    world.fromClient(client, undefined, new Uint8Array(100 * DROPS_BEFORE_REST * DROPPED_BYTES));
-    expect(world.effects.at(-1)).toEqual({ type: 'rest', ms: LONGEST_REST_MS });
+    expect(world.effects.at(-1)).toEqual({ type: 'rest', ms: 3 * PAUSE_MS });
+    world.fromClient(client, undefined, new Uint8Array(100 * DROPS_BEFORE_PAUSE * DROPPED_BYTES));
+    expect(world.effects.at(-1)).toEqual({ type: 'rest', ms: MAX_PAUSE_MS });
   });
 
   test('does not affect the others, and does not count as dead', () => {

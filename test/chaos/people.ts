@@ -183,11 +183,11 @@ async function withHttp(person: Person, _: Cluster, programs: Programs): Promise
 
 /**
  * The tick on the screen is the acknowledgement. Messages can scroll by between two pictures, so they are also
- * written to a file as the window gets them (window-lines.js).
+ * written to a file as the window gets them (window-messages.js).
  */
 async function withWindow(person: Person, { config, folder }: Cluster): Promise<Say> {
   const { nick, waiting } = person;
-  const preload = path.join(__dirname, 'window-lines.js');
+  const preload = path.join(__dirname, 'window-messages.js');
   const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 24, preload });
   window.end.then((status) => person.fail(`ended with ${status}:\n${window.text}`));
   await window.until(new RegExp(`${nick} has joined`));

@@ -2,7 +2,7 @@
 
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command, Entry } from '../../src/chat/commands';
-import { madeUpKey } from '../../src/chat/ids';
+import { syntheticKey } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
 import { newPerson } from '../../src/chat/people';
 import { keyFor, NOTHING_SEEN } from '../people';
@@ -174,7 +174,7 @@ describe('anonymous users, of whom anybody can be many,', () => {
 
 test('an invitation never replaces a person who has its key from an earlier log', () => {
   const world = World.withTwo();
-  const key = madeUpKey('link', ALICE, world.round, 2);
+  const key = syntheticKey('link', ALICE, world.round, 2);
   world.state.addPerson(newPerson(key, 'carol'));
   const invite: Command = { type: 'invite-person', nick: 'dave', code: code('x') };
   expect([verdicts(world.does(ALICE, invite)), world.state.nickOf(key)]).toEqual([['bad-code'], 'carol']);
@@ -182,5 +182,5 @@ test('an invitation never replaces a person who has its key from an earlier log'
 
 test('people whom one session invited have different names when they are forgotten', () => {
   const { state } = new World();
-  expect(state.nickOf(madeUpKey('link', ALICE, 1, 1))).not.toBe(state.nickOf(madeUpKey('link', ALICE, 1, 2)));
+  expect(state.nickOf(syntheticKey('link', ALICE, 1, 1))).not.toBe(state.nickOf(syntheticKey('link', ALICE, 1, 2)));
 });

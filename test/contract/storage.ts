@@ -24,7 +24,7 @@ export function hardState(counter: number, committed = 0): HardState {
     incarnation: 1,
     standing: 'voter',
     vector: [1, counter, 0],
-    spoken: [],
+    voteSummary: [],
   };
 }
 
@@ -98,7 +98,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
         incarnation: 2 ** 48 - 1,
         standing: 'recovering',
         vector: [2 ** 48 - 1, 0],
-        spoken: [{ ballot: { counter: 2 ** 48 - 1, server: 1 }, votes: Number.MAX_SAFE_INTEGER }],
+        voteSummary: [{ ballot: { counter: 2 ** 48 - 1, server: 1 }, votes: Number.MAX_SAFE_INTEGER }],
       };
       const accepted = [{ round: Number.MAX_SAFE_INTEGER, ballot: state.promised, value: new Uint8Array(0) }];
       await storage.write([{ state, accepted }]);

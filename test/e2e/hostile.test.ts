@@ -58,7 +58,7 @@ afterAll(() => cluster.stop());
 beforeEach(async () => {
   before = await cluster.untilEqual();
 });
-/** The same processes, leader and ballot; the log has one line more, which was posted here, and nothing else. */
+/** The same processes, leader and ballot; the log has one message more, which was posted here, and nothing else. */
 afterEach(async () => {
   for (const socket of strangers.splice(0)) socket.close();
   client.post(`post-${client.posted.length}`, 'still here');

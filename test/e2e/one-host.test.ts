@@ -234,11 +234,11 @@ testWith(['nginx', 'openssl'], 'the same through nginx, which also takes IRC', a
 
   const from = (localAddress: string, password?: string) =>
     ircAt({ socket: connectTcp({ host: '127.0.0.1', port: ports.nginxIrc, localAddress }) }, password);
-  const guesses = Array.from({ length: 8 }, () => from('127.0.0.4', 'wrong'));
-  await until('guesses are refused', () => guesses.some(({ text }) => /too many/i.test(text)));
+  const failedLogins = Array.from({ length: 8 }, () => from('127.0.0.4', 'wrong'));
+  await until('guesses are refused', () => failedLogins.some(({ text }) => /too many/i.test(text)));
   const right = from('127.0.0.5');
   await until('the right password gets in', () => right.text.includes(' 376 '));
-  for (const { socket } of [...guesses, right]) socket.destroy();
+  for (const { socket } of [...failedLogins, right]) socket.destroy();
 });
 
 testWith(

@@ -86,7 +86,7 @@ function logIn(nick: string, password: string): Promise<IrcClient> {
 }
 const isLoggedIn = ({ lines }: IrcClient) => lines.some((line) => line.includes(' 903 '));
 
-/** What the audit room says about somebody, each line with its author. */
+/** What the audit room says about somebody, each message with its author. */
 async function audited(nick: string): Promise<readonly string[]> {
   const { messages } = await does(ann, '/audit 500');
   const all = (messages as { nick: string; text: string }[]).map((message) => `${message.nick}: ${message.text}`);

@@ -781,7 +781,7 @@ testPage(
   { closed: true },
 );
 
-testPage('a pasted picture is shown from its preview, sound plays, and a search leads to its line', async () => {
+testPage('a pasted picture is shown from its preview, sound plays, and a search leads to its message', async () => {
   await cluster.client('ann').joined();
   const [page, phone] = [await enter(await invite('bob')), await enter(await invite('carol'), PHONE)];
   await page.evaluate(`(async () => {

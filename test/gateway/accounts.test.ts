@@ -1,5 +1,5 @@
 /** Passwords: the same key from every gateway, and no quick way to try many. */
-import { Guesses, keyOfPassword } from '../../src/gateway/accounts';
+import { FailedLogins, keyOfPassword } from '../../src/gateway/accounts';
 import { signerOfKey } from '../../src/lib/secret-keys';
 import { keyText } from '../../src/lib/signer';
 
@@ -28,9 +28,9 @@ function guessing() {
     return () => {};
   };
   const clock = { monotonicMs: () => machine.nowMs, wallMs: () => 0 };
-  const guesses = new Guesses({ clock, timers: { after, every: after, soon: (act) => act() } });
+  const failedLogins = new FailedLogins({ clock, timers: { after, every: after, soon: (act) => act() } });
   const attempt = (account: string, address: string, verdict: 'right' | 'wrong' = 'wrong') =>
-    guesses.attempt(account, address, () => new Promise((resolve) => setImmediate(resolve, verdict)));
+    failedLogins.attempt(account, address, () => new Promise((resolve) => setImmediate(resolve, verdict)));
   return { attempt, machine, taken: () => waits.splice(0) };
 }
 

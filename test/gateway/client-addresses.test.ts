@@ -95,7 +95,7 @@ describe('with real sockets', () => {
   let [seen, warned] = [[] as string[], [] as string[]];
   const onClient: OnClient = ({ address }) => ({
     onLine: (line) => seen.push(`${address} ${line.slice(0, 6)}`),
-    onDeaf: () => {},
+    onWriteFailed: () => {},
     onClose: () => {},
   });
   const onRequest: HttpHandler = ({ method }, { address }) => {

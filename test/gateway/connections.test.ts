@@ -11,7 +11,7 @@ function withSleeper() {
   const outputs: Output[] = [];
   const open = (_: string, output: Output) => {
     outputs.push(output);
-    return { output, tick, restMs: 60_000, onLine: () => {} } as unknown as Handler;
+    return { output, tick, idleMs: 60_000, onLine: () => {} } as unknown as Handler;
   };
   const socket = {
     address: '',

@@ -15,7 +15,7 @@ import { EXIT } from '../../src/lib/exit';
 import { until } from '../protocol/transport/until';
 
 const PLACE = { host: '127.0.0.1', port: 0 };
-const SILENT = { onLine: () => {}, onDeaf: () => {}, onClose: () => {} };
+const SILENT = { onLine: () => {}, onWriteFailed: () => {}, onClose: () => {} };
 const warn = (text: string) => {
   throw new Error(text);
 };
@@ -112,7 +112,7 @@ test('a sender that closes without reading loses no line, though writes to it fa
       held = socket;
       return {
         onLine: (line) => lines.push(line) === 1 && socket.pause(),
-        onDeaf: () => ends.push('deaf'),
+        onWriteFailed: () => ends.push('deaf'),
         onClose: (isClean) => ends.push(`${lines.length} lines, clean: ${isClean}`),
       };
     },

@@ -208,7 +208,7 @@ export class TestGateway {
     };
     const files = { url: 'http://gateway/', sessionOf: () => undefined };
     this.http = new HttpService(
-      { ...where, sharedConnection: fixed.sharedConnection, wayIn: () => files.url },
+      { ...where, sharedConnection: fixed.sharedConnection, baseLink: () => files.url },
       files,
       cluster.log,
     );

@@ -42,7 +42,7 @@ export function knowsNothing(from: number, vector: CrashVector): PaxosMessage {
     type: 'RecoverReply',
     incarnation: 0,
     known: 0,
-    spoken: { ballot: ballot(0, 0), votes: 0 },
+    voteSummary: { ballot: ballot(0, 0), votes: 0 },
     standing: 'voter',
     promised: ballot(0, 0),
     from,
@@ -83,7 +83,7 @@ export class Bench {
       incarnation: 1,
       standing: 'voter',
       vector: ids.map(() => 1),
-      spoken: [],
+      voteSummary: [],
       ...state,
     };
     const answered = before.standing === 'voter' && !empty && !unanswered;

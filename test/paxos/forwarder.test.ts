@@ -53,7 +53,7 @@ describe('a follower', () => {
       { type: 'role', role: 'follower', leader: ballot(2, 3), reason: 'heard from it' },
     ]);
     expect(forwards(effects)).toEqual([]);
-    expect(bench.replica.roomBytes).toBe(256);
+    expect(bench.replica.capacityBytes).toBe(256);
     expect(forwards(bench.propose('a', 'b'))).toEqual(['2:a,b']);
   });
 
@@ -81,11 +81,11 @@ describe('a follower', () => {
   });
 
   test('limits how many commands wait', () => {
-    const bench = follower({ backlogBytes: 1000, roomBytes: 700 });
+    const bench = follower({ backlogBytes: 1000, capacityBytes: 700 });
     bench.propose('a');
     bench.propose('x'.repeat(600));
     bench.propose('y'.repeat(600));
-    expect(bench.replica.roomBytes).toBe(100);
+    expect(bench.replica.capacityBytes).toBe(100);
   });
 
   test('forwards commands even if it may not vote', () => {
@@ -112,7 +112,7 @@ describe('a server that gets forwarded commands', () => {
   });
 
   test('does not take what it has no room for', () => {
-    const bench = new Bench({ limits: { roomBytes: 1 } });
+    const bench = new Bench({ limits: { capacityBytes: 1 } });
     bench.lead();
     for (const text of ['a', 'b', 'c']) bench.propose(text);
     expect(bench.sendRequest(2, forward(1, 'x'))).toEqual({ type: 'Taken', serial: 1 });

@@ -32,7 +32,7 @@ export const TEST_LIMITS: PaxosLimits = {
   batchBytes: 64,
   pageBytes: 256,
   pageRounds: 4,
-  roomBytes: 256,
+  capacityBytes: 256,
   backlogBytes: 65_536,
   aheadBytes: 100,
 };

@@ -76,7 +76,7 @@ test('a machine that was rolled back to before the change, with its process, not
   bench.flush();
   const { vector, incarnation } = bench.replica.parts.memory;
   const reply = knowsNothing(1, vector) as RecoverReply;
-  bench.step(4, { ...reply, promised: NEW, known: incarnation, spoken: { ballot: NEW, votes: 5 } });
+  bench.step(4, { ...reply, promised: NEW, known: incarnation, voteSummary: { ballot: NEW, votes: 5 } });
   expect(bench.replica.view().standing).toBe('starting');
 });
 

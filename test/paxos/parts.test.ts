@@ -104,7 +104,7 @@ describe('the memory', () => {
         incarnation: 0,
         standing: 'new',
         vector: [0, 0, 0],
-        spoken: NOBODY,
+        voteSummary: NOBODY,
       },
       accepted: [accepted(0, ballot(2, 2), 'a')],
     });
@@ -129,14 +129,14 @@ describe('the memory', () => {
     memory.become('new', 1);
     memory.merge([0, 2, 0]);
     memory.takeWrite();
-    memory.noteSpoken(1, ballot(4, 3), 0);
-    memory.noteSpoken(1, ballot(2, 2), 7);
-    memory.noteSpoken(1, ballot(2, 2), 5);
+    memory.noteVoteSummary(1, ballot(4, 3), 0);
+    memory.noteVoteSummary(1, ballot(2, 2), 7);
+    memory.noteVoteSummary(1, ballot(2, 2), 5);
     expect(memory.writeDue).toBe(false);
     memory.hold(accepted(0, ballot(2, 2), 'a'));
-    expect(memory.takeWrite().state?.spoken).toEqual([NOBODY[0], { ballot: ballot(4, 3), votes: 7 }, NOBODY[2]]);
+    expect(memory.takeWrite().state?.voteSummary).toEqual([NOBODY[0], { ballot: ballot(4, 3), votes: 7 }, NOBODY[2]]);
     memory.merge([0, 3, 0]);
-    expect(memory.spokenBy(1)).toEqual(NOBODY[1]);
+    expect(memory.voteSummaryOf(1)).toEqual(NOBODY[1]);
   });
 
   test('promises the ballot of every value that it holds', () => {
@@ -153,7 +153,7 @@ describe('the memory', () => {
       incarnation: 1,
       standing: 'voter',
       vector: [1, 1, 1],
-      spoken: [],
+      voteSummary: [],
     } as const;
     expect(() => new Memory(0, 5, { state, first: 0, accepted: [] })).toThrow(/3 servers, the cluster has 5/);
     const lacking = { state: { ...state, committed: 1 }, first: 0, accepted: [] };

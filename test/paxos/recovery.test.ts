@@ -1,4 +1,4 @@
-import type { CrashVector, RecoverReply, Standing } from '../../src/paxos/messages';
+import type { CrashVector, RecoverReply, VoterStanding } from '../../src/paxos/messages';
 import { seeds } from '../seeds';
 import { accepted, Bench, ballot, bytes, ofType, requestsTo, sent } from './bench';
 import { Cluster } from './harness';
@@ -7,7 +7,7 @@ const told = (incarnation: number, vector: CrashVector, more: Partial<RecoverRep
   type: 'RecoverReply',
   incarnation,
   known: 0,
-  spoken: { ballot: ballot(0, 0), votes: 0 },
+  voteSummary: { ballot: ballot(0, 0), votes: 0 },
   standing: 'voter',
   promised: ballot(0, 0),
   from: 0,
@@ -348,7 +348,7 @@ describe('a server that is asked by one without memory', () => {
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ vector: [0, 0, 0] }]);
   });
 
-  test.each<Standing>(['new', 'recovering'])('answers while %s, and tells nothing that it accepted', (standing) => {
+  test.each<VoterStanding>(['new', 'recovering'])('answers while %s, and tells nothing that it accepted', (standing) => {
     const held = [accepted(0, ballot(1, 2), 'a')];
     const bench = new Bench({ state: { standing, promised: ballot(1, 2) }, accepted: held });
     bench.sendRequest(3, recover(2));
@@ -374,7 +374,7 @@ describe('a server that is asked by one without memory', () => {
 });
 
 describe('when too many servers lost their memory', () => {
-  const lost = (standing: Standing = 'recovering') => told(2, [2, 2, 1], { standing });
+  const lost = (standing: VoterStanding = 'recovering') => told(2, [2, 2, 1], { standing });
 
   test('f+1 servers without memory halt once, and say what to do', () => {
     const bench = recovering();
@@ -520,7 +520,7 @@ test('a voter stops voting if it learns of a later incarnation of its own, which
 });
 
 describe('a server that starts with its data', () => {
-  const spoken = (counter: number, votes: number) => ({ ballot: ballot(counter, 2), votes });
+  const voteSummary = (counter: number, votes: number) => ({ ballot: ballot(counter, 2), votes });
   /** Incarnation 2, which promised 4.2 and voted in rounds 0 and 1. */
   const starting = (servers = 3) =>
     new Bench({
@@ -529,7 +529,7 @@ describe('a server that starts with its data', () => {
         incarnation: 2,
         vector: [2, ...Array.from({ length: servers - 1 }, () => 1)],
         promised: ballot(4, 2),
-        spoken: [spoken(4, 2)],
+        voteSummary: [voteSummary(4, 2)],
       },
       accepted: [accepted(0, ballot(4, 2), 'a'), accepted(1, ballot(4, 2), 'b')],
       unanswered: true,
@@ -539,16 +539,16 @@ describe('a server that starts with its data', () => {
     const bench = starting();
     expect(bench.replica.view().standing).toBe('starting');
     expect(sent(bench.flush(), 'Recover')).toEqual([recover(0), recover(0)]);
-    bench.step(2, told(0, [2, 1, 1], { known: 2, spoken: spoken(4, 2) }));
+    bench.step(2, told(0, [2, 1, 1], { known: 2, voteSummary: voteSummary(4, 2) }));
     expect(bench.replica.view().standing).toBe('starting');
-    bench.step(3, told(0, [1, 1, 1], { known: 1, spoken: spoken(9, 9) }));
+    bench.step(3, told(0, [1, 1, 1], { known: 1, voteSummary: voteSummary(9, 9) }));
     expect(stateOf(bench)).toMatchObject({ standing: 'voter', incarnation: 2, vector: [2, 1, 1] });
   });
 
   test.each([
     ['a peer knows a later incarnation', { known: 3 }],
-    ['it told a peer of a vote that is not on its disk', { known: 2, spoken: spoken(4, 3) }],
-    ['it told a peer of a promise that is not on its disk', { known: 2, spoken: spoken(5, 0) }],
+    ['it told a peer of a vote that is not on its disk', { known: 2, voteSummary: voteSummary(4, 3) }],
+    ['it told a peer of a promise that is not on its disk', { known: 2, voteSummary: voteSummary(5, 0) }],
   ])('is an older copy when %s: it gets what it forgot before it votes', (_, more) => {
     const bench = starting();
     bench.flush();
@@ -576,7 +576,7 @@ describe('a server that starts with its data', () => {
       const bench = new Bench({ state: { standing, incarnation, vector: [incarnation, 1, 1] } });
       expect(sent(bench.flush(), 'Recover')).toEqual([recover(incarnation), recover(incarnation)]);
       const vector = [incarnation, 1, 1];
-      bench.step(2, told(incarnation, vector, { known: incarnation, spoken: spoken(4, 3) }));
+      bench.step(2, told(incarnation, vector, { known: incarnation, voteSummary: voteSummary(4, 3) }));
       expect(sent(bench.flush(), 'Recover')).toEqual([recover(0), recover(0)]);
       for (const peer of [2, 3]) bench.step(peer, told(0, vector, { known: incarnation }));
       expect(bench.replica.view().standing).not.toBe('voter');
@@ -588,7 +588,7 @@ describe('a server that starts with its data', () => {
     const bench = new Bench();
     bench.sendRequest(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
     bench.sendRequest(2, recover(0));
-    expect(sent(bench.flush(), 'RecoverReply')[0]?.spoken).toEqual({ ballot: ballot(7, 2), votes: 0 });
+    expect(sent(bench.flush(), 'RecoverReply')[0]?.voteSummary).toEqual({ ballot: ballot(7, 2), votes: 0 });
   });
 
   test('votes with a majority after waiting for a silent peer, and still reacts to what that peer knows later', () => {
@@ -602,7 +602,7 @@ describe('a server that starts with its data', () => {
     bench.flush();
     bench.setConnection(3, 'up');
     expect(requestsTo(bench.flush(), 'Recover')).toEqual([3]);
-    const more = told(0, [2, 1, 1], { known: 2, spoken: spoken(4, 3) });
+    const more = told(0, [2, 1, 1], { known: 2, voteSummary: voteSummary(4, 3) });
     bench.step(3, more);
     expect(bench.replica.view().standing).toBe('starting');
     for (const peer of [2, 3]) bench.step(peer, more);

@@ -5,7 +5,7 @@ import type { AnswerCommand, Command, PlainCommand } from '../../src/chat/comman
 import { eventsOf } from '../../src/chat/events';
 import { MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
 import { KINDS } from '../../src/store/journal/files';
-import { carryOut } from '../../src/store/journal/work';
+import { executeTask } from '../../src/store/journal/work';
 import { personKey } from '../people';
 import { searchRequest } from '../store/search/in-memory';
 import { LIMITS, ServerHarness, say } from './harness';
@@ -105,7 +105,7 @@ test('a reading that began before an erasure does not bring the text back', asyn
   scene.request(ANN, { type: 'history', id: 1, room: 'lobby', before: 2, limit: 1 });
   // The disk has read it, and the result is slow to arrive.
   const [{ id, task }] = scene.files.splice(0) as [Scene['files'][number]];
-  const result = await carryOut(task, scene.storage);
+  const result = await executeTask(task, scene.storage);
   await scene.settle();
   scene.perform(scene.core.onFiles(id, result));
   await scene.work();

@@ -16,7 +16,7 @@ import { NOTHING_STORED } from '../../src/store/data-folder/stored';
 import { MemoryDisk } from '../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../src/store/journal/server-storage';
 import { isDamagedFile } from '../../src/store/journal/storage';
-import { carryOut } from '../../src/store/journal/work';
+import { executeTask } from '../../src/store/journal/work';
 import { openRequest, sessionId } from '../people';
 import { memoryDatabase } from '../store/search/in-memory';
 
@@ -166,7 +166,7 @@ export class ServerHarness {
       const next = this.files.shift();
       if (!next) return;
       const { id, task } = next;
-      const effects = await carryOut(task, this.storage).then(
+      const effects = await executeTask(task, this.storage).then(
         (result) => this.core.onFiles(id, result),
         (error) => {
           if (isDamagedFile(error)) return this.core.onDamagedFile(id, error);

@@ -15,7 +15,7 @@ export const STATE = {
   incarnation: 1,
   standing: 'voter',
   vector: [1, 1, 1],
-  spoken: [],
+  voteSummary: [],
 } as const;
 
 /** Rounds in which somebody joins and posts messages, one message in each round. */

@@ -16,13 +16,13 @@ import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer
 import { NONCE_BYTES } from '../../src/protocol/wire/proof';
 import { ServerCore } from '../../src/server/core';
 import type { ServerCoreOptions, ServerEffect } from '../../src/server/parts';
-import { isOfTools } from '../../src/server/reports/tool-requests';
+import { isToolMessage } from '../../src/server/reports/tool-requests';
 import { loadStored } from '../../src/store/data-folder/stored';
 import { KINDS } from '../../src/store/journal/files';
 import { JOURNAL } from '../../src/store/journal/journal';
 import { MemoryDisk } from '../../src/store/journal/memory-disk';
 import { isDamagedFile, type Storage } from '../../src/store/journal/storage';
-import { carryOut, type FileTask } from '../../src/store/journal/work';
+import { executeTask, type FileTask } from '../../src/store/journal/work';
 import type { IndexDatabase } from '../../src/store/search/database';
 import { openRequest, personKey, sessionId } from '../people';
 import { memoryDatabase } from '../store/search/in-memory';
@@ -313,7 +313,7 @@ export class VirtualCluster {
         this.after(this.options.taskMs?.(id, task) ?? 0, async () => {
           if (!isAlive()) return;
           try {
-            const result = await carryOut(task, storage);
+            const result = await executeTask(task, storage);
             if (isAlive()) this.perform(id, core.onFiles(effect.id, result));
           } catch (error) {
             if (!isDamagedFile(error)) throw error;
@@ -362,7 +362,7 @@ export class VirtualCluster {
       if ('bad' in envelope) throw new Error(envelope.bad);
       const node = this.nodes.get(to);
       const { message: arrived, logId } = envelope;
-      if (!node || isOfTools(arrived)) return;
+      if (!node || isToolMessage(arrived)) return;
       node.core.logClock.onHeard(from, envelope.wallMs);
       node.core.members.onSpeaks(from, this.options.isUpgrading ? OLDEST_VERSION : PROTOCOL_VERSION);
       this.perform(to, node.core.onPeer(from, logId, arrived, requestId, envelope.tip));

@@ -203,8 +203,8 @@ export class Checks {
     // A snapshot of a peer may have brought it into a later generation just now.
     if (!state || memory.generation > (state.members?.generation ?? 0)) return;
     this.made += 1;
-    const isHeard = state.spoken.every(({ ballot, votes }, position) => {
-      const known = memory.spokenBy(position);
+    const isHeard = state.voteSummary.every(({ ballot, votes }, position) => {
+      const known = memory.voteSummaryOf(position);
       return compareBallots(known.ballot, ballot) >= 0 && known.votes >= votes;
     });
     if (isHeard && compareBallots(memory.promised, state.promised) >= 0) return;
@@ -366,7 +366,7 @@ export class Checks {
       const { memory } = (watched.core as unknown as Opened).replica.parts;
       const known = memory.vector[position] ?? 0;
       if (known !== incarnation) return known > incarnation;
-      const { ballot, votes } = memory.spokenBy(position);
+      const { ballot, votes } = memory.voteSummaryOf(position);
       const isPromiseKnown = compareBallots(ballot, this.promised.get(life) ?? NO_BALLOT) >= 0;
       return isPromiseKnown && votes >= (this.votes.get(life) ?? 0);
     });

@@ -40,7 +40,7 @@ function balancerOf(id: number): BalancerConfig {
   return { id, clients: `clients-${id}`, servers: `servers-${id}` };
 }
 
-function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipelineRounds, roomBytes }: Plan): Limits {
+function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipelineRounds, capacityBytes }: Plan): Limits {
   const { paxos, chat, server, client, balancer, ...others } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
   return {
     ...others,
@@ -57,7 +57,7 @@ function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipel
     // What comes in pages comes in several.
     paxos: {
       ...paxos,
-      ...{ windowRounds, pipelineRounds, pageRounds, roomBytes },
+      ...{ windowRounds, pipelineRounds, pageRounds, capacityBytes },
       pageBytes: 4000,
       batchBytes: 16_384,
       backlogBytes: 250_000,

@@ -33,7 +33,7 @@ export class VirtualDisk {
   readonly files = new VirtualFiles();
   /** For the checks: what its server was told to be there. */
   durable = new Durable();
-  private readonly underWay = new Set<DiskCall<unknown>>();
+  private readonly inFlight = new Set<DiskCall<unknown>>();
   /** While it is slow a sync takes so long. */
   private slow: CallTime & { readonly untilMs: number } = { ...SYNC_MS, untilMs: 0 };
   /** The next write or sync fails with this. */
@@ -63,8 +63,8 @@ export class VirtualDisk {
 
   open(process: VirtualProcess): Disk {
     process.whenKilled(() => {
-      for (const call of this.underWay) call.breakOff(this.random, 'killed');
-      this.underWay.clear();
+      for (const call of this.inFlight) call.breakOff(this.random, 'killed');
+      this.inFlight.clear();
       this.kill = undefined;
     });
     return diskOf(this.files, (call) => this.run(process, call));
@@ -187,12 +187,12 @@ export class VirtualDisk {
     if (call.type === 'write' && call.path === LAST_WRITE_MARKER) return Promise.resolve(call.run());
     const { min, more } = call.type === 'sync' ? this.syncTime : OTHER_MS;
     return new Promise((resolve, reject) => {
-      this.underWay.add(call);
+      this.inFlight.add(call);
       this.agenda.after(min + more * this.random.next(), () => {
         if (!process.isAlive) return;
         const isKilled = this.isKilledBy(call);
         if (isKilled && this.kill?.when === 'before') return process.kill();
-        this.underWay.delete(call);
+        this.inFlight.delete(call);
         const answer = this.answerTo(call, resolve, reject);
         if (isKilled) process.kill();
         process.guard(answer)();

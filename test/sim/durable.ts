@@ -14,7 +14,7 @@ export class Durable {
   /** What was accepted in rounds below may be gone. */
   first: Round = 0;
   private values = new Map<Round, AcceptedValue>();
-  private underWay: readonly DurableWrite[] = [];
+  private inFlight: readonly DurableWrite[] = [];
 
   accepted(round: Round): AcceptedValue | undefined {
     return this.values.get(round);
@@ -29,7 +29,7 @@ export class Durable {
       return found;
     };
     storage.write = async (writes) => {
-      this.underWay = writes;
+      this.inFlight = writes;
       await write.call(storage, writes);
       this.onWritten();
     };
@@ -43,19 +43,19 @@ export class Durable {
   private onFound(found: StoredState | undefined): boolean {
     const withLast = this.copy();
     withLast.onWritten();
-    if (this.isSame(found)) this.underWay = [];
+    if (this.isSame(found)) this.inFlight = [];
     else if (withLast.isSame(found)) this.onWritten();
     else return false;
     return true;
   }
 
   private onWritten(): void {
-    for (const { state, accepted = [], cut = 0 } of this.underWay) {
+    for (const { state, accepted = [], cut = 0 } of this.inFlight) {
       if (state) this.state = state;
       for (const value of accepted) if (value.round >= this.first) this.values.set(value.round, value);
       for (; this.first < cut; this.first += 1) this.values.delete(this.first);
     }
-    this.underWay = [];
+    this.inFlight = [];
   }
 
   private isSame(found: StoredState | undefined): boolean {

@@ -187,12 +187,12 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('an-older-copy-is-not-noticed', {
     path: 'src/paxos/identity.ts',
-    from: 'known === memory.incarnation && !memory.remembers(spoken)',
-    to: 'known < 0 && !memory.remembers(spoken)',
+    from: 'known === memory.incarnation && !memory.remembers(voteSummary)',
+    to: 'known < 0 && !memory.remembers(voteSummary)',
   }),
   mutant('forgets-what-others-said', {
     path: 'src/paxos/memory.ts',
-    from: '    for (const [position, spoken] of state.spoken.entries()) this.spoken[position] = spoken;\n',
+    from: '    for (const [position, voteSummary] of state.voteSummary.entries()) this.voteSummary[position] = voteSummary;\n',
     to: '',
   }),
   mutant('writes-without-a-sync', {
@@ -357,8 +357,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-version-is-switched-on-without-the-silent', {
     path: 'src/server/peers/members.ts',
-    from: 'this.spokenBy.get(id) ?? 0',
-    to: 'this.spokenBy.get(id) ?? this.speaks',
+    from: 'this.voteSummaryOf.get(id) ?? 0',
+    to: 'this.voteSummaryOf.get(id) ?? this.speaks',
   }),
   mutant('a-version-is-never-switched-on', {
     path: 'src/server/perform.ts',

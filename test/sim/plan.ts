@@ -108,7 +108,7 @@ export interface Plan {
   readonly windowRounds: number;
   readonly pipelineRounds: number;
   /** A leader takes no more of a follower's commands when so many bytes of them wait. */
-  readonly roomBytes: number;
+  readonly capacityBytes: number;
   readonly faults: readonly Fault[];
   /** Whether a request that was given up leaves its answer to the next one, as a REQ does that only is relaxed. */
   readonly staleAnswers: boolean;
@@ -196,7 +196,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     snapshotRounds: pick(random, wanted.has('one-ahead') ? [2, 2, 3, 16_384] : [10, 40, 200, 16_384]),
     ...pick(random, ROUNDS),
     pageRounds: pick(random, [1, 3, 16]),
-    roomBytes: pick(random, [300, 16_384]),
+    capacityBytes: pick(random, [300, 16_384]),
     shortLived: pick(random, [0.05, 0.05, 0.7]),
     staleAnswers: wanted.has('stale-answers'),
     allOldCopies: wanted.has('all-old-copies') && !wanted.has('memory') && !restores,

@@ -14,7 +14,7 @@ function answer(promised: Ballot): RecoverReply {
     type: 'RecoverReply',
     incarnation: 2,
     known: 2,
-    spoken: { ballot: ballot(0, 0), votes: 0 },
+    voteSummary: { ballot: ballot(0, 0), votes: 0 },
     standing: 'voter',
     promised,
     from: 0,

@@ -2,13 +2,13 @@
  * A server that starts may have an empty or older disk, and one peer may be the only one that knows. So it must ask enough of them
  * before it votes or takes a new incarnation (src/paxos/identity.ts). This counts the answers on the network.
  */
-import type { Standing } from '../../src/paxos/messages';
+import type { VoterStanding } from '../../src/paxos/messages';
 import type { Opened, Watched } from './checks';
 import { Violation } from './trace';
 
 interface Start {
   readonly answered: Set<number>;
-  standing: Standing;
+  standing: VoterStanding;
   incarnation: number;
   generation: number;
 }

@@ -95,7 +95,7 @@ export class Trouble implements Scene {
     if (this.cluster.servers.some(({ isOutdated }) => isOutdated)) {
       return this.later(TRY_AGAIN_MS, () => this.strike(fault, tries));
     }
-    const struck = this.carryOut(fault);
+    const struck = this.executeTask(fault);
     if (struck === undefined) {
       if (tries > 1) this.later(TRY_AGAIN_MS, () => this.strike(fault, tries - 1));
       return;
@@ -105,7 +105,7 @@ export class Trouble implements Scene {
   }
 
   /** @returns what it did; undefined: there was nothing to be done */
-  private carryOut(fault: Fault): string | undefined {
+  private executeTask(fault: Fault): string | undefined {
     const { network, hosts, targeted } = this;
     switch (fault.kind) {
       case 'loss':

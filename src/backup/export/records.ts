@@ -44,7 +44,7 @@ const happened = {
   nick: name,
 };
 
-// Unknown fields are refused: with a misspelt `rules`, a private room would be open to all.
+// Unknown fields are refused: with a misspelt `options`, a private room would be open to all.
 // Only exports of format 14 have `access`, `closed` and rulings.
 export const ChatRecord = z.discriminatedUnion('type', [
   z.strictObject({

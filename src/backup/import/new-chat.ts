@@ -89,7 +89,7 @@ export class NewChat {
 
   /**
    * Imports a message. A text that is too long is split into several messages, and an empty one is dropped.
-   * @param steady the monotonic time from which the message's age counts; never below that of the previous message
+   * @param monotonicTime the monotonic time from which the message's age counts; never below that of the previous message
    * @param target the new index of the message that this one replies to
    */
   addMessage(

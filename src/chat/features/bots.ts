@@ -8,7 +8,7 @@ import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '..
 import type { Request } from '../application';
 import { OwnBudgets } from '../budgets';
 import {
-  mayRun,
+  mayManageBot,
   noSuchRoom,
   notInRoom,
   refuseBotMembership,
@@ -28,7 +28,7 @@ import {
   type Result,
   since,
 } from '../feature';
-import { HOST_ADMIN, madeUpKey } from '../ids';
+import { HOST_ADMIN, syntheticKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { formatRooms, kindOfBot, nickName } from '../names';
 import { findPerson, noSuchPerson, refuseNick } from '../nicks';
@@ -57,8 +57,8 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
   return command(type, fields, (request, { nick, room: name, renew, code }): Result => {
     const { application, state, person: owner, author } = request;
     const known = state.people.get(state.nicks.holderOf(nick) ?? '');
-    const own = known?.role === role && mayRun(state, owner, known) ? known : undefined;
-    const key = own?.key ?? madeUpKey('bot', author.session, application.round, author.seq);
+    const own = known?.role === role && mayManageBot(state, owner, known) ? known : undefined;
+    const key = own?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
     const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
     const isRoomWanted = !renew && (name !== '' || role === 'webhook');
     const refusal =
@@ -147,7 +147,7 @@ function findBot(state: ChatState, nick: string): Person | Refusal {
 const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Result => {
   const { application, state, person, author } = request;
   const found = state.people.get(state.nicks.holderOf(nick) ?? '');
-  if (!found || found.state === 'removed' || !mayRun(state, person, found)) return notYours('bot or webhook', nick);
+  if (!found || found.state === 'removed' || !mayManageBot(state, person, found)) return notYours('bot or webhook', nick);
   application.audit(author, remove(request, state.editPerson(found.key), ''));
 });
 

@@ -3,7 +3,7 @@
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
-import { messageIn, notInRoom, refuseInRoom, requireOwner, roomOrConversation } from '../checks';
+import { messageIn, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../checks';
 import type { CheckedMessage } from '../events';
 import { aboutMessage, command, event, feature, type Happened, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
@@ -45,10 +45,10 @@ const deleteMessage = command('delete', { room: text, index: count }, (request, 
   if ('code' in found) return found;
   if (found.author !== person.number) {
     if (isConversation(room.key) || room.key === AUDIT_ROOM) return notYours(found, 'delete');
-    const refusal = requireOwner(state, room, person.key, "delete other people's messages");
+    const refusal = requireStrictModerator(state, room, person.key, "delete other people's messages");
     if (refusal) return refusal;
   }
-  if (!hasRoomToDelete(request)) {
+  if (!hasCapacityToDelete(request)) {
     return { code: 'list-full', message: 'too many deleted messages wait to be erased; try again in a minute' };
   }
   state.unerased.addMessage({ room: room.key, index: found.index, position: found.position, by: person.number });
@@ -57,7 +57,7 @@ const deleteMessage = command('delete', { room: text, index: count }, (request, 
 });
 
 /** Whether the limits on deleted messages that await erasure from disk allow this person one more deletion. */
-function hasRoomToDelete({ application, state, person }: Request): boolean {
+function hasCapacityToDelete({ application, state, person }: Request): boolean {
   const { unerased, people } = state;
   const usedBy = (account: PersonKey) => unerased.countOf(people.get(account)?.number ?? 0);
   const table = {

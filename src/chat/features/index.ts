@@ -17,7 +17,7 @@ import { push } from './push';
 import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
 import { retention } from './retention';
-import { roomLife } from './room-lifecycle';
+import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
 import { topic } from './topic';
 import { uploads } from './uploads';
@@ -36,7 +36,7 @@ export const FEATURES = [
   invitations,
   reactions,
   people,
-  roomLife,
+  roomLifecycle,
   changes,
   attention,
   uploads,

@@ -11,7 +11,7 @@ import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../bud
 import { refuseCode, refuseMuted, refuseNewPerson } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { endConnection } from '../forgetting';
-import { madeUpKey } from '../ids';
+import { syntheticKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
 import { isBot, newPerson, type Person } from '../people';
@@ -28,7 +28,7 @@ const BOT_NAMES_FACTOR = 4;
 const invitePerson = command('invite-person', { nick: text, code: text }, (request, { nick, code }): Result => {
   const { application, state, person: inviter, author } = request;
   const known = state.people.get(state.nicks.holderOf(nick) ?? '');
-  const key = known?.key ?? madeUpKey('link', author.session, application.round, author.seq);
+  const key = known?.key ?? syntheticKey('link', author.session, application.round, author.seq);
   const refusal =
     refuseInviter(state, inviter) ??
     (known

@@ -21,7 +21,7 @@ import {
 } from '../../lib/schema';
 import type { Application, Releasing, Request } from '../application';
 import { payerOf, refuseTreeShare, type UsedBy } from '../budgets';
-import { notInRoom, refuseInRoom, refuseMuted, requireOwner, requireVoice, roomOf } from '../checks';
+import { notInRoom, refuseInRoom, refuseMuted, requireStrictModerator, requireVoice, roomOf } from '../checks';
 import type { Happening } from '../events';
 import { command, event, feature, listed, query, type Result } from '../feature';
 import { PersonKey, withoutCommand } from '../ids';
@@ -295,7 +295,7 @@ export function endClaimsOf(application: Application, accounts: ReadonlySet<Pers
 function revokeAll(
   application: Application,
   keys: readonly PersonKey[],
-  isMeant: (claim: Claim) => boolean,
+  isRequestedPerson: (claim: Claim) => boolean,
   by: string,
 ): number {
   const { state } = application;
@@ -303,7 +303,7 @@ function revokeAll(
   // Revoke from the back of each queue, so that no claim is granted the lock just before it is revoked.
   const meant = [...locks].flatMap(({ name, claims }) =>
     claims
-      .filter(isMeant)
+      .filter(isRequestedPerson)
       .reverse()
       .map((claim) => ({ name, claim })),
   );
@@ -447,7 +447,7 @@ function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
   if (claim.person === key || (claimant && isBot(claimant) && claimant.inviter === key) || state.isAdmin(key))
     return true;
   const room = state.roomsByKey.get(claim.room);
-  return room !== undefined && !requireOwner(state, room, key, '');
+  return room !== undefined && !requireStrictModerator(state, room, key, '');
 }
 
 /** One row per claim, the holder first. `claim` is shown only to its person; `room` and `text` also to those who may read the room. */

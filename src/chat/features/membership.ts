@@ -105,7 +105,7 @@ const depart = command('depart', { text }, (request, { text }): Result => {
   forget(application, person, refuseMuted(state, person.key) ? '' : text);
 });
 
-/** One row of a list of people. `operator` means moderator in the list of a room, and admin in any other list. */
+/** The fields that the rows of all lists of people share. */
 const COMMON_FIELDS = {
   name: text,
   /** The person's number. */

@@ -24,7 +24,7 @@ import { setConsumers } from '../exactly-once';
 import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
 import { addHostToken } from '../host-admin';
-import { CODE_HASH, HOST_ADMIN, madeUpKey, Name, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
+import { CODE_HASH, HOST_ADMIN, syntheticKey, Name, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
@@ -308,7 +308,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   if (rescue.nick === HOST_ADMIN_NICK) return addHostToken(application, rescue.code);
   const author = withoutCommand('server-key');
   const found = findPerson(state, rescue.nick);
-  const key = found?.key ?? madeUpKey('link', rescue.code.slice(0, 16), round, audited);
+  const key = found?.key ?? syntheticKey('link', rescue.code.slice(0, 16), round, audited);
   if (!found)
     state.addPerson({
       ...newPerson(key, nickName(rescue.nick, state.limits) as string),

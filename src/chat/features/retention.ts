@@ -1,7 +1,7 @@
 /** The command that sets a room's retention limits. ../retention.ts decides when messages are deleted. */
 import { auditTerm } from '../../lib/legacy-names';
 import { count, flag, text } from '../../lib/schema';
-import { notInRoom, refuseInRoom, refuseMuted, requireModerator, requireOwner, roomOf } from '../checks';
+import { notInRoom, refuseInRoom, refuseMuted, requireModerator, requireStrictModerator, roomOf } from '../checks';
 import { command, event, feature, internal, type Result } from '../feature';
 import type { Refusal } from '../refusals';
 import { forecast, keepsLess, type Retention, retentionText } from '../retention';
@@ -22,7 +22,7 @@ const retain = command(
     const isLess = keepsLess(limits, room.retention);
     const refusal =
       refuseMuted(state, person.key) ??
-      (isLess ? requireOwner : requireModerator)(state, room, person.key, 'set how much is kept') ??
+      (isLess ? requireStrictModerator : requireModerator)(state, room, person.key, 'set how much is kept') ??
       (isLess && !requested.confirmed ? refuseDeletion(room, limits, application.monotonicTime) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;

@@ -4,7 +4,7 @@ import { counted } from '../../lib/format';
 import { auditTerm } from '../../lib/legacy-names';
 import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
-import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireKeeper, roomOf } from '../checks';
+import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../checks';
 import { command, event, feature, query, type Result } from '../feature';
 import { HOST_ADMIN } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
@@ -71,7 +71,7 @@ const deleteRoom = command(
 function ownRoom({ state, person }: Request, name: string, what: string): EditableRoom | Refusal {
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  return refuseMuted(state, person.key) ?? requireKeeper(state, room, person.key, what) ?? room;
+  return refuseMuted(state, person.key) ?? requireLifecycleRight(state, room, person.key, what) ?? room;
 }
 
 /** Suggests people (`@carol`) and rooms with a similar name, for a user who asked for a room that does not exist. */
@@ -116,7 +116,7 @@ function isLike(requested: string, name: string): boolean {
   return requested.length >= 3 && (isSwap || a.slice(1) === b.slice(1) || a.slice(1) === b || a === b.slice(1));
 }
 
-export const roomLife = feature({
+export const roomLifecycle = feature({
   commands: [rename, deleteRoom],
   events: [
     // `renamed` is the last event under the old name. Its text is the new name.

@@ -1,5 +1,5 @@
 /**
- * Permissions in a room. The creator of a room is its moderator, and can appoint others. Moderators set the topic and retention,
+ * Permissions in a room. The creator of a room is its moderator, and can add others. Moderators set the topic and retention,
  * and kick and mute people. If all moderators are gone, every member may take the actions that can be undone. Moderators can also
  * make the room invite-only, so that only its members read it. An invitation lets a person join once, and gives no read access
  * before that.
@@ -9,7 +9,7 @@ import { count, flag, listOf, text, withDefault } from '../../lib/schema';
 import { type Request, roomOfKey } from '../application';
 import {
   invitedTo,
-  mayRun,
+  mayManageBot,
   noSuchRoom,
   notInRoom,
   readableRoom,
@@ -17,9 +17,9 @@ import {
   refuseMuted,
   refuseRoom,
   requireAdmin,
-  requireKeeper,
+  requireLifecycleRight,
   requireModerator,
-  requireOwner,
+  requireStrictModerator,
   roomOf,
 } from '../checks';
 import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
@@ -68,7 +68,7 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
     const found = findIn(request, change, what);
     if ('code' in found) return found;
     const { room, key } = found;
-    const refusal = type === 'set-moderator' ? requireOwner(state, room, request.person.key, what) : undefined;
+    const refusal = type === 'set-moderator' ? requireStrictModerator(state, room, request.person.key, what) : undefined;
     if (refusal) return refusal;
     dropForgotten(state, room.key);
     const others = room[list].filter((one) => one !== key);
@@ -121,7 +121,7 @@ function watchRoom(
 
 function refuseOption(state: ChatState, room: Room, key: PersonKey, option: RoomOption): Result {
   if (option === 'auto-join') return requireAdmin(state, key, 'choose the rooms of new people');
-  return (option === 'archived' ? requireKeeper : requireModerator)(state, room, key, 'do that');
+  return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'do that');
 }
 
 /** An auto-join room must not be private or archived: any member can invite new people, who would then be in that room. */
@@ -169,7 +169,7 @@ const inviteToRoom = command('invite-to-room', { room: text, nick: text }, (requ
 function letBotIn({ application, state, person }: Request, bot: Person, room: Room): Result {
   if (bot.role === 'webhook' && bot.rooms.size > 0)
     return { code: 'not-allowed', message: `${bot.nick} is a webhook, and has only one room` };
-  if (!mayRun(state, person, bot)) {
+  if (!mayManageBot(state, person, bot)) {
     return {
       code: 'not-allowed',
       message: `only its owner, ${state.nickOf(bot.inviter)}, can let ${bot.nick} into a room`,
@@ -210,7 +210,7 @@ const invited = query('invited', MEMBER_ROW, {
 
 /**
  * Returns one row with a room's settings, the number of messages that it keeps, and the nicks muted in it. The last three fields
- * say whether the sender may: moderate the room; appoint moderators and shorten retention; rename, archive and delete the room.
+ * say whether the sender may: moderate the room; set moderators and shorten retention; rename, archive and delete the room.
  */
 const settings = query(
   'settings',
@@ -237,7 +237,7 @@ const settings = query(
         {
           ...{ name, options, pauseMs, retention, messages: room.messages - room.floor.index },
           muted: room.quiet.flatMap((key) => state.people.get(key)?.nick ?? []),
-          ...{ mayModerate: may(requireModerator), maySetModerator: may(requireOwner), mayDelete: may(requireKeeper) },
+          ...{ mayModerate: may(requireModerator), maySetModerator: may(requireStrictModerator), mayDelete: may(requireLifecycleRight) },
         },
       ];
     },

@@ -137,8 +137,8 @@ export class Files implements Table<StoredFile>, Releasing {
   }
 
   /** @param room a room key; '' for the files that have not been posted */
-  inRoom(room: string, isMeant: (file: StoredFile) => boolean = () => true): readonly StoredFile[] {
-    return [...(this.byRoom.get(room)?.values() ?? [])].filter(isMeant).sort((a, b) => a.number - b.number);
+  inRoom(room: string, isRequestedPerson: (file: StoredFile) => boolean = () => true): readonly StoredFile[] {
+    return [...(this.byRoom.get(room)?.values() ?? [])].filter(isRequestedPerson).sort((a, b) => a.number - b.number);
   }
 
   usedBy(share: string): number {
@@ -234,7 +234,7 @@ const upload = command(
     const where = room === '' ? refuseMuted(state, person.key) : destinationOf(request, room);
     const refusal = typeof where === 'object' ? where : refuseSize(request, size);
     if (refusal) return refusal;
-    if (!state.unerased.hasRoomForFile)
+    if (!state.unerased.hasCapacityForFile)
       return { code: 'list-full', message: 'too many deleted files wait to be erased; try again in a minute' };
     beginFile(application, { id, ...size, chunkBytes: state.limits.fileChunkBytes }, person);
   },

@@ -98,7 +98,7 @@ export async function chat(
   const { greeting } = context;
   const invitation = invitationIn(given);
   const flags = invitation ? withInvitation(given, invitation) : given;
-  const { endpoints, cluster, limits, security, wayIn, byToken } = chatTargetOf(flags, invitation?.key);
+  const { endpoints, cluster, limits, security, baseLink, byToken } = chatTargetOf(flags, invitation?.key);
   const isTemporary = context.isTemporary || flags.anonymous === true || byToken !== undefined;
   // Local state files are named after the first endpoint only, so that adding balancers does not change their names.
   const [endpoint = ''] = endpoints;
@@ -125,7 +125,7 @@ export async function chat(
     named: flags.nick !== undefined,
     anonymous: flags.anonymous ?? false,
     ...(flags.join !== undefined && { code: flags.join }),
-    wayIn: () => wayIn,
+    baseLink: () => baseLink,
     onFirstWelcome: () => keeping.push(keepKey(invitation?.key)),
     history: flags.history ?? preferences.history ?? DEFAULT_HISTORY[mode],
     limits: limits.client,

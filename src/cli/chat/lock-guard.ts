@@ -16,7 +16,7 @@ import { synod } from '../run/supervise';
 /** The longest time between SIGTERM and SIGKILL. */
 const GRACE_MS = 10_000;
 /** How often to poll whether the command's processes have exited, and for how long to repeat SIGKILL. */
-const LOOK_MS = 25;
+const POLL_MS = 25;
 const KILLING_MS = 1000;
 
 /** When to send SIGTERM and SIGKILL. */
@@ -58,7 +58,7 @@ export class Guard {
     this.ready.catch(() => {});
     this.ended = exited.then(async (status) => {
       if (status === EXIT.ok || status === EXIT.unconfirmed) return status === EXIT.ok ? 'done' : 'too-late';
-      await new Family(mark, this.pid).stop(this.killMs);
+      await new ProcessTree(mark, this.pid).stop(this.killMs);
       return 'killed';
     });
   }
@@ -91,13 +91,13 @@ export async function guard(mark: string): Promise<number> {
   if (!process.send) throw new ExitError(EXIT.usage, 'lock-guard: only synod lock starts this');
   // Ignore these signals: a service manager sends them to all processes, and the guard must outlive a command that exits slowly.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
-  let family = new Family(mark, undefined);
+  let processTree = new ProcessTree(mark, undefined);
   let killMs = 0;
   let timer: NodeJS.Timeout | undefined;
   const end = await new Promise<'dismiss' | 'disconnect' | 'deadline'>((resolve) => {
     process.on('message', (order: Order) => {
       if (order === 'dismiss') return resolve(order);
-      if (family.isEmpty) family = new Family(mark, order.pid);
+      if (processTree.isEmpty) processTree = new ProcessTree(mark, order.pid);
       killMs = order.killMs;
       clearTimeout(timer);
       timer = setTimeout(() => resolve('deadline'), Math.max(0, order.termMs - sharedNowMs()));
@@ -106,12 +106,12 @@ export async function guard(mark: string): Promise<number> {
     process.send?.('ready', () => {});
     if (!process.connected) resolve('disconnect');
   });
-  if (end !== 'dismiss') await family.stop(killMs);
+  if (end !== 'dismiss') await processTree.stop(killMs);
   return end === 'deadline' ? EXIT.unconfirmed : EXIT.ok;
 }
 
 /** The command's process and all processes that it has started. */
-class Family {
+class ProcessTree {
   /** Start time by pid of each process found so far, so that it is still recognized after its parent has exited. */
   private readonly known = new Map<number, number>();
 
@@ -133,11 +133,11 @@ class Family {
     // SIGCONT is needed because a suspended process handles SIGTERM only after it is resumed.
     signalAll(this.find(), 'SIGTERM', 'SIGCONT');
     while (sharedNowMs() < graceEndMs && this.find().length > 0)
-      await sleep(Math.max(0, Math.min(LOOK_MS, graceEndMs - sharedNowMs())));
+      await sleep(Math.max(0, Math.min(POLL_MS, graceEndMs - sharedNowMs())));
     const giveUpMs = sharedNowMs() + KILLING_MS;
     for (let left = this.find(); left.length > 0 && sharedNowMs() < giveUpMs; left = this.find()) {
       signalAll(left, 'SIGKILL');
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
     }
   }
 

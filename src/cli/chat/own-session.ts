@@ -38,7 +38,7 @@ export interface OwnSession {
  * @throws ConfigError, ExitError
  */
 export async function withOwnSession(
-  { endpoints, cluster, limits, security, wayIn, byToken, hostConfig }: Target,
+  { endpoints, cluster, limits, security, baseLink, byToken, hostConfig }: Target,
   flags: IdentityFlags & { readonly nick?: string },
   visit: Exclude<Visit, 'passer-by'> | 'chat',
   work: (own: OwnSession) => Promise<void>,
@@ -47,7 +47,7 @@ export async function withOwnSession(
     ...(byToken ?? personOf(flags, limits)),
     device: hostname(),
     ...(visit !== 'chat' && { visit }),
-    wayIn: () => wayIn,
+    baseLink: () => baseLink,
   };
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };

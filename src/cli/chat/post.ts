@@ -58,7 +58,7 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
       : { type: 'say', room, ...message };
     if (!isConversation(room)) await done(session.post({ type: 'join', room }));
     const { position, ...sent } = file ? await send(own, { ...file, room, text }) : await done(session.post(command));
-    const url = file && 'id' in sent && { url: urlOfFile(target.wayIn, { id: sent.id, name: file.name }) };
+    const url = file && 'id' in sent && { url: urlOfFile(target.baseLink, { id: sent.id, name: file.name }) };
     if (flags.json) process.stdout.write(`${JSON.stringify({ room, position, ...url })}\n`);
   });
   return EXIT.ok;
@@ -75,10 +75,10 @@ async function send({ session }: OwnSession, file: FileToSend): Promise<{ positi
     giveUp = reject;
   });
   const why = `${file.name}: not confirmed, as nothing has moved for ${STALLED_S} s; see synod status, and try again`;
-  const patience = setTimeout(() => giveUp(new ExitError(EXIT.unconfirmed, why)), 1000 * STALLED_S);
+  const timeoutTimer = setTimeout(() => giveUp(new ExitError(EXIT.unconfirmed, why)), 1000 * STALLED_S);
   const onStep = (step: UploadEvent) => {
     id = step.file;
-    patience.refresh();
+    timeoutTimer.refresh();
     show(formatUpload(step));
   };
   process.once('SIGINT', onSignal);
@@ -88,7 +88,7 @@ async function send({ session }: OwnSession, file: FileToSend): Promise<{ positi
     return { position: outcome.position, id };
   } finally {
     process.off('SIGINT', onSignal);
-    clearTimeout(patience);
+    clearTimeout(timeoutTimer);
     show('');
   }
 }

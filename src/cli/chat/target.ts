@@ -1,7 +1,7 @@
 /** Finds the cluster that a client command connects to: by a configuration, a key file, a link or an address. */
 import { existsSync } from 'node:fs';
 import { CLIENT, keyFileOf } from '../../config/keys/holders';
-import { DEFAULT_URL, joinedKeyFile, wayInOf } from '../../config/keys/invitation-link';
+import { DEFAULT_URL, joinedKeyFile, baseLinkOf } from '../../config/keys/invitation-link';
 import { type KeyFile, readClientKey, targetOfKey } from '../../config/keys/key-file';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { type Limits, limitsWithoutConfig } from '../../config/limits';
@@ -39,7 +39,7 @@ export interface Target {
   readonly limits: Limits;
   readonly security: SocketSecurity;
   /** The base of every invitation link to this cluster: web app URL, endpoints and client key (config/keys/invitation-link.ts). */
-  readonly wayIn: string;
+  readonly baseLink: string;
   /** The cluster's configuration. Set only if this host has a server key, and neither --key nor --insecure is given. */
   readonly hostConfig?: ClusterConfig | undefined;
   /** The bot's identity, if SYNOD_TOKEN is set. */
@@ -89,8 +89,8 @@ export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   if (key !== undefined && !flags.insecure) return byKeyFile(key, readClientKey(key), flags, named);
   if (!flags.insecure) throw new ExitError(EXIT.usage, `--connect ${connect}: ${NEEDS_KEY}`);
   const endpoints = named ?? [''];
-  const wayIn = wayInOf(url ?? DEFAULT_URL, endpoints, undefined);
-  return { endpoints, cluster: '', security: insecureAt(endpoints, tell), limits: limitsWithoutConfig(), wayIn };
+  const baseLink = baseLinkOf(url ?? DEFAULT_URL, endpoints, undefined);
+  return { endpoints, cluster: '', security: insecureAt(endpoints, tell), limits: limitsWithoutConfig(), baseLink };
 }
 
 /** The path of the client key saved from an invitation link, if any. Ignored in a source checkout whose default cluster has keys. */
@@ -114,9 +114,9 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   }
   const security = clientSecurity(config, key, flags, tell);
   const own = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
-  const wayIn = wayInOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), own);
+  const baseLink = baseLinkOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), own);
   const hostConfig = !flags.insecure && flags.key === undefined && hasServerKey(written) ? written : undefined;
-  return { endpoints, cluster: config.cluster, limits: config.limits, security, wayIn, hostConfig };
+  return { endpoints, cluster: config.cluster, limits: config.limits, security, baseLink, hostConfig };
 }
 
 /** Builds the target from a client key file alone. @param from the key's origin, for error messages */
@@ -127,6 +127,6 @@ function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: rea
     ...target,
     endpoints,
     limits: limitsWithoutConfig(),
-    wayIn: wayInOf(url ?? key.url ?? DEFAULT_URL, endpoints, key),
+    baseLink: baseLinkOf(url ?? key.url ?? DEFAULT_URL, endpoints, key),
   };
 }

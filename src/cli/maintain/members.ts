@@ -15,10 +15,10 @@ import { table } from '../../client/text/cluster';
 import { serverHolder } from '../../config/keys/holders';
 import { makeKeyFor, updateAddresses } from '../../config/keys/make';
 import { publicKeysFile, readPublicKeys } from '../../config/keys/public-keys';
-import { writeWhole } from '../../config/keys/text-file';
+import { writeAtomically } from '../../config/keys/text-file';
 import { checkConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
-import { type ClusterConfig, hostOf, isAddress, isThisHost, type ServerConfig } from '../../config/schema';
+import { type ClusterConfig, hostOf, isAddress, isLoopbackHost, type ServerConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { freshRandom } from '../../lib/machine';
@@ -31,9 +31,9 @@ import { type SecurityFlags, statusKeys } from '../security';
 import { requestMembers } from './server-requests';
 
 /** The interval at which the servers are polled during a membership change. */
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** A busy server may miss a request, so it counts as down only after this many unanswered ones. */
-const FIRST_LOOKS = 3;
+const FIRST_POLLS = 3;
 
 export interface MembersFlags extends ConfigFlags, SecurityFlags {
   readonly json?: boolean;
@@ -55,14 +55,14 @@ export async function members(
   flags: MembersFlags,
 ): Promise<void> {
   let config = configOf(flags);
-  if (action === undefined) return show(config, await firstLook(config, flags), flags);
+  if (action === undefined) return show(config, await firstPoll(config, flags), flags);
   const moved = flags.thisHost === undefined ? undefined : await movedTo(flags.thisHost.toLowerCase(), config);
   const { newcomers, leavers } = parse(action, servers, moved ? checkConfig(config.file, moved.content) : config);
   const change = new ChangeOfMembers(
     newcomers.map(({ server }) => server.id),
     leavers,
   );
-  const reports = await firstLook(config, flags, leavers);
+  const reports = await firstPoll(config, flags, leavers);
   refuseOlderFile(config, reports);
   const known = [...config.servers.map(({ id }) => id), ...reports.flatMap(({ used }) => used)];
   const stranger = leavers.find((id) => !known.includes(id));
@@ -72,7 +72,7 @@ export async function members(
   if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
   if (moved) config = await move(config, moved, flags);
   config = await admit(config, newcomers, flags, moved !== undefined);
-  const done = await connected(config, flags, (transport) => carryOut(change, config, transport, flags));
+  const done = await connected(config, flags, (transport) => executeTask(change, config, transport, flags));
   await rewrite(config, (all) => all.filter(({ id }) => !leavers.includes(id)), done);
   say(`The members are ${done.members.join(', ')}.`);
   if (!isOnOneHost(config)) say(`Copy ${config.file} to all hosts once more.`);
@@ -107,7 +107,7 @@ function newcomerOf(word: string, config: ClusterConfig): Newcomer {
   const [id, pub, rep] = [Number(digits), `tcp://${host}:${port}`, `tcp://${host}:${Number(port) + 1}`];
   if (!isAddress(pub) || !isAddress(rep))
     throw refuse('not ID=HOST:PORT; write it like 4=node4:7420, for a server that uses the ports 7420 and 7421');
-  if (isThisHost(host) !== isOnOneHost(config)) {
+  if (isLoopbackHost(host) !== isOnOneHost(config)) {
     const advice = isOnOneHost(config)
       ? 'say with --this-host NAME how it reaches this host'
       : 'name it as other hosts do';
@@ -134,7 +134,7 @@ function conflictOf({ id, pub, rep }: Omit<ServerConfig, 'dataDir'>, config: Clu
 }
 
 function isOnOneHost({ servers }: ClusterConfig): boolean {
-  return servers.every(({ pub }) => isThisHost(hostOf(pub)));
+  return servers.every(({ pub }) => isLoopbackHost(hostOf(pub)));
 }
 
 // ---- the servers ----------------------------------------------------------------------------------------------------
@@ -151,14 +151,14 @@ async function connected<Result>(
 }
 
 /** Fetches the servers' membership reports. `leavers` are not retried, as they are often down. @throws ExitError if none answers */
-async function firstLook(
+async function firstPoll(
   config: ClusterConfig,
   flags: MembersFlags,
   leavers: readonly number[] = [],
 ): Promise<readonly MemberReport[]> {
   const reports: MemberReport[] = [];
   await connected(config, flags, async (transport) => {
-    for (let look = 0; look < FIRST_LOOKS; look += 1) {
+    for (let look = 0; look < FIRST_POLLS; look += 1) {
       const silent = config.servers.map(({ id }) => id).filter((id) => !reports.some((report) => report.id === id));
       const requested = silent.filter((id) => look === 0 || !leavers.includes(id));
       reports.push(...(await requestMembers(config, requested, transport)));
@@ -188,10 +188,10 @@ function show(config: ClusterConfig, reports: readonly MemberReport[], { json }:
 }
 
 /** Polls the servers and drives the membership change to completion, printing each new reason for waiting. */
-async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transport: Transport, flags: MembersFlags) {
+async function executeTask(change: ChangeOfMembers, config: ClusterConfig, transport: Transport, flags: MembersFlags) {
   const endMs = performance.now() + 1000 * (flags.timeout ?? Number.POSITIVE_INFINITY);
   let reports: readonly MemberReport[] = [];
-  for (let shown = ''; ; await sleep(LOOK_MS)) {
+  for (let shown = ''; ; await sleep(POLL_MS)) {
     // Servers being removed may be down and would slow each poll, so poll them only while no remaining server is the leader.
     const needsLeavers = !reports.some(({ id, leads }) => leads && !change.remove.includes(id));
     const ids = config.servers.map(({ id }) => id).filter((id) => needsLeavers || !change.remove.includes(id));
@@ -227,12 +227,12 @@ function refuseOlderFile({ file, servers, generation = 0 }: ClusterConfig, repor
 
 /** Returns the configuration with `host` in place of its loopback addresses; undefined if it has other addresses. @throws ExitError */
 async function movedTo(host: string, config: ClusterConfig) {
-  if (!isAddress(`tcp://${host}:1`) || isThisHost(host))
+  if (!isAddress(`tcp://${host}:1`) || isLoopbackHost(host))
     throw new ExitError(EXIT.usage, `--this-host ${host}: allowed: a name or an IP address that the other hosts know`);
   if (!isOnOneHost(config)) return undefined;
   await requireOwn(host);
   const content: unknown = JSON.parse(readFileSync(config.file, 'utf8'), (_, value) =>
-    typeof value === 'string' && isAddress(value) && isThisHost(hostOf(value))
+    typeof value === 'string' && isAddress(value) && isLoopbackHost(hostOf(value))
       ? value.replace(/\/\/.*:/, `//${host}:`)
       : value,
   );
@@ -256,7 +256,7 @@ async function move(
   flags: MembersFlags,
 ) {
   await nameHost(path.dirname(file), host);
-  await writeWhole(realpathSync(file), content, statSync(file).mode);
+  await writeAtomically(realpathSync(file), content, statSync(file).mode);
   const config = checkConfig(file, content);
   if (!flags.insecure) await updateAddresses(config);
   say(`This host is ${host} now. Reload what runs here: systemctl reload synod, or kill -HUP for synod run.`);
@@ -279,7 +279,7 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flag
   if (!isOnOneHost(config) && !wasAlone)
     say(`Copy ${config.file} and ${publicKeysFile(config)} to all hosts. Restart nothing.`);
   for (const { host, server } of newcomers) {
-    if (isThisHost(host)) say(`Start: synod server --config ${shellWord(config.file)} --id ${server.id}`);
+    if (isLoopbackHost(host)) say(`Start: synod server --config ${shellWord(config.file)} --id ${server.id}`);
     else {
       const folder = await fillHostFolder(config, host, [serverHolder(server.id)]);
       say(`Copy ${folder} to ${host}, and start there: synod run --config ${shellWord(folderOf(host))}`);
@@ -310,7 +310,7 @@ async function rewrite(config: ClusterConfig, edit: Edit, agreed?: Agreed): Prom
   const { file } = config;
   const content = edited(config, edit, agreed);
   const next = checkConfig(file, content);
-  await writeWhole(realpathSync(file), content, statSync(file).mode);
+  await writeAtomically(realpathSync(file), content, statSync(file).mode);
   await updateHostFolders(next);
   return next;
 }

@@ -141,12 +141,12 @@ export function recover(nick: string, flags: RemovalFlags & { readonly serverKey
 
 /** Recovers an account and makes it an admin, authorized by a server key. For when no admin can log in. */
 async function recoverByServerKey(nick: string, flags: PeopleFlags): Promise<void> {
-  const [config, { wayIn }] = [configOf(flags), targetOf(flags)];
+  const [config, { baseLink }] = [configOf(flags), targetOf(flags)];
   const code = newCode('recover', thisMachine);
   const refusal = await rescue(config, flags, { nick, code });
   if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;
-  printLink(nick, linkOf(wayIn, { join: code, nick }), text, flags);
+  printLink(nick, linkOf(baseLink, { join: code, nick }), text, flags);
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook take-over and synod bot renew restore them`);
 }
 

@@ -12,7 +12,7 @@ import { keygen } from '../maintain/keygen';
 import { type SecurityFlags, securityOf } from '../security';
 import { followServers } from './follow-servers';
 import { untilSignal } from './lifetime';
-import { isBelowRun, type MonitorFlags, monitor } from './monitor';
+import { isChildOfRun, type MonitorFlags, monitor } from './monitor';
 import { exitWithParent } from './supervise';
 
 export interface BalancerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
@@ -43,7 +43,7 @@ export async function startBalancer(flags: BalancerFlags, config: ClusterConfig)
   if (problem !== undefined) log.warn(problem);
   const security = await securityOf(config, BALANCER, flags, log);
   const transport = transportOf(config, freshRandom(), security);
-  const onOpened = () => isBelowRun() || logOf('synod').info(`ready. Chat with: ${chatCommand(config, flags)}`);
+  const onOpened = () => isChildOfRun() || logOf('synod').info(`ready. Chat with: ${chatCommand(config, flags)}`);
   const watch = await monitor('balancer', flags, log);
   const running = await runBalancer({ config, self, transport, machine: thisMachine, log, onOpened });
   watch({ health: () => balancerHealth(running.figures()), metrics: async () => balancerMetrics(running.figures()) });

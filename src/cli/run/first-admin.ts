@@ -19,7 +19,7 @@ export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json
     if (refusal === HAS_ADMIN || refusal === LEGACY_HAS_ADMIN) return;
     if (refusal !== undefined) return onFailure(refusal);
     const text = `open this link to be ${nick}, the first admin. It works once, within a week; until then each start replaces it`;
-    printLink(nick, linkOf(targetOf({ config: config.file }).wayIn, { join: code, nick }), text, { json });
+    printLink(nick, linkOf(targetOf({ config: config.file }).baseLink, { join: code, nick }), text, { json });
   } catch (error) {
     onFailure((error as Error).message);
   }

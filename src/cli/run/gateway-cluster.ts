@@ -30,7 +30,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const { cluster, limits } = target;
   const connection = connectionTo(withOwnUrl(target, flags));
   connection.sharedConnection.connect();
-  const url = connection.wayIn?.() ?? '';
+  const url = connection.baseLink?.() ?? '';
   const name = flags.name ?? `${cluster || 'chat'}.synod`;
   const secret = secretOf(flags);
   const pushes = pushSenderOf(connection, secret, url, name);
@@ -68,11 +68,11 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
 
 /** If no web app URL is configured, makes links point to this gateway's web port on localhost. */
 function withOwnUrl(target: Target, { webPort, tlsCert, tlsPort }: GatewayFlags): Target {
-  const { wayIn } = target;
-  if (!webPort || !wayIn.startsWith(`${DEFAULT_URL}/#`)) return target;
+  const { baseLink } = target;
+  if (!webPort || !baseLink.startsWith(`${DEFAULT_URL}/#`)) return target;
   return {
     ...target,
-    wayIn: wayIn.replace(DEFAULT_URL, `http${tlsCert && tlsPort === undefined ? 's' : ''}://localhost:${webPort}`),
+    baseLink: baseLink.replace(DEFAULT_URL, `http${tlsCert && tlsPort === undefined ? 's' : ''}://localhost:${webPort}`),
   };
 }
 
@@ -81,12 +81,12 @@ function connectionTo({
   cluster,
   limits,
   security,
-  wayIn,
+  baseLink,
 }: Target): ClusterConnection & { readonly sharedConnection: GatewayConnection } {
   const onName = namesTo(logOf('gateway'));
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
   const balancers = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
-  return { ...balancers, sharedConnection: new GatewayConnection(balancers), wayIn: () => wayIn };
+  return { ...balancers, sharedConnection: new GatewayConnection(balancers), baseLink: () => baseLink };
 }
 
 /** Reads the secret that all gateways of a cluster share, creating its file if it is missing. @throws ConfigError, ExitError */

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { gatewaySecretFile } from '../../config/keys/gateway-secret';
 import { CLIENT, keyFileOf, partsOf } from '../../config/keys/holders';
 import { publicKeysFile } from '../../config/keys/public-keys';
-import { type ClusterConfig, hostOf, isThisHost } from '../../config/schema';
+import { type ClusterConfig, hostOf, isLoopbackHost } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 
 export const FILE = 'cluster.json';
@@ -26,7 +26,7 @@ export function nameHost(folder: string, host: string): Promise<void> {
 export function belongsHere(config: ClusterConfig): (address: string) => boolean {
   const file = path.join(path.dirname(config.file), THIS_HOST_FILE);
   const name = existsSync(file) && readFileSync(file, 'utf8').trim().toLowerCase();
-  return (address) => (name === false ? isThisHost(hostOf(address)) : hostOf(address) === name);
+  return (address) => (name === false ? isLoopbackHost(hostOf(address)) : hostOf(address) === name);
 }
 
 /**

@@ -8,7 +8,7 @@ import { BALANCER, serverHolder } from '../../config/keys/holders';
 import { makeKeys } from '../../config/keys/make';
 import { loadConfig } from '../../config/load';
 import { showPath } from '../../config/problems';
-import { A_URL, CLUSTER_SIZES, clusterSchema, hostOf, isAddress, isThisHost, isWebAppUrl } from '../../config/schema';
+import { A_URL, CLUSTER_SIZES, clusterSchema, hostOf, isAddress, isLoopbackHost, isWebAppUrl } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
@@ -128,8 +128,8 @@ function checkedHosts(text: string, servers: number | undefined): readonly strin
       throw refuse(host, `name each host once, and none that is called ${KEYS} or ${FILE}`);
     taken.add(folderOf(host));
   }
-  const here = hosts.find(isThisHost);
-  if (here !== undefined && !hosts.every(isThisHost)) {
+  const here = hosts.find(isLoopbackHost);
+  if (here !== undefined && !hosts.every(isLoopbackHost)) {
     throw refuse(here, 'the other hosts cannot reach it by that name; use the name or address that they know');
   }
   return hosts;
@@ -157,7 +157,7 @@ function configurationOf(
   const balancerAt = (index: number) => {
     const offset = index === 0 ? 0 : PORTS_EACH * (hosts.length + index);
     // Local processes connect over loopback, without DNS. The client port listens on all interfaces, for remote terminal clients.
-    const listen = webUrl && !isThisHost(hostOf(webUrl)) && { listen: { clients: address('*', offset) } };
+    const listen = webUrl && !isLoopbackHost(hostOf(webUrl)) && { listen: { clients: address('*', offset) } };
     return { clients: address(hosts[index], offset), servers: address(hosts[index], offset + 1), ...listen };
   };
   const config = {

@@ -30,7 +30,7 @@ export interface Report extends Health {
   readonly isServerReady: boolean;
 }
 
-export function isBelowRun(): boolean {
+export function isChildOfRun(): boolean {
   return process.env[REPORTS] !== undefined;
 }
 
@@ -42,7 +42,7 @@ export function isBelowRun(): boolean {
 export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Promise<(started: Watched) => void> {
   let watched = STARTING;
   const health = () => watched.health();
-  if (isBelowRun() && reported.push({ part, health }) === 1) keepReporting();
+  if (isChildOfRun() && reported.push({ part, health }) === 1) keepReporting();
   const metrics = async () => [
     ...commonMetrics(part, VERSION, PROTOCOL_VERSION, health()),
     ...(await watched.metrics()),

@@ -21,9 +21,9 @@ import type { EndingSignal } from './lifetime';
 import { REPORTS, type Report } from './monitor';
 import { Supervised, synod, watchOver } from './supervise';
 
-/** A child is hung after `STUCK_LOOKS` checks without a report. Counting checks, not time, tolerates a pause of this process. */
-const LOOK_MS = 5000;
-const STUCK_LOOKS = 4;
+/** A child is hung after `STUCK_POLLS` checks without a report. Counting checks, not time, tolerates a pause of this process. */
+const POLL_INTERVAL_MS = 5000;
+const STUCK_POLLS = 4;
 /** How long to wait for the children to become ready before continuing anyway. Without a quorum they never do. */
 const READY_MS = 30_000;
 const POLL_MS = 50;
@@ -81,7 +81,7 @@ class Host {
     const inOneProcess = onlyServerOf(this.config, this.wanted);
     if (inOneProcess) this.add(ALL, commandOf('run', { ...this.flags, config: this.config.file, inOneProcess }));
     else this.addEach(this.wanted);
-    systemTimers.every(LOOK_MS, () => {
+    systemTimers.every(POLL_INTERVAL_MS, () => {
       for (const part of this.parts.values()) part.look();
     });
     const welcomed = this.welcome();
@@ -207,7 +207,7 @@ class Part {
   isSplit = false;
   private child: ChildProcess | undefined;
   /** The number of checks since the last healthy report. Undefined during startup, which may take long. */
-  private silentLooks: number | undefined;
+  private silentPolls: number | undefined;
 
   constructor(
     private readonly name: string,
@@ -227,9 +227,9 @@ class Part {
   }
 
   look(): void {
-    if (this.silentLooks === undefined) return;
-    this.silentLooks += 1;
-    if (this.silentLooks <= STUCK_LOOKS) return;
+    if (this.silentPolls === undefined) return;
+    this.silentPolls += 1;
+    if (this.silentPolls <= STUCK_POLLS) return;
     log.error(`${this.name} is stuck, and is killed`);
     this.process.signal('SIGKILL');
   }
@@ -237,13 +237,13 @@ class Part {
   private onReport({ isAlive, isReady, isServerReady }: Report): void {
     this.isReady = isReady;
     // Replaying a long journal may block a server, so hang detection starts only after it has been ready once.
-    if (isReady || (isAlive && (isServerReady || this.silentLooks !== undefined))) this.silentLooks = 0;
+    if (isReady || (isAlive && (isServerReady || this.silentPolls !== undefined))) this.silentPolls = 0;
   }
 
   private forget(): void {
     this.child = undefined;
     this.isReady = false;
-    this.silentLooks = undefined;
+    this.silentPolls = undefined;
   }
 }
 

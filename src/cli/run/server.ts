@@ -70,7 +70,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   await refuseOtherMembers(config);
   let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
-  const { firstAdmin = starterOf(flags), gatewayKey = flags.keygen ? ownGatewayKey(config) : undefined } =
+  const { firstAdmin = startingUserKey(flags), gatewayKey = flags.keygen ? ownGatewayKey(config) : undefined } =
     config.access;
   const access = { ...config.access, firstAdmin, gatewayKey };
   const random = freshRandom();
@@ -113,7 +113,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
 }
 
 /** The public key of the user who starts the server. With --keygen there was no `synod init`, so this user is the first admin. */
-function starterOf(flags: ServerFlags): string | undefined {
+function startingUserKey(flags: ServerFlags): string | undefined {
   try {
     return flags.keygen ? keyText(signerFor({}).key) : undefined;
   } catch (error) {

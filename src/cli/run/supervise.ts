@@ -31,7 +31,7 @@ const END_WITHIN_MS = 10_000;
  * By default glibc has a heap for each thread and returns little of them, which costs a busy server 25 MB. Other C
  * libraries ignore this.
  */
-const HEAPS = { MALLOC_ARENA_MAX: '2' };
+const MALLOC_ENV = { MALLOC_ARENA_MAX: '2' };
 /**
  * Less memory and fewer garbage collections than with Node's defaults. Both can only be set when a process starts.
  * - Semi-space: with 4 MB instead of 16 MB, a busy server needs 30 MB less and is as fast.
@@ -206,7 +206,7 @@ export function spawnBound([program, ...args]: CommandLine, output: number | 'in
 
 /** The environment for a supervised child. A malloc setting that is already in the environment takes precedence. */
 export function childEnv(): NodeJS.ProcessEnv {
-  return { ...HEAPS, ...process.env, [SUPERVISED]: '1' };
+  return { ...MALLOC_ENV, ...process.env, [SUPERVISED]: '1' };
 }
 
 /**

@@ -11,7 +11,7 @@ export const MAX_HISTORY = 500;
 /** The default number of results per page of a search. */
 const DEFAULT_FOUND = 20;
 
-export const LOOK_UPS: readonly CommandEntry[] = [
+export const QUERY_COMMANDS: readonly CommandEntry[] = [
   {
     name: 'inbox',
     usage: '',

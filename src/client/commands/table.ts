@@ -6,13 +6,13 @@ import { DEVICES } from './devices';
 import { type CommandEntry, jsonForm } from './entry';
 import { LOCAL } from './local';
 import { PROGRAMS } from './programs';
-import { LOOK_UPS } from './queries';
+import { QUERY_COMMANDS } from './queries';
 import { ROOM_OPTIONS } from './room-options';
 import { OWN_POSTS, TALK } from './talk';
 
 export const COMMANDS: readonly CommandEntry[] = [
   ...TALK,
-  ...LOOK_UPS,
+  ...QUERY_COMMANDS,
   ...OWN_POSTS,
   ...DEVICES,
   ...ROOM_OPTIONS,

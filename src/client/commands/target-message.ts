@@ -7,7 +7,7 @@ export const NO_MESSAGE = 'there is no message here yet';
 export const UNCONFIRMED = 'your last message is not confirmed yet; try again when it is';
 
 /** What a client must provide about a room's displayed messages. */
-export interface MessagesAtHand {
+export interface DisplayedMessages {
   /** The index of the message that the user has selected. */
   readonly picked: number | undefined;
   /** Whether the user's latest post is still unconfirmed, in which case `lastOwn` would return the wrong message. */
@@ -21,7 +21,7 @@ export interface MessagesAtHand {
  * Replaces the message index 0 in an action with that of the default target, and turns `s/old/new/` into an edit.
  * @param typed the input as entered; '' to disable `s/old/new/`
  */
-export function withMessageMeant(action: Action, typed: string, messagesIn: (room: string) => MessagesAtHand): Action {
+export function withTargetMessage(action: Action, typed: string, messagesIn: (room: string) => DisplayedMessages): Action {
   const anyIn = (room: string, make: (index: number) => Action) => {
     const { picked, last } = messagesIn(room);
     const index = picked ?? last();

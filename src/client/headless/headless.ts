@@ -10,7 +10,7 @@ import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
 import { reviewBefore } from '../commands/people';
-import { type MessagesAtHand, withMessageMeant } from '../commands/target-message';
+import { type DisplayedMessages, withTargetMessage } from '../commands/target-message';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
 import { RecentMessages } from '../text/recent';
@@ -93,7 +93,7 @@ class Headless {
   private levels: ReadonlyMap<string, Level> = new Map();
   private notifiedAtMs = Number.NEGATIVE_INFINITY;
   /** The timeout for outstanding confirmations after the input has ended. */
-  private patience: NodeJS.Timeout | undefined;
+  private timeoutTimer: NodeJS.Timeout | undefined;
   /** Whether there is no more input. */
   private leaving = false;
   private closing = false;
@@ -177,7 +177,7 @@ class Headless {
     const { room } = this.currentRoom;
     if (commands || !text.startsWith('/')) {
       const { action, id } = format.parse(text, room);
-      return { id, action: withMessageMeant(action, commands ? text : '', this.messagesIn) };
+      return { id, action: withTargetMessage(action, commands ? text : '', this.messagesIn) };
     }
     if (!this.hasHintedAtCommands && isCommand(text)) {
       this.hasHintedAtCommands = true;
@@ -186,7 +186,7 @@ class Headless {
     return { action: say(room, text, 'message'), id: '' };
   }
 
-  private readonly messagesIn = (room: string): MessagesAtHand => ({
+  private readonly messagesIn = (room: string): DisplayedMessages => ({
     picked: undefined,
     isPosting: this.client.unconfirmedMessages > 0,
     last: () => this.recent.last(room)?.index,
@@ -228,7 +228,7 @@ class Headless {
     if (this.options.output.isTTY) this.showToReader(event);
     if (event.type === 'ended') return this.onEnded(event.status);
     // The wait starts again with each confirmation.
-    if (event.type === 'ack') this.patience?.refresh();
+    if (event.type === 'ack') this.timeoutTimer?.refresh();
     if (event.type === 'error') this.onError(event);
     else this.print(event);
     if (this.client.unconfirmed === 0) this.currentRoom.onSettled();
@@ -293,7 +293,7 @@ class Headless {
   private leave(): void {
     if (this.leaving) return;
     this.leaving = true;
-    this.patience = this.after(this.options.timeoutMs, () => this.onUnconfirmed());
+    this.timeoutTimer = this.after(this.options.timeoutMs, () => this.onUnconfirmed());
     this.maybeClose();
   }
 

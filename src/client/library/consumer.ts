@@ -17,8 +17,8 @@ import { EventQueue } from './event-queue';
 const LAZY_MS = 500;
 const MAX_UNCOMMITTED = 1000;
 /** A standby instance polls the position at this interval, and takes over after this many polls without progress. */
-const LOOK_MS = 500;
-const STILL_LOOKS = 4;
+const POLL_MS = 500;
+const STALLED_POLLS = 4;
 
 /** What a consumer needs of its chat. */
 export interface ConsumerSource extends Pick<Chat, 'send' | 'query'> {
@@ -129,7 +129,7 @@ export class Consumer {
     // Requeue the uncommitted events, because the other instance may not have got as far as this one.
     this.queue.requeue(this.uncommitted.splice(0));
     this.handled = 0;
-    for (let looks = 0; looks < STILL_LOOKS; ) {
+    for (let looks = 0; looks < STALLED_POLLS; ) {
       const next = await this.queue.peek();
       if (!next) return;
       if (next.position <= this.position) {
@@ -139,7 +139,7 @@ export class Consumer {
       const stopped = new Promise<void>((resolve) => {
         this.wake = resolve;
       });
-      await settledWithin(LOOK_MS, stopped, this.source.machine);
+      await settledWithin(POLL_MS, stopped, this.source.machine);
       const position = await this.lookUp();
       looks = position > this.position ? 0 : looks + 1;
       this.position = Math.max(position, this.position);

@@ -11,7 +11,7 @@
  *   too-slow       the buffer of unread events overflowed
  *   too-late       a consumer answered an event after its loop had moved on
  *   lease-over     as the abort reason of a lock's signal: no renewal was confirmed in time
- *   log-put-back   the cluster was restored from a backup (`other-birth` if it was recreated). This ends the chat
+ *   log-rolled-back the cluster was restored from a backup (`other-log` if it was recreated). This ends the chat
  *
  * Other codes come from the servers: `nick-in-use`, `text-too-long`, `muted`, `locked`, `removed`, …
  */

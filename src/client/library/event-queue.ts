@@ -22,7 +22,7 @@ export class EventQueue {
   private failure: SynodError | undefined;
   /** Callbacks that wake the loops waiting for an event. */
   private readonly waiting: (() => void)[] = [];
-  private onRoom: () => void = () => {};
+  private onCapacity: () => void = () => {};
 
   /** The fraction of the capacity in use, by events or by bytes, whichever is higher. Above 1 the queue is over its limit. */
   get fill(): number {
@@ -58,16 +58,16 @@ export class EventQueue {
   }
 
   /** Backpressure: if the queue is too full, returns a promise. Reading from the cluster should pause until it resolves. */
-  untilRoom(): Promise<void> | undefined {
+  untilCapacity(): Promise<void> | undefined {
     if (this.fill < PAUSE_SHARE || this.isOver) return undefined;
     return new Promise((resolve) => {
-      this.onRoom = resolve;
+      this.onCapacity = resolve;
     });
   }
 
-  /** Resolves the promise of `untilRoom`. */
+  /** Resolves the promise of `untilCapacity`. */
   readOn(): void {
-    this.onRoom();
+    this.onCapacity();
   }
 
   /** Closes the queue and discards its events. Only the first call has an effect. @param failure thrown to the reading loops */

@@ -85,7 +85,7 @@ class OpenChat implements Chat {
       this.onOpened = resolve;
       this.onRefused = reject;
     });
-    const ready = () => (this.loops > 0 && this.awaited === 0 ? this.unread.untilRoom() : undefined);
+    const ready = () => (this.loops > 0 && this.awaited === 0 ? this.unread.untilCapacity() : undefined);
     this.session = this.open({ onEvent: (event) => this.onEvent(event), ready });
     this.ended = this.session.ended.then((why) => this.onEnd(why));
     this.stopWaiting = thisMachine.timers.after(options.timeoutMs, () => this.onUnreachable());
@@ -261,7 +261,7 @@ class OpenChat implements Chat {
       if (event) queue.add(event);
       else this.endInOtherLog(happened);
     };
-    const reader = this.open({ onEvent, ready: () => queue.untilRoom() }, after);
+    const reader = this.open({ onEvent, ready: () => queue.untilCapacity() }, after);
     this.readers.add(reader);
     void reader.ended.then((why) => {
       this.readers.delete(reader);

@@ -58,7 +58,7 @@ export function leaveRoom(model: ChatModel, name: string): ChatModel {
 }
 
 /** Moves a draft that the user typed while in no room into the room that they have joined. */
-export function takeDraftAlong(model: ChatModel, name: string): ChatModel {
+export function moveDraftToRoom(model: ChatModel, name: string): ChatModel {
   const nowhere = findRoom(model, NO_ROOM);
   if (!nowhere) return model;
   const { draft, cursor, draftId } = nowhere;

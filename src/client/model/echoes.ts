@@ -6,13 +6,13 @@ import type { Command } from '../../chat/commands';
 import type { AckEvent, CancelledEvent, MessageEvent, RestoredPost, SentEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { List } from './list';
-import { appendNotice, type FailedEntry, type RoomEntry, type Said, scrollToEnd } from './messages';
+import { appendNotice, type FailedEntry, type RoomEntry, type DisplayedMessage, scrollToEnd } from './messages';
 import type { RoomModel } from './room';
 
 /** `queued`: not sent yet. `sent`: in flight. `committed`: in the log. */
 export type EchoState = 'queued' | 'sent' | 'committed';
 
-export interface Echo extends Said {
+export interface Echo extends DisplayedMessage {
   readonly id: string;
   readonly state: EchoState;
   /** How often the post was sent again. */
@@ -48,7 +48,7 @@ export function addEcho(room: RoomModel, id: string, nick: string, command: Post
 }
 
 /** Updates a room's echoes after posts were sent, acknowledged or cancelled. Posts of other rooms are ignored. */
-export function afterPostNews(room: RoomModel, event: SentEvent | AckEvent | CancelledEvent): RoomModel {
+export function afterPostUpdate(room: RoomModel, event: SentEvent | AckEvent | CancelledEvent): RoomModel {
   switch (event.type) {
     case 'sent': {
       const resends = new Map(event.posts.map(({ id, again }) => [id, again]));

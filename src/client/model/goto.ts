@@ -157,7 +157,7 @@ function goToIndex(model: ChatModel, name: string, index: number): Updated {
 }
 
 /** Resumes a jump that was waiting for the user to join this room. */
-export function goOnAfterJoin(model: ChatModel, name: string): Updated {
+export function resumeAfterJoin(model: ChatModel, name: string): Updated {
   if (!model.destination) return noEffects(model);
   const { joining = '', ...destination } = model.destination;
   return fold(joining) === fold(name)

@@ -2,7 +2,7 @@
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import type { RoomEvent, WelcomeEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
-import { takeDraftAlong } from './drafts';
+import { moveDraftToRoom } from './drafts';
 import { type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -46,7 +46,7 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
   const isThere = current.key === NO_ROOM || current.key === key;
   const isRequested = session === model.session && !model.otherRooms.includes(key);
   const isWanted = isRequested && joinedFrom === current.key && current.draft === '';
-  return isThere || isWanted ? takeDraftAlong(showRoom({ ...model, joinedFrom: key }, key), room) : undefined;
+  return isThere || isWanted ? moveDraftToRoom(showRoom({ ...model, joinedFrom: key }, key), room) : undefined;
 }
 
 export function onWelcome(model: ChatModel, { nick, person, session, position, rooms }: WelcomeEvent): Updated {

@@ -31,25 +31,25 @@ export interface OutageEntry {
 }
 
 /** The fields needed to display a message, shared by real messages, local echoes and failed posts. */
-export type Said = Pick<
+export type DisplayedMessage = Pick<
   MessageEvent,
   'nick' | 'nickNow' | 'bot' | 'text' | 'action' | 'notice' | 'target' | 'edited' | 'deleted' | 'file'
 >;
 
 /** The nick to display. An old message shows its author's current nick, because somebody else may have the old one now. */
-export function shownNick({ nick, nickNow }: Pick<Said, 'nick' | 'nickNow'>): string {
+export function shownNick({ nick, nickNow }: Pick<DisplayedMessage, 'nick' | 'nickNow'>): string {
   return nickNow ?? nick;
 }
 
 /** An own post that was refused, or that may or may not be in the log. */
-export interface FailedEntry extends Said {
+export interface FailedEntry extends DisplayedMessage {
   readonly type: 'failed';
   readonly reason: string;
   readonly time: number;
 }
 
 /** A read-only message from a log that has been replaced, or from the offline copy. */
-export interface PastEntry extends Said {
+export interface PastEntry extends DisplayedMessage {
   readonly type: 'past';
   readonly time: number;
 }

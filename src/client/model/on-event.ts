@@ -19,7 +19,7 @@ import { onQuoted, showListing } from './changes';
 import { onAllRooms } from './completion';
 import { onAlarm, onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
-import { addEcho, afterPostNews, failEcho, roomOfPost } from './echoes';
+import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
 import { joinId, noEffects, sendQuery, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onPlace } from './goto';
@@ -54,7 +54,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'sent':
     case 'ack':
     case 'cancelled':
-      return noEffects(changeRooms(model, (room) => afterPostNews(room, event)));
+      return noEffects(changeRooms(model, (room) => afterPostUpdate(room, event)));
     case 'history': {
       if (event.room === AUDIT_ROOM) return noEffects(notice(model, auditLines(event).join('\n')));
       const quoted = onQuoted(model, event);

@@ -12,7 +12,7 @@ import { changeMessages, changeTarget } from './changes';
 import { leaveRoom } from './drafts';
 import { andThen, type Effect, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
-import { goOnAfterJoin } from './goto';
+import { resumeAfterJoin } from './goto';
 import { onEntered, queriesAbout, showJoined } from './joining';
 import { appendNotice, lastLoggedEntry } from './messages';
 import type { ChatModel } from './model';
@@ -110,8 +110,8 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   }
   if (changesTarget(event.event) || event.event === 'erased') return noEffects(changeMessages(before, event));
   if (event.again) return noEffects(showJoined(before, event) ?? before);
-  const isOwnDeed = event.nick === before.nick;
-  if (isOwnDeed && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
+  const isOwnAction = event.nick === before.nick;
+  if (isOwnAction && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
   if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
   const isDirect = isConversation(event.room);
   const open = isDirect ? withPresentName(followNick(before, event), event) : before;
@@ -119,15 +119,15 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   const room = findRoom(open, event.room) ?? (isDirect ? undefined : roomToOpen(open, event.room));
   const model = {
     ...(room ? replaceRoom(open, room, afterRoomEvent(room, event, viewerOf(open, room))) : open),
-    nick: isOwnDeed && event.event === 'nick' ? event.text : open.nick,
+    nick: isOwnAction && event.event === 'nick' ? event.text : open.nick,
     position: Math.max(open.position, event.position),
   };
   if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
-  if (!isOwnDeed || event.event !== 'join') return noEffects(model);
+  if (!isOwnAction || event.event !== 'join') return noEffects(model);
   const effects = queriesAbout(event.room);
   // People are listed only if the user was already in the room. A room opened by pre-join history alone is a new join.
   if (room?.people.length) return { model, effects };
-  return andThen({ model: onEntered(model, event), effects }, (next) => goOnAfterJoin(next, event.room));
+  return andThen({ model: onEntered(model, event), effects }, (next) => resumeAfterJoin(next, event.room));
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {

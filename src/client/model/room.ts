@@ -57,14 +57,14 @@ export interface RoomModel {
   readonly gapRequested: number | undefined;
   /** The index of the message that the user selected, or that the last `/goto` found. */
   readonly highlighted: number | undefined;
-  /** Cache of the parents of replies that are not in the timeline, by index. `asked`: being fetched. `gone`: unavailable. */
+  /** Cache of the parents of replies that are not in the timeline, by index. `requested`: being fetched. `gone`: unavailable. */
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
   /** Whether the timeline has ever held a reply, and a thread listing. If not, scans for these are skipped. */
   readonly hasReplies: boolean;
   readonly hasListing: boolean;
   /** undefined if the end of the room is shown. */
   readonly scrolled: Scrolled | undefined;
-  /** Whether older messages can be fetched. `unasked`: nothing was fetched yet, so the latest page is fetched automatically. */
+  /** Whether older messages can be fetched. `unrequested`: nothing was fetched yet, so the latest page is fetched automatically. */
   readonly earlier: 'unrequested' | 'maybe' | 'requested' | 'none';
   /** Whether the user requested the member list. If so, the answer is printed; otherwise it only updates `people`. */
   readonly namesRequested: boolean;

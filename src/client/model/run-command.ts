@@ -7,7 +7,7 @@ import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';
 import { reviewBefore } from '../commands/people';
 import type { MessageCommand } from '../commands/table';
-import { NO_MESSAGE, UNCONFIRMED, withMessageMeant } from '../commands/target-message';
+import { NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../commands/target-message';
 import type { MessageEvent } from '../session/events';
 import type { Query } from '../session/queries';
 import { kindOf } from '../session/rooms';
@@ -111,10 +111,10 @@ function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
 /** Executes a parsed action. @param typed the input that the action was parsed from */
 export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   const { current, person } = model;
-  const action = withMessageMeant(requested, typed, () => ({
+  const action = withTargetMessage(requested, typed, () => ({
     picked: current.highlighted,
     isPosting: current.echoes.length > 0,
-    last: () => messageMeant(current),
+    last: () => targetMessageIndex(current),
     lastOwn: () => lastMessageOf(current, person),
   }));
   switch (action.type) {
@@ -162,7 +162,7 @@ function runCommand(model: ChatModel, command: Command): Updated {
 
 /** Posts a command about a message. Without an index, it applies to the selected message, or else the last visible one. */
 function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
-  const index = command.index || messageMeant(model.current);
+  const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
   // Clicking a reaction keeps the current highlight, which a link may have set. Other commands clear it.
@@ -170,7 +170,7 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
   return post(isClick ? model : pick(model, undefined), { ...command, index, ...text });
 }
 
-function messageMeant({ highlighted, entries, scrolled }: RoomModel): number | undefined {
+function targetMessageIndex({ highlighted, entries, scrolled }: RoomModel): number | undefined {
   return highlighted ?? (loggedEntryBefore(entries, entries.length - (scrolled?.below ?? 0))?.index || undefined);
 }
 
@@ -186,7 +186,7 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
   if (current.draft !== '') return noEffects(notice(model, 'send or delete your draft first'));
   if (of === 'own' && current.echoes.length > 0 && !current.highlighted)
     return noEffects(errorNotice(model, UNCONFIRMED));
-  const index = of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : messageMeant(current);
+  const index = of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : targetMessageIndex(current);
   const at = findMessage(current.entries, index ?? 0);
   if (at === undefined) return noEffects(notice(model, of === 'own' ? 'no message of yours is in view' : NO_MESSAGE));
   const typed = start(current.entries.at(at) as MessageEvent);
@@ -359,7 +359,7 @@ function messageAt({ entries }: RoomModel, index = 0): MessageEvent | undefined 
 }
 
 function copy(model: ChatModel, index: number): Updated {
-  const message = messageAt(model.current, index || messageMeant(model.current));
+  const message = messageAt(model.current, index || targetMessageIndex(model.current));
   if (!message || message.deleted) return noEffects(errorNotice(model, 'there is no such message in view'));
   return { model: pick(model, undefined), effects: [{ type: 'copy', text: copiedOf(message.text) }] };
 }

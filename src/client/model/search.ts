@@ -31,7 +31,7 @@ export function hasMore({ before, messages }: Search): boolean {
 }
 
 /** Fetches the next page of older results, if there may be one. */
-export function searchOn(model: ChatModel): Updated {
+export function continueSearch(model: ChatModel): Updated {
   const { search } = model;
   if (!search || search.isRequested || !hasMore(search)) return noEffects(model);
   const effects = [sendQuery(searchFor(search.text, search.before), idOf(search))];

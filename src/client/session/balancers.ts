@@ -20,8 +20,8 @@ const TICK_MS = 250;
 /** Ticks of silence before the current balancer is probed. It answers a probe itself, which rules out slow servers as the cause. */
 const PROBE_AFTER_TICKS = 2;
 /** Ticks of silence before the other balancers are probed. Doubles with each failover, as the client's own network may be slow. */
-const PATIENCE_TICKS = 4;
-const MAX_PATIENCE_TICKS = 16;
+const TIMEOUT_TICKS = 4;
+const MAX_TIMEOUT_TICKS = 16;
 /** After this long on one balancer, the silence timeout is reset to its initial value. */
 const SETTLED_MS = 60_000;
 const PROBE_EVERY_TICKS = 4;
@@ -85,7 +85,7 @@ class Failover implements Dealer {
   private ticks = 0;
   /** Ticks since the oldest send after which nothing has been received; undefined if no reply is awaited. */
   private silentTicks: number | undefined;
-  private patienceTicks = PATIENCE_TICKS;
+  private timeoutTicks = TIMEOUT_TICKS;
   /** False while the owner applies backpressure. Silence is not counted during that time. */
   private isReading = true;
   private isClosed = false;
@@ -117,19 +117,19 @@ class Failover implements Dealer {
   }
 
   private get isSilent(): boolean {
-    return (this.silentTicks ?? 0) >= this.patienceTicks;
+    return (this.silentTicks ?? 0) >= this.timeoutTicks;
   }
 
   private wake(): void {
-    const isResting = this.standing === 'serves' && this.silentTicks === undefined && this.others.length === 0;
-    if (!isResting && !this.isClosed) this.alarm.within(TICK_MS);
+    const isIdle = this.standing === 'serves' && this.silentTicks === undefined && this.others.length === 0;
+    if (!isIdle && !this.isClosed) this.alarm.within(TICK_MS);
   }
 
   private tick(): void {
     this.wake();
     if (!this.isReading) return;
     this.ticks += 1;
-    if (this.balancers.machine.clock.monotonicMs() - this.movedMs >= SETTLED_MS) this.patienceTicks = PATIENCE_TICKS;
+    if (this.balancers.machine.clock.monotonicMs() - this.movedMs >= SETTLED_MS) this.timeoutTicks = TIMEOUT_TICKS;
     if (this.silentTicks !== undefined) this.silentTicks += 1;
     const probesAll = this.others.length > 0 && this.ticks % PROBE_EVERY_TICKS === 0;
     if (probesAll || this.silentTicks === PROBE_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
@@ -187,7 +187,7 @@ class Failover implements Dealer {
     const { cluster } = this.balancers;
     const isBetter = info.phase === 'serving' || !this.current.isUp || this.isSilent;
     if (!isBetter || !next.isUp || (cluster !== '' && info.cluster !== cluster)) return;
-    if (this.current.isUp && this.isSilent) this.patienceTicks = Math.min(2 * this.patienceTicks, MAX_PATIENCE_TICKS);
+    if (this.current.isUp && this.isSilent) this.timeoutTicks = Math.min(2 * this.timeoutTicks, MAX_TIMEOUT_TICKS);
     this.others = [this.current, ...this.others.filter((other) => other !== next)];
     this.stopLooking();
     this.current = next;

@@ -33,7 +33,7 @@ export interface ConnectOptions
   readonly sharedConnection?: SharedConnection;
   readonly onEvent: (event: ClientEvent) => void;
   /** The cluster's base link (config/keys/invitation-link.ts). Without it, invitations are bare codes and files have no `url`. */
-  readonly wayIn?: () => string;
+  readonly baseLink?: () => string;
   /** Saves the session for the next process. Without it, posts that have no outcome are lost when this process ends. */
   readonly outbox?: Outbox;
   /** Backpressure: if this returns a promise, nothing more is read from the cluster until the promise resolves. */
@@ -160,12 +160,12 @@ export class Client {
 
   /** Creates an invitation for a new device, and emits `invited` once it is committed. @param room the room to name in the link */
   invite(invitation: Invitation, origin = NO_ORIGIN, room?: string): void {
-    const { machine, wayIn } = this.options;
+    const { machine, baseLink } = this.options;
     const { type: what } = invitation;
     this.invited += 1;
     const id = origin.id || `invitation ${this.invited}`;
     const [code, nick] = [newCode(what, machine), 'nick' in invitation ? invitation.nick : this.nick];
-    const form = formOf(what, wayIn?.() ?? '', { join: code, nick, room });
+    const form = formOf(what, baseLink?.() ?? '', { join: code, nick, room });
     this.invitations.set(id, { type: 'invited', what, nick, code, ...form, id });
     this.post({ ...invitation, code: hashOfCode(code) }, id, origin.line);
   }
@@ -196,7 +196,7 @@ export class Client {
     this.perform(this.session.active(on, this.now()));
   }
 
-  /** @see Questions.queryQuietly */
+  /** @see Queries.queryQuietly */
   queryQuietly(...args: Parameters<Queries['queryQuietly']>): void {
     this.perform(this.session.queryQuietly(this.now(), ...args));
   }
@@ -266,10 +266,10 @@ export class Client {
 
   /** Adds download URLs to the files in an event. The session cannot, because it does not have the web app's address. */
   private withUrls<Event extends ClientEvent>(event: Event): Event {
-    const { wayIn } = this.options;
-    if (wayIn && event.type === 'message' && event.file)
-      return { ...event, file: { ...event.file, url: urlOfFile(wayIn(), event.file) } };
-    return wayIn && 'messages' in event
+    const { baseLink } = this.options;
+    if (baseLink && event.type === 'message' && event.file)
+      return { ...event, file: { ...event.file, url: urlOfFile(baseLink(), event.file) } };
+    return baseLink && 'messages' in event
       ? { ...event, messages: event.messages.map((message) => this.withUrls(message)) }
       : event;
   }

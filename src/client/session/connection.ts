@@ -235,7 +235,7 @@ export class Connection {
   }
 
   /** Milliseconds until `tick` next has work to do, while the client is assigned to a server. */
-  restMs(nowMs: number): number {
+  idleMs(nowMs: number): number {
     if (this.transportHasHeartbeat) return Number.POSITIVE_INFINITY;
     const dueMs = Math.min(this.pingedMs + this.limits.pingMs, this.heardMs + this.limits.silenceMs);
     return Math.min(Math.ceil(dueMs - nowMs), STOPPED_MS / 2);

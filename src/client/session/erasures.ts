@@ -1,10 +1,10 @@
 /** After this client deletes something, polls until the servers have erased it from disk, and reports how many have. */
-import type { ServerGlance } from '../../protocol/wire/client';
+import type { ServerSummary } from '../../protocol/wire/client';
 import type { ErasedEvent } from './events';
 
 const POLL_MS = 1000;
 /** After this timeout the progress is reported even if a running server has not finished erasing. */
-const PATIENCE_MS = 90_000;
+const ERASURE_TIMEOUT_MS = 90_000;
 
 export class Erasures {
   /** This client's latest deletion; undefined once its erasure has been reported. */
@@ -12,13 +12,13 @@ export class Erasures {
   private isQuerying = false;
   private queryAtMs = 0;
 
-  /** @param ask fetches the state of all servers; passes an empty list if the query fails */
+  /** @param sendQuery fetches the state of all servers; passes an empty list if the query fails */
   constructor(
-    private readonly sendQuery: (onServers: (servers: readonly ServerGlance[]) => void) => void,
+    private readonly sendQuery: (onServers: (servers: readonly ServerSummary[]) => void) => void,
     private readonly emit: (event: ErasedEvent) => void,
   ) {}
 
-  get isResting(): boolean {
+  get isIdle(): boolean {
     return !this.awaited;
   }
 
@@ -40,7 +40,7 @@ export class Erasures {
       if (!this.awaited || servers.length === 0) return;
       const { position, sinceMs } = this.awaited;
       const others = servers.filter(({ erased }) => erased < position);
-      if (others.some(({ state }) => state !== 'silent') && nowMs - sinceMs < PATIENCE_MS) return;
+      if (others.some(({ state }) => state !== 'silent') && nowMs - sinceMs < ERASURE_TIMEOUT_MS) return;
       this.awaited = undefined;
       this.emit({ type: 'erased', position, erased: servers.length - others.length, servers: servers.length });
     });

@@ -8,7 +8,7 @@ import type { Command } from '../../chat/commands';
 import type { DetailedOther, MessageMarks } from '../../chat/kinds';
 import type { QueryKind, QueryResult } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
-import type { ServerGlance } from '../../protocol/wire/client';
+import type { ServerSummary } from '../../protocol/wire/client';
 import type { Invitation } from './invitations';
 
 export interface WelcomeEvent {
@@ -335,7 +335,7 @@ export interface ClusterEvent {
   /** The leader's ballot, as `counter.server`; '' for none. */
   readonly ballot: string;
   /** All servers, by id. */
-  readonly servers: readonly ServerGlance[];
+  readonly servers: readonly ServerSummary[];
   /** The ID of the query. */
   readonly id?: string;
 }

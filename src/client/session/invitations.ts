@@ -28,27 +28,27 @@ export function isMadePassword(password: string): boolean {
   return PASSWORD.test(password);
 }
 
-/** Formats a new code as a link or a token. @param wayIn the cluster's base link (config/keys/invitation-link.ts); '' if unknown */
+/** Formats a new code as a link or a token. @param baseLink the cluster's base link (config/keys/invitation-link.ts); '' if unknown */
 export function formOf(
   what: Invitation['type'],
-  wayIn: string,
+  baseLink: string,
   invited: Parameters<typeof linkOf>[1],
 ): Pick<InvitedEvent, 'link' | 'token'> {
   const secret = invited.join.replaceAll('-', '').toLowerCase();
   if (what === 'add-bot' || what === 'add-token') {
-    const way = btoa(wayIn).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+    const way = btoa(baseLink).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
     return { token: `synod_${secret}${way && `.${way}`}` };
   }
-  if (what === 'add-webhook') return { link: `${wayIn.replace(/\/?(#.*)?$/, '')}/hooks/${secret}` };
-  return what === 'add-password' || wayIn === '' ? {} : { link: linkOf(wayIn, invited) };
+  if (what === 'add-webhook') return { link: `${baseLink.replace(/\/?(#.*)?$/, '')}/hooks/${secret}` };
+  return what === 'add-password' || baseLink === '' ? {} : { link: linkOf(baseLink, invited) };
 }
 
-/** Builds an invitation link. @param wayIn the cluster's base link (config/keys/invitation-link.ts) */
+/** Builds an invitation link. @param baseLink the cluster's base link (config/keys/invitation-link.ts) */
 export function linkOf(
-  wayIn: string,
+  baseLink: string,
   { join, nick, room }: { join: string; nick: string; room?: string | undefined },
 ): string {
-  const [page, rest] = wayIn.split('#');
+  const [page, rest] = baseLink.split('#');
   const own = new URLSearchParams({ join: join.replaceAll('-', ''), nick, ...(room !== undefined && { room }) });
   return `${page}#${String(own).replaceAll('&', '/')}${rest ? `/${rest}` : ''}`;
 }

@@ -40,7 +40,7 @@ export class Lease {
   /** When the latest confirmed `lock` or `renew` was first sent. */
   private sinceMs = 0;
   /** Whether an event about the lock has arrived since the lock was last queried. */
-  private hasNews = false;
+  private hasUpdate = false;
   private holderFence = 0;
   private wake: () => void = () => {};
   private cancelStop: Cancel = () => {};
@@ -78,7 +78,7 @@ export class Lease {
     if (event.type !== 'room-event' || (event.event !== 'locked' && event.event !== 'unlocked')) return;
     if (event.lock !== this.options.name.toLowerCase()) return;
     if (this.state === 'held' && !(event.event === 'unlocked' && event.how === 'stopping')) return;
-    this.hasNews = true;
+    this.hasUpdate = true;
     this.wake();
   }
 
@@ -128,7 +128,7 @@ export class Lease {
   /** Returns when the lock is held, or the claim has ended. */
   private async waitInQueue(): Promise<void> {
     while (!this.isOver) {
-      this.hasNews = false;
+      this.hasUpdate = false;
       const rows = await this.session.query('locks', this.options.name);
       const [holder] = rows ?? [];
       const own = rows?.find(({ claim }) => claim === this.claim);
@@ -183,14 +183,14 @@ export class Lease {
 
   /** Waits until the next renewal is due or a lock event arrives. @returns whether the renewal is due */
   private async untilDue(): Promise<boolean> {
-    if (!this.hasNews && !this.isOver) {
+    if (!this.hasUpdate && !this.isOver) {
       const news = new Promise<void>((resolve) => {
         this.wake = resolve;
       });
       await settledWithin(Math.max(0, this.leftUntilRenewalMs), news, this.machine);
     }
-    const isDue = !this.hasNews || this.leftUntilRenewalMs <= 0;
-    this.hasNews = false;
+    const isDue = !this.hasUpdate || this.leftUntilRenewalMs <= 0;
+    this.hasUpdate = false;
     return isDue;
   }
 

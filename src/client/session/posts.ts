@@ -350,8 +350,8 @@ export class Posts {
     for (const command of joinsOf(rooms)) this.take(command, NO_ORIGIN, bytesOf(command), undefined);
     for (const open of [...sent.filter(isJoin), ...neverSent]) {
       if (isSilent(open)) continue; // `ReadMarkers` sends its markers again itself.
-      const isMeant = sameCluster || open.postedMs !== undefined || isJoin(open);
-      if (isMeant && open.command.type !== 'read') this.take(open.command, open, open.bytes, open.postedMs);
+      const isIntended = sameCluster || open.postedMs !== undefined || isJoin(open);
+      if (isIntended && open.command.type !== 'read') this.take(open.command, open, open.bytes, open.postedMs);
       else this.out.emitError(NOT_POSTED, isPost(open) ? FOR_OTHER_LOG : notDone(open.command), open);
     }
     return unknown;

@@ -14,7 +14,7 @@ import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
 import {
   type ClientRequest,
-  type ServerGlance,
+  type ServerSummary,
   type ServerMessage,
   TOO_MANY_QUERIES,
   type WireEvent,
@@ -139,7 +139,7 @@ export class Queries {
   }
 
   /** Fetches the state of all servers for internal use. @param onServers receives an empty list if the query fails */
-  queryServers(onServers: (servers: readonly ServerGlance[]) => void): void {
+  queryServers(onServers: (servers: readonly ServerSummary[]) => void): void {
     const onAnswer = (answer: QueryReply) => onServers(answer.type === 'cluster' ? answer.servers : []);
     if (this.pending.size >= MAX_QUERIES) onServers([]);
     else this.sendQuery({ type: 'cluster' }, { onAnswer, onError: () => onServers([]) });

@@ -10,7 +10,7 @@ export class ReadMarkers {
   /** @param post queues the marker's command; returns false if it cannot be queued now */
   constructor(private readonly post: (room: string, index: number) => boolean) {}
 
-  get isResting(): boolean {
+  get isIdle(): boolean {
     return this.unsent.size === 0;
   }
 

@@ -45,7 +45,7 @@ export class LogReader {
   }
 
   /** Whether the reader is live and has no retry scheduled. */
-  get isResting(): boolean {
+  get isIdle(): boolean {
     return this.isLive && !this.again.armed;
   }
 

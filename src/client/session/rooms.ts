@@ -57,7 +57,7 @@ function sharedEventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
 export class Rooms {
   /** The rooms that the person is in. */
   private readonly joined = new Set<string>();
-  /** `asked`: the rooms that this client was told to join, by `keyOf`. `entered`: those of them that it has joined. */
+  /** `requested`: the rooms that this client was told to join, by `keyOf`. `entered`: those of them that it has joined. */
   private readonly requested = new Set<string>();
   private readonly entered = new Set<string>();
   /** How many messages each room is known to have. */
@@ -317,9 +317,9 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
 
 /** Applies to a message those of the later events that refer to it, such as edits, reactions and replies. */
 export function withLater(message: MessageEvent, later: readonly WireEvent[]): MessageEvent {
-  return later.reduce((sofar, one) => {
+  return later.reduce((result, one) => {
     const event = one.target === message.index ? eventOf(one) : undefined;
-    return event ? amended(sofar, one.kind, event) : sofar;
+    return event ? amended(result, one.kind, event) : result;
   }, message);
 }
 

@@ -3,7 +3,7 @@
  * order until each has an outcome, and emits room events in order, exactly once and without gaps. It does no I/O: frames and time
  * are passed to its methods, and each call returns the effects to perform.
  *
- *   detached ─ assigned ─▶ opening ─ welcome ─▶ reading ─ last page ─▶ live
+ * unassigned ─ assigned ─▶ opening ─ welcome ─▶ reading ─ last page ─▶ live
  *      ▲                      ▲                    ▲                    │
  *      └─ silence, unknown ───┴─ assigned ─────────┴─ gap ──────────────┘
  *
@@ -229,8 +229,8 @@ export class ClientSession {
   /** Milliseconds from the last call until the next `tick` is due; may be Infinity. */
   get tickMs(): number {
     const { stage, reader, posts, queries, erasures, markers } = this;
-    const isResting = reader.isResting && posts.size + queries.size === 0 && erasures.isResting && markers.isResting;
-    return stage === 'reading' && isResting ? Math.max(TICK_MS, this.connection.restMs(this.nowMs)) : TICK_MS;
+    const isIdle = reader.isIdle && posts.size + queries.size === 0 && erasures.isIdle && markers.isIdle;
+    return stage === 'reading' && isIdle ? Math.max(TICK_MS, this.connection.idleMs(this.nowMs)) : TICK_MS;
   }
 
   /** The position up to which the log has been read. */
@@ -327,7 +327,7 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** @see Questions.queryQuietly */
+  /** @see Queries.queryQuietly */
   queryQuietly(nowMs: number, ...args: Parameters<Queries['queryQuietly']>): Effects {
     this.nowMs = nowMs;
     this.queries.queryQuietly(...args);

@@ -32,7 +32,7 @@ export interface FileToSend {
 export type Content = Extract<QueryReply, { readonly type: 'content' }>;
 
 /** The operations that transfers need from the client. */
-export interface Carrier {
+export interface TransferClient {
   post(command: Command, id: string): void;
   sendQuery(query: QuietQuery, then: (answer: QueryReply | ErrorEvent) => void): void;
   emit(event: ClientEvent): void;
@@ -73,7 +73,7 @@ export class Transfers {
   private hasEnded = false;
   private interrupt = () => {};
 
-  constructor(private readonly carrier: Carrier) {}
+  constructor(private readonly carrier: TransferClient) {}
 
   /** How many uploads have no outcome. */
   get size(): number {
@@ -85,7 +85,7 @@ export class Transfers {
     const upload = { id, file, secret: hexOf(this.carrier.randomBytes(16)), isCancelled: false, isPosted: false };
     this.uploads = [...this.uploads, upload];
     this.tell(upload, 0);
-    this.turn = this.turn.then(() => (upload.isCancelled ? undefined : this.carryOut(upload)));
+    this.turn = this.turn.then(() => (upload.isCancelled ? undefined : this.executeTask(upload)));
   }
 
   /** Cancels an upload. @returns false if no upload has this ID, or if its message has already been posted */
@@ -124,7 +124,7 @@ export class Transfers {
     return true;
   }
 
-  private async carryOut(upload: Upload): Promise<void> {
+  private async executeTask(upload: Upload): Promise<void> {
     const { file, secret } = upload;
     const { room, name, bytes, text = '', target, width, height } = file;
     const id = idOfSecret(secret);

@@ -39,7 +39,7 @@ export interface FileKind<Content> {
   readonly maxBytes: number;
   readonly schema: Schema<Content>;
   /** Whether the content is worth keeping for the user. If it is not, the file may be deleted. */
-  readonly isWorth: (content: Content) => boolean;
+  readonly isWorthKeeping: (content: Content) => boolean;
   readonly warnings: {
     /** The warning for a file that cannot be read. */
     readonly damaged: string;
@@ -57,7 +57,7 @@ export const OUTBOX_FILE: FileKind<SavedSession> = {
   // JSON takes up to six bytes for a character.
   maxBytes: 8 * MAX_SAVED_BYTES,
   schema: SavedSession,
-  isWorth: ({ settled, done, commands }) => {
+  isWorthKeeping: ({ settled, done, commands }) => {
     // Unconfirmed joins and read markers alone are not worth keeping.
     return commands.some(({ type }, at) => {
       return type !== 'join' && type !== 'read' && !done.includes(settled + at + 1);
@@ -83,7 +83,7 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
     ),
     MAX_DRAFTS,
   ),
-  isWorth: (drafts) => drafts.some(({ text }) => text !== ''),
+  isWorthKeeping: (drafts) => drafts.some(({ text }) => text !== ''),
   warnings: {
     damaged: 'unfinished text cannot be read',
     more: 'another window has left unfinished text as well: open one more window to get it',
@@ -140,18 +140,18 @@ export function openWindowFile<Content>(
       .filter((one) => !isUnfinished(one))
       .flatMap((one) => read(path.join(folder, one), kind, warnings));
     const worthFirst = left.toSorted((one, other) => {
-      return Number(kind.isWorth(other.content)) - Number(kind.isWorth(one.content));
+      return Number(kind.isWorthKeeping(other.content)) - Number(kind.isWorthKeeping(one.content));
     });
     for (const { from, content } of worthFirst) {
       if (found === undefined && isOwn(content)) {
         if (take(from, file)) found = content;
-      } else if (kind.isWorth(content)) warnings.push(kind.warnings.more);
+      } else if (kind.isWorthKeeping(content)) warnings.push(kind.warnings.more);
       else rmSync(from, { force: true });
     }
     const others = files.filter(
       (one) => !abandoned.includes(one) && stateOfProcess(markIn(one, name) ?? '') === 'unknown',
     );
-    if (others.some((one) => hasWorth(path.join(folder, one), kind))) warnings.push(kind.warnings.elsewhere);
+    if (others.some((one) => isFileWorthKeeping(path.join(folder, one), kind))) warnings.push(kind.warnings.elsewhere);
   } catch (error) {
     warnings.push(notSaved(folder, kind, error));
   }
@@ -226,9 +226,9 @@ function setAside(file: string, why: string, kind: Pick<FileKind<unknown>, 'warn
 }
 
 /** Whether a file has content worth keeping. Never changes the file, because another window may still be writing it. */
-function hasWorth<Content>(file: string, kind: FileKind<Content>): boolean {
+function isFileWorthKeeping<Content>(file: string, kind: FileKind<Content>): boolean {
   try {
-    return statSync(file).size <= kind.maxBytes && kind.isWorth(decodeFile(kind, readFileSync(file, 'utf8')));
+    return statSync(file).size <= kind.maxBytes && kind.isWorthKeeping(decodeFile(kind, readFileSync(file, 'utf8')));
   } catch {
     return false;
   }

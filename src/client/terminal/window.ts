@@ -24,7 +24,7 @@ import { fileAt, pathOf, saveFile } from './own-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
 import type { WindowEffect } from './state';
 import { openWindow, update, type WindowEvent } from './update';
-import { isTroubled } from './view/status';
+import { hasConnectionProblem } from './view/status';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { view } from './view/view';
 
@@ -43,7 +43,7 @@ export interface WindowClient extends SessionOfView {
 }
 
 /** Writes the user's local files: preferences and drafts. */
-export interface Personal {
+export interface UserFiles {
   /**
    * Changes a preference in the configuration file.
    * @returns all preferences after that, or one line that says what is wrong
@@ -53,12 +53,12 @@ export interface Personal {
   keepDrafts(drafts: Drafts): string;
 }
 
-export interface WindowParts extends Opening, Personal {
+export interface WindowParts extends Opening, UserFiles {
   readonly wallMs: () => number;
   readonly connect: (onEvent: (event: ClientEvent) => void, ready: ConnectOptions['ready']) => WindowClient;
 }
 
-export type WindowOptions = Opening & Personal & Omit<ConnectOptions, 'onEvent' | 'ready'>;
+export type WindowOptions = Opening & UserFiles & Omit<ConnectOptions, 'onEvent' | 'ready'>;
 
 /** The least time between two draws, milliseconds. */
 const DRAW_MS = 33;
@@ -144,7 +144,7 @@ class ChatWindow {
       () => pauses.next(),
     );
     this.client.active();
-    this.carryOut(first.effects);
+    this.executeTask(first.effects);
   }
 
   private onInput(event: WindowEvent): void {
@@ -218,7 +218,7 @@ class ChatWindow {
 
   private tick(): void {
     const { chat, overlay } = this.state;
-    const showsTimes = isTroubled(chat) || overlay?.type === 'cluster';
+    const showsTimes = hasConnectionProblem(chat) || overlay?.type === 'cluster';
     // Keep ticking while there are unread messages, because they may have been read on another device.
     if (!showsTimes && !hasUnread(chat) && chat.markersInTicks === 0) return;
     this.handle({ type: 'tick', time: this.parts.wallMs(), nextTryMs: this.client.nextTryMs });
@@ -231,11 +231,11 @@ class ChatWindow {
     const { model, effects } = update(this.state, event);
     this.state = model;
     this.drafts.onChange(model);
-    this.carryOut(effects);
+    this.executeTask(effects);
     this.drawSoon();
   }
 
-  private carryOut(effects: readonly WindowEffect[]): void {
+  private executeTask(effects: readonly WindowEffect[]): void {
     for (const effect of effects) {
       switch (effect.type) {
         case 'close':

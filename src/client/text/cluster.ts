@@ -1,7 +1,7 @@
 /** Formats server reports for display: how a message was committed, the state of the servers, and how many more may fail. */
 import { isConversation } from '../../chat/names';
 import { counted } from '../../lib/format';
-import type { GlanceState } from '../../protocol/wire/client';
+import type { SummaryState } from '../../protocol/wire/client';
 import { linkTo } from '../commands/place';
 import type { ClusterEvent, WhyEvent } from '../session/events';
 import { clockOf } from './dates';
@@ -46,7 +46,7 @@ function formatServer({ id, state, committed, lag, clients, silentMs }: ClusterE
 // ---- How many may fail -------------------------------------------------------------------------------------------
 
 /** Only servers in these states vote, so only they count for a majority. */
-const VOTING: readonly string[] = ['leader', 'follower', 'candidate', 'catching-up'] satisfies readonly GlanceState[];
+const VOTING: readonly string[] = ['leader', 'follower', 'candidate', 'catching-up'] satisfies readonly SummaryState[];
 
 const NUMBER_TEXTS = ['none', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight'];
 

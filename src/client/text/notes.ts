@@ -30,7 +30,7 @@ export type WebAppPush = Note | { readonly close: readonly string[] };
  * Whether a push subscription belongs to Safari. There, tags do not replace notifications, every push must show one, and it
  * cannot be closed for half a minute. A push sent to dismiss a notification would therefore stay on the screen itself.
  */
-export function isOfSafari(endpoint: string): boolean {
+export function isSafariEndpoint(endpoint: string): boolean {
   return /^https:\/\/[\w.-]+\.push\.apple\.com\//.test(endpoint);
 }
 

@@ -51,7 +51,7 @@ export function gatewaySigner(secret: Uint8Array): Signer {
   return signerOfKey(keyOfSeed(derived(secret, GATEWAY_KEY_LABEL)));
 }
 
-/** The gateways' public key, as it appears in the configuration under `people.doorKey`. */
+/** The gateways' public key, as it appears in the configuration under `people.gatewayKey`. */
 export function gatewayKeyOf(secret: Uint8Array): string {
   return keyText(gatewaySigner(secret).key);
 }

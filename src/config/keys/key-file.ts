@@ -7,7 +7,7 @@ import type { KeyPair, Security } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
 import { isAddress, isWebAppUrl, MAX_BALANCERS } from '../schema';
 import { CLIENT, roleOf } from './holders';
-import { OWNER_ONLY, parsed, requireOwnerOnly, textOf, writeWhole } from './text-file';
+import { OWNER_ONLY, parsed, requireOwnerOnly, textOf, writeAtomically } from './text-file';
 
 const key = z.string().refine(isZ85Key);
 const others = z.array(z.string().refine(isAddress)).max(MAX_BALANCERS - 1);
@@ -38,7 +38,7 @@ export function readKeyFile(file: string): KeyFile {
 
 /** Replaces the file if it exists. */
 export function writeKeyFile(file: string, content: KeyFile): Promise<void> {
-  return writeWhole(file, content, OWNER_ONLY);
+  return writeAtomically(file, content, OWNER_ONLY);
 }
 
 export function pairOf({ publicKey, secretKey }: KeyFile): KeyPair {

@@ -113,7 +113,7 @@ function newKeyFiles(
 ): readonly (readonly [holder: string, file: KeyFile])[] {
   const pairs = holders.map((holder) => ({ holder, pair: newKeyPair() }));
   const balancerKey = pairs.find(({ holder }) => holder === BALANCER)?.pair.publicKey ?? known.get(BALANCER) ?? '';
-  const balancer = wayIn(config, balancerKey);
+  const balancer = balancerEntry(config, balancerKey);
   return pairs.map(({ holder, pair }) => {
     const file = { cluster: config.cluster, holder, ...pair };
     return [holder, roleOf(holder) === 'client' ? { ...file, balancer, url: config.url } : file];
@@ -121,7 +121,7 @@ function newKeyFiles(
 }
 
 /** The balancers' addresses and public key, as stored in a client's key file. */
-function wayIn({ balancers: [first, ...rest] }: ClusterConfig, publicKey: string): KeyFile['balancer'] {
+function balancerEntry({ balancers: [first, ...rest] }: ClusterConfig, publicKey: string): KeyFile['balancer'] {
   return { address: first.clients, ...(rest.length > 0 && { others: rest.map(({ clients }) => clients) }), publicKey };
 }
 
@@ -132,7 +132,7 @@ export function updateAddresses(config: ClusterConfig): Promise<void> {
 
 /** Writes the balancers' addresses and public key into the clients' key file, if this host has it. */
 async function tellClients(config: ClusterConfig, keys: PublicKeys): Promise<void> {
-  const balancer = wayIn(config, keys.get(BALANCER) ?? '');
+  const balancer = balancerEntry(config, keys.get(BALANCER) ?? '');
   const file = keyFileOf(config, CLIENT);
   if (existsSync(file)) await writeKeyFile(file, { ...readKeyFile(file), balancer, url: config.url });
 }

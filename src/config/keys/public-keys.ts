@@ -10,7 +10,7 @@ import { isZ85Key } from '../../lib/z85';
 import { ConfigError } from '../problems';
 import type { ClusterConfig } from '../schema';
 import { HOLDERS, partsOf, roleOf } from './holders';
-import { parsed, refuseWriters, textOf, writeWhole } from './text-file';
+import { parsed, refuseWriters, textOf, writeAtomically } from './text-file';
 
 const READABLE_FOR_ALL = 0o644;
 
@@ -70,7 +70,7 @@ export function keygenCommand({ file }: ClusterConfig): string {
 
 export function writePublicKeys(config: ClusterConfig, keys: PublicKeys): Promise<void> {
   const content = { cluster: config.cluster, keys: Object.fromEntries(keys) };
-  return writeWhole(publicKeysFile(config), content, READABLE_FOR_ALL);
+  return writeAtomically(publicKeysFile(config), content, READABLE_FOR_ALL);
 }
 
 function problemsOf(config: ClusterConfig, known: PublicKeys, needed: readonly string[]): readonly string[] {

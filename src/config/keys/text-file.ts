@@ -90,7 +90,7 @@ export function parsed<Schema extends z.ZodType>(
 }
 
 /** Writes JSON. Readers see the old or the new content, never a part of it, even after a power failure. */
-export async function writeWhole(file: string, content: unknown, mode: number): Promise<void> {
+export async function writeAtomically(file: string, content: unknown, mode: number): Promise<void> {
   const next = `${file}.${randomBytes(4).toString('hex')}`;
   const opened = await open(next, 'wx', mode);
   try {

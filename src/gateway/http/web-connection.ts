@@ -25,7 +25,7 @@ export interface WebGateway extends ClusterConnection {
 }
 
 /** The web app is disconnected after this long without a session, without sending, or without reading. It reconnects by itself. */
-const PATIENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 /** The web app is pinged after this many silent ticks of one second, and disconnected after `PONG_TICKS` more. */
 const HEARTBEAT_TICKS = 15;
 const PONG_TICKS = 20;
@@ -170,8 +170,8 @@ export class WebConnection implements Handler {
     this.isOpening = false;
     this.isAdmitted = message.type === 'welcome';
     // The web app needs this to build links for new devices. It contains the client key, so send it only after login.
-    const wayIn = this.isAdmitted && this.gateway.wayIn?.();
-    if (wayIn) this.output.send(wayIn.slice(wayIn.indexOf('#')));
+    const baseLink = this.isAdmitted && this.gateway.baseLink?.();
+    if (baseLink) this.output.send(baseLink.slice(baseLink.indexOf('#')));
     // Ignore `bad-proof`: anybody can present another device's public key, and that must not count against the device.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
       this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted);
@@ -185,7 +185,7 @@ export class WebConnection implements Handler {
     this.silentTicks += 1;
     this.hasSentHello = false;
     const isSilent = this.isAdmitted && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
-    if (isSilent || this.gateway.machine.clock.monotonicMs() - this.heardMs > PATIENCE_MS) this.onClose();
+    if (isSilent || this.gateway.machine.clock.monotonicMs() - this.heardMs > IDLE_TIMEOUT_MS) this.onClose();
     else if (this.silentTicks === HEARTBEAT_TICKS) this.output.send('ping');
   }
 

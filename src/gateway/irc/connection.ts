@@ -38,7 +38,7 @@ import { filterTags, formatMessage, LINE_BYTES, type OutgoingMessage, parseMessa
 import { ERR, RPL } from './numerics';
 import { Receipts } from './receipts';
 import {
-  isOfTwo,
+  isTwoPersonConversation,
   lineOfJoin,
   lineOfTyping,
   linesOfEvent,
@@ -50,7 +50,7 @@ import {
 } from './relay';
 import { Reply } from './reply';
 import type { Gateway } from './service';
-import { isAlikeForAll } from './shared-lines';
+import { isSameForAllClients } from './shared-lines';
 import { tagsOf } from './tag-messages';
 
 /** The maximum number of posts in flight per client. */
@@ -67,7 +67,7 @@ const SILENCE_MS = 40_000;
 /** A client that does not answer a PING within this time is disconnected. */
 const PONG_MS = 140_000;
 /** The timeout for steps that may be skipped, such as waiting for the confirmation that a session has closed. */
-const BRIEF_MS = 2000;
+const SHORT_TIMEOUT_MS = 2000;
 /** The timeout for a client that has stopped reading, and for the queued commands of a client that has disconnected. */
 const STUCK_MS = 120_000;
 
@@ -332,9 +332,9 @@ export class Connection implements Handler, Recipient {
     await Promise.all(this.posts.values());
   }
 
-  /** Waits for a promise, but at most `BRIEF_MS`. */
+  /** Waits for a promise, but at most `SHORT_TIMEOUT_MS`. */
   private briefly(promise: Promise<unknown>): Promise<void> {
-    return settledWithin(BRIEF_MS, promise, this.gateway.machine);
+    return settledWithin(SHORT_TIMEOUT_MS, promise, this.gateway.machine);
   }
 
   /** Tracks posts in flight, and ends their reply when all have an outcome. */
@@ -402,7 +402,7 @@ export class Connection implements Handler, Recipient {
   private async showOwnRooms(opened: WelcomeEvent): Promise<void> {
     const rooms = new Set([...this.session.rooms, ...opened.rooms.filter(isConversation)]);
     const added = [...rooms].filter((room) => !this.rooms.has(fold(room)));
-    const channels = added.filter((room) => !isOfTwo(room));
+    const channels = added.filter((room) => !isTwoPersonConversation(room));
     for (const room of added) this.held.set(room, []);
     if (this.capabilities.has('draft/chathistory')) this.held.clear();
     for (const room of channels) this.enterRoom(room, this.session.time, false);
@@ -578,7 +578,7 @@ export class Connection implements Handler, Recipient {
       case 'room-event':
         return this.onRoomEvent(event);
       case 'typing':
-        if (isOfTwo(event.room) || this.rooms.has(fold(event.room))) this.write(lineOfTyping(event, this));
+        if (isTwoPersonConversation(event.room) || this.rooms.has(fold(event.room))) this.write(lineOfTyping(event, this));
         return;
       case 'answer':
         if (event.what === 'absent') this.notice(...answerLines(event));
@@ -603,7 +603,7 @@ export class Connection implements Handler, Recipient {
     if (!this.isIn || this.isLeaving || this.held.size > 0 || room === '' || isConversation(room)) return false;
     if (author === undefined || author === this.session.person) return false;
     if (event.type === 'message') {
-      if (!isAlikeForAll(event, this.capabilities)) return false;
+      if (!isSameForAllClients(event, this.capabilities)) return false;
       this.onSent(this.passOn(event, () => linesOfMessage(event, this)));
       return true;
     }
@@ -622,7 +622,7 @@ export class Connection implements Handler, Recipient {
     if (isGroup(message.room)) void this.enterGroup(message.room);
     for (const answer of linesOfMessage(message, this)) this.write(answer);
     // IRC clients highlight only their own nick, so turn an @here mention into a notice that contains it.
-    if (message.author !== this.me.author && !isOfTwo(message.room) && isForAllHere(message.text)) {
+    if (message.author !== this.me.author && !isTwoPersonConversation(message.room) && isForAllHere(message.text)) {
       const text = `${this.nick}: ${message.nick} asks for all who are here`;
       this.write({ command: 'NOTICE', params: [targetOf(message.room), text] });
     }
@@ -795,9 +795,9 @@ export class Connection implements Handler, Recipient {
     if (token !== undefined) this.ping(token);
   }
 
-  get restMs(): number {
+  get idleMs(): number {
     const isWaiting = this.jobs > 0 || this.closedMs !== undefined || this.fullSinceMs !== undefined;
-    if (!this.isIn || isWaiting || !this.receipts.isResting) return 0;
+    if (!this.isIn || isWaiting || !this.receipts.isIdle) return 0;
     return Math.floor(this.heardMs + SILENCE_MS - this.gateway.machine.clock.monotonicMs());
   }
 

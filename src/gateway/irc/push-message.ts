@@ -9,7 +9,7 @@ import { messageOf } from '../push/web-message';
 import { GatewayCache } from './cache';
 import { idOfMessage } from './ids';
 import { bytesLeft, formatMessage } from './message';
-import { isOfTwo, targetOf, timeText } from './relay';
+import { isTwoPersonConversation, targetOf, timeText } from './relay';
 
 /** An empty cache. The client may use another gateway, so pushes must not depend on this gateway's cached profiles. */
 const NOBODY_KNOWN = new GatewayCache();
@@ -35,7 +35,7 @@ function payloadOf(message: MessageEvent, reader: string): string {
   const { room, index, time, action, notice, invitation } = message;
   const tags = { msgid: idOfMessage(message, index), time: timeText(time) };
   const source = NOBODY_KNOWN.sourceOf(message);
-  const target = isOfTwo(room) ? reader : targetOf(room);
+  const target = isTwoPersonConversation(room) ? reader : targetOf(room);
   if (invitation !== undefined)
     return formatMessage({ tags, source, command: 'INVITE', params: [target, `#${invitation}`] });
   const command = notice ? 'NOTICE' : 'PRIVMSG';

@@ -36,11 +36,11 @@ export class Receipts {
    */
   constructor(
     private readonly onGot: (room: string, index: number) => void,
-    private readonly lot = 0,
+    private readonly jitter = 0,
   ) {}
 
   /** Whether `tick` has nothing to do. */
-  get isResting(): boolean {
+  get isIdle(): boolean {
     return this.got.size + this.written.size === 0;
   }
 
@@ -65,12 +65,12 @@ export class Receipts {
   /** To be called every second or so. @returns the token of a PING to send now */
   tick(nowMs: number, newToken: () => string, fetchesItself = false, clients = 1): string | undefined {
     if (this.got.size > 0) this.gotSinceMs ??= nowMs;
-    if (nowMs - (this.gotSinceMs ?? nowMs) >= Math.max(MARK_MS, MARK_MS_FOR_EACH * clients) * (1 - this.lot / 2))
+    if (nowMs - (this.gotSinceMs ?? nowMs) >= Math.max(MARK_MS, MARK_MS_FOR_EACH * clients) * (1 - this.jitter / 2))
       this.mark();
     if (this.requested || this.written.size === 0) return undefined;
     this.sinceMs ??= nowMs;
     const pingMs = fetchesItself ? PING_FETCHER_MS : Math.max(PING_MS, PING_MS_FOR_EACH * clients);
-    const waited = (nowMs - this.sinceMs) / (pingMs * (1 + this.lot / 2));
+    const waited = (nowMs - this.sinceMs) / (pingMs * (1 + this.jitter / 2));
     if (waited >= 1) return this.requestReceipt(newToken());
     if (waited >= 1 / 2) this.due = newToken();
     return undefined;

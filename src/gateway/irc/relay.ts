@@ -45,13 +45,13 @@ export function targetOf(room: string): string {
 }
 
 /** Whether this is a conversation of two people, which IRC shows as private messages and not as a channel. */
-export function isOfTwo(room: string): boolean {
+export function isTwoPersonConversation(room: string): boolean {
   return isConversation(room) && !isGroup(room);
 }
 
 /** The target parameter of a relayed message: the channel, or for a direct message the nick to which it was sent. */
 function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipient): string {
-  return isOfTwo(room) && author !== me.author ? me.nick : targetOf(room);
+  return isTwoPersonConversation(room) && author !== me.author ? me.nick : targetOf(room);
 }
 
 /**
@@ -156,7 +156,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
     return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
   };
   const asText = (text = eventText(event)): OutgoingMessage => {
-    return { tags, command: 'NOTICE', params: [isOfTwo(room) ? me.nick : target, text] };
+    return { tags, command: 'NOTICE', params: [isTwoPersonConversation(room) ? me.nick : target, text] };
   };
   const own = tagsOf(event);
   if (own) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: { ...tags, ...own } }];
@@ -205,7 +205,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
 
 /** The TAGMSG that says a user has started or stopped typing. */
 export function lineOfTyping(event: TypingEvent, { cache, me }: Recipient): OutgoingMessage {
-  const params = [isOfTwo(event.room) ? me.nick : targetOf(event.room)];
+  const params = [isTwoPersonConversation(event.room) ? me.nick : targetOf(event.room)];
   return { tags: { [TYPING]: event.on ? 'active' : 'done' }, source: cache.sourceOf(event), command: 'TAGMSG', params };
 }
 

@@ -4,7 +4,7 @@ import type { ChatLimits } from '../../chat/limits';
 import type { Logger } from '../../lib/log';
 import { freshRandom, type Machine } from '../../lib/machine';
 import type { Random } from '../../lib/prng';
-import { Guesses } from '../accounts';
+import { FailedLogins } from '../accounts';
 import type { Authenticator } from '../authenticator';
 import type { Connect } from '../cluster-connection';
 import { ConcurrencyLimiter } from '../concurrency-limiter';
@@ -36,7 +36,7 @@ export interface IrcOptions {
 export interface Gateway extends IrcOptions {
   /** When the gateway was opened, milliseconds since the epoch. */
   readonly since: number;
-  readonly guesses: Guesses;
+  readonly failedLogins: FailedLogins;
   readonly limiter: ConcurrencyLimiter;
   readonly cache: GatewayCache;
   readonly connections: Set<Connection>;
@@ -51,7 +51,7 @@ export function ircService(options: IrcOptions) {
     ...options,
     since: options.machine.clock.wallMs(),
     cache: new GatewayCache(),
-    guesses: new Guesses(options.machine),
+    failedLogins: new FailedLogins(options.machine),
     limiter: new ConcurrencyLimiter(options.machine.timers),
     random: freshRandom(options.machine),
     connections: new Set(),

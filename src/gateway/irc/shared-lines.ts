@@ -17,7 +17,7 @@ interface Shared {
 }
 
 /** Whether a room message yields the same IRC lines for all clients with these capabilities, except its author. */
-export function isAlikeForAll(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
+export function isSameForAllClients(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
   // A quotation depends on the recent messages of each client.
   const isQuoting = message.target !== undefined && !capabilities.has('message-tags');
   return !isQuoting && !isForAllHere(message.text);

@@ -51,7 +51,7 @@ export class LineReader {
 
 /** Serves one socket. A client may write and close without reading, so all received lines are delivered before `onClose`. */
 function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
-  let [isPaused, isDeaf, isClean] = [false, false, false];
+  let [isPaused, hasWriteFailed, isClean] = [false, false, false];
   let stage: 'open' | 'closed' | 'done' = 'open';
   let speaksIrc: boolean | undefined;
   const reader = new LineReader(socket);
@@ -64,20 +64,20 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
     }
     if (stage !== 'closed' || reader.hasUnread) return;
     stage = 'done';
-    handlers.onClose(isClean && !isDeaf);
+    handlers.onClose(isClean && !hasWriteFailed);
   };
-  const onDeaf = () => {
-    if (!isDeaf) handlers.onDeaf();
-    isDeaf = true;
+  const onWriteFailed = () => {
+    if (!hasWriteFailed) handlers.onWriteFailed();
+    hasWriteFailed = true;
   };
-  readOnAfterFailedWrites(socket, onDeaf);
+  readOnAfterFailedWrites(socket, onWriteFailed);
   const handlers = onClient({
     address: listener.clientAddresses.addressOf(socket),
     protocol: 'irc',
     send: (lines, onWritten) => {
       // A destroyed socket reports no error for unwritten data, so check for that before calling `onWritten`.
-      if (socket.writable && !isDeaf)
-        socket.write(`${lines.join('\r\n')}\r\n`, (error) => error || socket.destroyed || isDeaf || onWritten?.());
+      if (socket.writable && !hasWriteFailed)
+        socket.write(`${lines.join('\r\n')}\r\n`, (error) => error || socket.destroyed || hasWriteFailed || onWritten?.());
     },
     setAdmitted: listener.admissionOf(socket),
     pause: () => {
@@ -100,7 +100,7 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
   socket.on('close', () => {
     stage = 'closed';
     readOn();
-    if (stage === 'closed') onDeaf();
+    if (stage === 'closed') onWriteFailed();
   });
 }
 

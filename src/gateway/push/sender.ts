@@ -60,7 +60,7 @@ export class PushSender {
   isInUse = true;
   private connection: { readonly session: ChatSession; readonly client: Client } | undefined;
   private readonly alarm: Alarm;
-  private readonly underWay = new Map<number, number>();
+  private readonly inFlight = new Map<number, number>();
   /** The log position up to which notifications have been added. */
   private after = 0;
   private isQuerying = false;
@@ -136,7 +136,7 @@ export class PushSender {
     if (!connection) return;
     [this.isQuerying, this.isStale] = [true, false];
     this.sentMs = this.options.machine.clock.monotonicMs();
-    const query = { type: 'pushes', after, busy: packBusy(this.underWay) } as const;
+    const query = { type: 'pushes', after, busy: packBusy(this.inFlight) } as const;
     const answered = new Promise<QueryReply | ErrorEvent | undefined>((resolve) => {
       this.cancelQuery = () => resolve(undefined);
       connection.client.queryQuietly(query, resolve);
@@ -172,7 +172,7 @@ export class PushSender {
 
   private async push(session: ChatSession, push: DuePush): Promise<void> {
     const { subscription, message } = push;
-    this.underWay.set(subscription, push.person);
+    this.inFlight.set(subscription, push.person);
     const { payload, ended } = this.options.write(push);
     const position = message[0]?.position ?? 0;
     const { result } =
@@ -183,7 +183,7 @@ export class PushSender {
         ? { result: 'done', shown: position, ended }
         : { result: 'done', shown: 0, ended: position > 0 ? [position] : ended };
     await session.post({ type: 'pushed', subscription, ...outcome });
-    this.underWay.delete(subscription);
+    this.inFlight.delete(subscription);
     this.querySoon();
   }
 

@@ -2,7 +2,7 @@
 import { eventsOf } from '../../chat/events';
 import type { MessageEvent } from '../../client/session/events';
 import { eventOf } from '../../client/session/rooms';
-import { isOfSafari, noteOf, tagOf, type WebAppPush } from '../../client/text/notes';
+import { isSafariEndpoint, noteOf, tagOf, type WebAppPush } from '../../client/text/notes';
 import type { DuePush, EndedNotification } from '../../protocol/wire/pushes';
 import type { PushMessage } from './sender';
 
@@ -14,7 +14,7 @@ export function messageOf({ message }: DuePush): MessageEvent | undefined {
 
 export function webMessage(push: DuePush): PushMessage {
   const message = messageOf(push);
-  const isTold = ({ why }: EndedNotification) => (isOfSafari(push.endpoint) ? why === 'deleted' : why !== 'quietly');
+  const isTold = ({ why }: EndedNotification) => (isSafariEndpoint(push.endpoint) ? why === 'deleted' : why !== 'quietly');
   const close = push.ended.filter(isTold).map(tagOf);
   const said: WebAppPush | undefined = message ? noteOf(message, push.nick) : close.length > 0 ? { close } : undefined;
   return { payload: said ? JSON.stringify(said) : '', ended: push.ended.map(({ position }) => position) };

@@ -102,7 +102,7 @@ function unescaped(value: string, contentType: string): string | Unreadable {
 /** @returns '' if the content has no text */
 function messageOf(content: unknown, isJson: boolean, maxBytes: number): string {
   const { value, isCut } = beginningOf(content, WORD_KEYS);
-  const text = tidy(isJson ? jsonText(value) : (value as string));
+  const text = cleanText(isJson ? jsonText(value) : (value as string));
   return text && fitted(text, maxBytes, isCut);
 }
 
@@ -120,7 +120,7 @@ function parsed(text: string): unknown {
 }
 
 /** Strips colours, and leading and trailing blank lines. The first line keeps its indentation, which a table may need. */
-function tidy(text: string): string {
+function cleanText(text: string): string {
   const harmless = sanitizeWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
   return harmless.slice(harmless.lastIndexOf('\n', harmless.search(/\S/)) + 1);
 }

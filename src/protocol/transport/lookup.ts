@@ -11,7 +11,7 @@ import { errorCode } from '../../lib/files';
 /** A lookup that takes longer than this is reported as slow. */
 const SLOW_MS = 1000;
 /** The helper process is killed after being idle for this long, or when a lookup has been pending for this long. */
-const PATIENCE_MS = 60_000;
+const HELPER_TIMEOUT_MS = 60_000;
 /** The helper's thread pool. libuv uses half for lookups, and a cluster has up to 21 names during a membership change. */
 const THREADS = 64;
 /** The maximum number of addresses kept per name. Any others are ignored. */
@@ -43,7 +43,7 @@ export type LookUp = (name: string) => Lookup;
 
 interface Pending extends Lookup {
   /** Called with the result, or without an argument to report that the lookup is slow. */
-  readonly onNews: (answer?: LookupResult) => void;
+  readonly onUpdate: (answer?: LookupResult) => void;
 }
 
 let helper: Helper | undefined;
@@ -77,39 +77,39 @@ class Helper {
       // A program that uses the library may have a debugger in NODE_OPTIONS, or be Electron.
       env: { ...process.env, NODE_OPTIONS: '', ELECTRON_RUN_AS_NODE: '1', UV_THREADPOOL_SIZE: `${THREADS}` },
     });
-    this.child.on('message', ({ name, answer }: { name: string; answer?: LookupResult }) => this.onNews(name, answer));
+    this.child.on('message', ({ name, answer }: { name: string; answer?: LookupResult }) => this.onUpdate(name, answer));
     this.child.on('error', (error) => this.end(errorCode(error)));
     this.child.on('exit', () => this.end('ECANCELED'));
     this.child.unref();
     this.child.channel?.unref();
-    this.idle = setTimeout(() => this.end('ETIMEDOUT'), PATIENCE_MS).unref();
+    this.idle = setTimeout(() => this.end('ETIMEDOUT'), HELPER_TIMEOUT_MS).unref();
   }
 
   lookUp(name: string): Lookup {
-    const underWay = this.pending.get(name);
-    if (underWay) return underWay;
+    const inFlight = this.pending.get(name);
+    if (inFlight) return inFlight;
     const lookup = pendingLookup();
     this.pending.set(name, lookup);
     this.idle.refresh();
-    const stuck = setTimeout(() => this.end('ETIMEDOUT'), PATIENCE_MS).unref();
+    const stuck = setTimeout(() => this.end('ETIMEDOUT'), HELPER_TIMEOUT_MS).unref();
     void lookup.answer.then(() => clearTimeout(stuck));
     // If the helper failed to start, its `error` event will fail this lookup.
     if (this.child.connected) this.child.send(name, () => {});
     return lookup;
   }
 
-  private onNews(name: string, answer: LookupResult | undefined): void {
+  private onUpdate(name: string, answer: LookupResult | undefined): void {
     const lookup = this.pending.get(name);
     if (answer) this.pending.delete(name);
     const isFound = answer && 'addresses' in answer;
-    lookup?.onNews(isFound ? { addresses: [...new Set(answer.addresses)].slice(0, MAX_ADDRESSES) } : answer);
+    lookup?.onUpdate(isFound ? { addresses: [...new Set(answer.addresses)].slice(0, MAX_ADDRESSES) } : answer);
   }
 
   private end(error: string): void {
     this.hasEnded = true;
     clearTimeout(this.idle);
     if (this.child.pid !== undefined) this.child.kill('SIGKILL');
-    for (const name of this.pending.keys()) this.onNews(name, { error });
+    for (const name of this.pending.keys()) this.onUpdate(name, { error });
   }
 }
 
@@ -123,6 +123,6 @@ function pendingLookup(): Pending {
     slow: new Promise((resolve) => {
       onSlow = resolve;
     }),
-    onNews: (answer) => (answer ? onAnswer(answer) : onSlow()),
+    onUpdate: (answer) => (answer ? onAnswer(answer) : onSlow()),
   };
 }

@@ -4,7 +4,7 @@
  */
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import type { LookUp, LookupResult } from './lookup';
-import type { NameTrouble } from './security';
+import type { LookupFailure } from './security';
 
 /** How long the result of a lookup is cached before the name is looked up again. */
 const FRESH_MS = 1000;
@@ -40,7 +40,7 @@ export interface NameState {
   readonly name: string;
   /** The addresses from the last successful lookup. */
   readonly addresses: readonly string[];
-  readonly trouble?: NameTrouble;
+  readonly trouble?: LookupFailure;
   /** The system error code, if the last lookup failed. */
   readonly error?: string;
 }
@@ -48,7 +48,7 @@ export interface NameState {
 /** Called when a lookup problem begins, changes or ends, and when the name moves to different addresses. */
 export type OnName = (state: NameState) => void;
 
-export function troubleOf(error: string): NameTrouble {
+export function troubleOf(error: string): LookupFailure {
   return error === 'ENOTFOUND' ? 'unknown name' : 'slow name';
 }
 
@@ -103,7 +103,7 @@ export interface Searcher {
   /** The socket should connect to this address instead of the previous one. Its host is an IP address. */
   onAddress(address: string): void;
   /** The host name has no address to try. */
-  onTrouble(trouble: NameTrouble): void;
+  onTrouble(trouble: LookupFailure): void;
 }
 
 /**
@@ -115,7 +115,7 @@ export class AddressSearch {
   private host = '';
   /** Whether the handshake at `host` failed, so something other than the expected peer is listening there. */
   private isWrong = false;
-  private told: NameTrouble | undefined;
+  private told: LookupFailure | undefined;
   private search: AbortController | undefined;
 
   constructor(
@@ -184,7 +184,7 @@ export function firstToAccept(hosts: readonly string[], port: number, signal: Ab
     const done = (reached: Reached) => {
       isDone = true;
       clearTimeout(headStart);
-      clearTimeout(patience);
+      clearTimeout(timeoutTimer);
       signal.removeEventListener('abort', giveUp);
       for (const socket of sockets) socket.destroy();
       resolve(reached);
@@ -203,7 +203,7 @@ export function firstToAccept(hosts: readonly string[], port: number, signal: Ab
       });
       headStart = setTimeout(tryNext, HEAD_START_MS);
     };
-    const patience = setTimeout(giveUp, PROBE_MS);
+    const timeoutTimer = setTimeout(giveUp, PROBE_MS);
     signal.addEventListener('abort', giveUp);
     if (signal.aborted) giveUp();
     else tryNext();

@@ -40,7 +40,7 @@ export function newKeyPair(): KeyPair {
 }
 
 /** Why a host name has no address: the name does not exist, or its lookup is slow or times out. */
-export type NameTrouble = 'unknown name' | 'slow name';
+export type LookupFailure = 'unknown name' | 'slow name';
 
 /**
  * Why a connection was refused, or could not even be tried:
@@ -50,7 +50,7 @@ export type NameTrouble = 'unknown name' | 'slow name';
  * - `broken off`: the other end closed the connection during the handshake; a bound side does that in the first two
  *   cases
  */
-export type RefusalReason = 'key' | 'other key' | 'mechanism' | 'broken off' | NameTrouble;
+export type RefusalReason = 'key' | 'other key' | 'mechanism' | 'broken off' | LookupFailure;
 
 /** A connection that one side refused. */
 export interface Refusal {

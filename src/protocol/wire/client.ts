@@ -50,7 +50,7 @@ import { PushesAnswer, PushesRequest } from './pushes';
 export type { WireEvent, WireRun };
 
 /**
- * The states of a server, encoded by index. Adding one shifts the extra states that `ServerGlance` appends, so it needs a new
+ * The states of a server, encoded by index. Adding one shifts the extra states that `ServerSummary` appends, so it needs a new
  * protocol version.
  */
 export const SERVER_STATES = [
@@ -146,7 +146,7 @@ export type Agreement = Of<typeof Agreement>;
 export const NO_TIMELINE = { accepted: [], repeats: 0, steps: [] } as const;
 
 /** A summary of one server, as far as the answering server knows. */
-export const ServerGlance = record({
+export const ServerSummary = record({
   id: ServerId,
   /**
    * For servers other than the answering one, only some of these states can be distinguished. `silent`: the server has sent
@@ -163,8 +163,8 @@ export const ServerGlance = record({
   /** The server has erased from its disk everything that was deleted up to this position. */
   erased: count,
 });
-export type ServerGlance = Of<typeof ServerGlance>;
-export type GlanceState = ServerGlance['state'];
+export type ServerSummary = Of<typeof ServerSummary>;
+export type SummaryState = ServerSummary['state'];
 
 // ---- To a client --------------------------------------------------------------------------------------------------
 
@@ -255,7 +255,7 @@ export const ServerMessage = union(
     server: ServerId,
     /** The ballot of the leader that the answering server follows. Counter and server are 0 if there is no leader. */
     ballot: Ballot,
-    servers: listOf(ServerGlance, MAX_SERVERS),
+    servers: listOf(ServerSummary, MAX_SERVERS),
   }),
   /** `index` is 0 if no message matches. `position` is the message's position, if the query was by position. */
   typed('place', { id: count, index: count, position: count }),

@@ -2,8 +2,8 @@
  * The routing frame: the first of the two frames of every message between clients, balancer and servers. The balancer reads only
  * this frame. It forwards the second one, the payload, unread.
  *
- *   client  ── hello, data, ping, bye ──────────▶ balancer ── beat, attach, data, gone, refused ─▶ server
- *   client  ◀─ attached, wait, data, check, … ── balancer ◀── beat, data, detach, leaving ─────── server
+ *   client  ── hello, data, ping, bye ──────────▶ balancer ── beat, assign, data, gone, refused ─▶ server
+ *   client  ◀─ assigned, wait, data, check, … ── balancer ◀── beat, data, unassign, leaving ───── server
  *
  * An **assignment** binds one client to one server. The balancer identifies each assignment by a new number, so a late message
  * from an earlier assignment never reaches the wrong client or server.
@@ -34,13 +34,13 @@ import { MAX_FAN_OUT } from './limits';
 export const PROTOCOL_VERSION = 18;
 /** The oldest supported version. Routing frames and client messages carry it, as they have only had additions since. */
 export const OLDEST_VERSION = 17;
-export const SPOKEN_VERSIONS = versionsUpTo(PROTOCOL_VERSION);
+export const SUPPORTED_VERSIONS = versionsUpTo(PROTOCOL_VERSION);
 
 export function versionsUpTo(newest: number): string {
   return newest === OLDEST_VERSION ? `${newest}` : `${OLDEST_VERSION} to ${newest}`;
 }
 
-export function isSpoken(version: number, newest = PROTOCOL_VERSION): boolean {
+export function isSupportedVersion(version: number, newest = PROTOCOL_VERSION): boolean {
   return version >= OLDEST_VERSION && version <= newest;
 }
 

@@ -1,7 +1,7 @@
 /** The only module that uses msgpackr. It packs arrays, and unpacks only bytes that `scan` has validated. */
 import { Packr, Unpackr } from 'msgpackr';
 import { fromRow, isCount, type Schema, SchemaError, toRow } from '../../lib/schema';
-import { isSpoken, OLDEST_VERSION, PROTOCOL_VERSION, versionsUpTo } from './frames';
+import { isSupportedVersion, OLDEST_VERSION, PROTOCOL_VERSION, versionsUpTo } from './frames';
 import { MAX_PAYLOAD_BYTES, MAX_VALUES } from './limits';
 import { scan } from './scan';
 
@@ -87,7 +87,7 @@ export function unpackPayload<Value>(
 ): Value | Bad {
   const read = ([version, name, ...row]: readonly unknown[]): Value | Bad => {
     if (!isCount(version)) return { bad: 'no version' };
-    if (!isSpoken(version, newest)) return { bad: `protocol version ${version}, not ${versionsUpTo(newest)}` };
+    if (!isSupportedVersion(version, newest)) return { bad: `protocol version ${version}, not ${versionsUpTo(newest)}` };
     return name === cluster ? fromRow(schema, row, 'message') : { bad: 'of another cluster' };
   };
   return unpack(bytes, read, bounds);

@@ -4,7 +4,7 @@ import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typ
 import { WireRuns } from './events';
 
 /** The maximum number of pushes that the sender has in flight. */
-export const MAX_UNDER_WAY = 512;
+export const MAX_IN_FLIGHT = 512;
 
 /** Polls for due pushes. The sender has added the notifications up to the position `after`. For `busy`, see `packBusy`. */
 export const PushesRequest = typed('pushes', { id: count, after: count, busy: bytes });
@@ -23,7 +23,7 @@ export function packBusy(busy: Busy): Uint8Array {
 
 export function unpackBusy(packed: Uint8Array): Busy {
   const view = new DataView(packed.buffer, packed.byteOffset, packed.length);
-  const length = Math.min(MAX_UNDER_WAY, Math.floor(packed.length / (2 * NUMBER_BYTES)));
+  const length = Math.min(MAX_IN_FLIGHT, Math.floor(packed.length / (2 * NUMBER_BYTES)));
   const numberAt = (at: number) => view.getFloat64(NUMBER_BYTES * at);
   return new Map(Array.from({ length }, (_, at) => [numberAt(2 * at), numberAt(2 * at + 1)]));
 }

@@ -52,7 +52,7 @@ import { readContent } from './downloads';
 import { MessageChecks } from './message-checks';
 import { Openings } from './openings';
 import { payerFor } from './tree-rate';
-import type { TypingNews } from './typing-updates';
+import type { TypingUpdates } from './typing-updates';
 import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
@@ -89,7 +89,7 @@ export class ClientRequests {
 
   constructor(
     private readonly parts: ServerParts,
-    private readonly typing: TypingNews,
+    private readonly typing: TypingUpdates,
     private readonly uploads: Uploads,
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
@@ -127,7 +127,7 @@ export class ClientRequests {
   retry(): void {
     this.openings.retry();
     this.parts.pending.overdueAgain(this.parts.options.limits.server.retryMs, this.nowMs());
-    this.parts.pending.tidy(this.nowMs());
+    this.parts.pending.cleanUp(this.nowMs());
   }
 
   tick(): void {

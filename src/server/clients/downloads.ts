@@ -8,7 +8,7 @@ import type { Work } from '../../store/journal/work';
 
 type ContentRequest = Extract<ClientRequest, { readonly type: 'content' }>;
 
-/** Reads the requested range, capped at about `mostBytes` (rounded up to whole chunks). @returns undefined if a chunk is missing */
+/** Reads the requested range, capped at about `maxBytes` (rounded up to whole chunks). @returns undefined if a chunk is missing */
 export function* readContent(
   history: History,
   file: StoredFile,

@@ -98,12 +98,12 @@ export class Pending {
 
   /** Proposes as much as the replica has room for. */
   proposeTo(
-    replica: { readonly roomBytes: number },
+    replica: { readonly capacityBytes: number },
     propose: (groups: readonly Uint8Array[]) => void,
     nowMs: number,
   ): void {
     for (const session of this.rateLimiter.takeDue(nowMs)) this.turns.add(session);
-    while (this.turns.size > 0 && replica.roomBytes > 0) propose(this.take(replica.roomBytes, nowMs));
+    while (this.turns.size > 0 && replica.capacityBytes > 0) propose(this.take(replica.capacityBytes, nowMs));
   }
 
   /** Takes about this many bytes of groups to propose, one group of each session in turn. */
@@ -201,16 +201,16 @@ export class Pending {
    */
   overdueAgain(afterMs: number, nowMs: number): void {
     for (const [session, waiting] of this.sessions) {
-      const patienceMs = afterMs * 2 ** Math.min(waiting.retries, MAX_DOUBLINGS);
-      if (waiting.proposed === 0 || nowMs - waiting.progressAtMs < patienceMs) continue;
+      const timeoutMs = afterMs * 2 ** Math.min(waiting.retries, MAX_DOUBLINGS);
+      if (waiting.proposed === 0 || nowMs - waiting.progressAtMs < timeoutMs) continue;
       waiting.retries += 1;
       this.again(session, waiting);
     }
   }
 
   /** Frees the rate limiter's idle entries. Call periodically. */
-  tidy(nowMs: number): void {
-    this.rateLimiter.tidy(nowMs);
+  cleanUp(nowMs: number): void {
+    this.rateLimiter.cleanUp(nowMs);
   }
 
   private again(session: SessionId, waiting: PendingSession): void {

@@ -21,7 +21,7 @@ interface Change {
   readonly position: number;
 }
 
-export class PresenceNews {
+export class PresenceUpdates {
   private readonly changed = new Map<PersonKey, Change>();
   private dueMs = 0;
   private edition = 0;

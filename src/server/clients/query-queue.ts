@@ -68,7 +68,7 @@ export class QueryQueue {
     const { answerBytesPerSec, answerBytesAtOnce } = this.limits;
     const more = (Math.max(0, nowMs - (this.nowMs ?? nowMs)) * answerBytesPerSec) / 1000;
     this.nowMs = nowMs;
-    this.trees.tidy(nowMs);
+    this.trees.cleanUp(nowMs);
     for (const [person, reader] of this.readers) {
       reader.credit = Math.min(answerBytesAtOnce, reader.credit + more);
       for (const [session, queue] of [...reader.queues]) this.next(reader, session, queue);

@@ -88,10 +88,10 @@ export class RateLimiter {
   }
 
   /** Evicts the buckets of idle sessions and people. */
-  tidy(nowMs: number): void {
+  cleanUp(nowMs: number): void {
     for (const [session, bucket] of this.buckets) if (bucket.isFull(nowMs)) this.buckets.delete(session);
     for (const [person, { bucket }] of this.accounts) if (bucket.isFull(nowMs)) this.accounts.delete(person);
-    this.trees.tidy(nowMs);
+    this.trees.cleanUp(nowMs);
   }
 
   private bucketOf(session: SessionId, nowMs: number): TokenBucket {

@@ -51,7 +51,7 @@ export class TreeRate {
   }
 
   /** Evicts the entries whose usage is paid off. */
-  tidy(nowMs: number): void {
+  cleanUp(nowMs: number): void {
     for (const debts of [this.trees, this.guaranteed])
       for (const [who, untilMs] of debts) if (untilMs <= nowMs) debts.delete(who);
   }

@@ -16,7 +16,7 @@ const MAX_IN_ROOM = 2;
 /** Rooms with more members get no typing indicators, because somebody would always be typing. */
 const MAX_LISTENERS = 500;
 
-export class TypingNews {
+export class TypingUpdates {
   /** The latest unsent indicator, by payer: a person and their bots share one slot. */
   private readonly waiting = new Map<PersonKey, Typing['people'][number]>();
   private dueMs = 0;

@@ -98,7 +98,7 @@ export class Uploads {
     const nowMs = this.nowMs();
     const next = this.waiting.find(({ payer }) => this.rate.waitMs(payer, nowMs) === 0);
     if (!next) return;
-    this.rate.tidy(nowMs);
+    this.rate.cleanUp(nowMs);
     if (nowMs - this.talk.atMs < TALK_MS) this.rate.charge(next.payer, next.request.bytes.length, nowMs);
     this.waiting = this.waiting.filter((one) => one !== next);
     this.proposed = next;

@@ -34,7 +34,7 @@ const MAX_DUE = 8;
 const WORK_SHARE = 1 / 2;
 
 /** Delay before trying again to remove files that may still have deleted text. */
-const TIDY_RETRY_MS = 2000;
+const CLEANUP_RETRY_MS = 2000;
 
 /** A checkpoint that is due, with everything needed to write its files. */
 interface Checkpoint {
@@ -79,11 +79,11 @@ export class Checkpoints {
   private rewrittenAt = 0;
   /** How many checkpoints are being written. One superseded by a peer's snapshot counts until its work aborts. */
   private writing = 0;
-  private isTidying = false;
-  private tidyAtMs = 0;
+  private isCleaningUp = false;
+  private cleanupAtMs = 0;
   /** The last erasure after which unused files were removed. No snapshot from before it is left. */
-  tidied = NEVER_ERASED;
-  /** Whether a segment may still contain text deleted by the erasure `tidied`, because it or its replacement is damaged. */
+  cleanedUp = NEVER_ERASED;
+  /** Whether a segment may still contain text deleted by the erasure `cleanedUp`, because it or its replacement is damaged. */
   hasUnerased = false;
   /** The round of the last checkpoint, whether it is written yet or not. */
   round: number;
@@ -180,16 +180,16 @@ export class Checkpoints {
   }
 
   /** Removes files from before the last erasure if no checkpoint has done so, as after a restart or a restore from a peer. */
-  tidy(nowMs: number): void {
-    const isNew = this.tidied.round !== (this.latest?.lastErasure.round ?? 0);
-    const isDue = isNew || (this.hasUnerased && nowMs >= this.tidyAtMs);
-    if (!isDue || this.writing > 0 || this.isTidying || this.keepsAll) return;
-    this.tidyAtMs = nowMs + TIDY_RETRY_MS;
-    this.isTidying = true;
+  cleanUp(nowMs: number): void {
+    const isNew = this.cleanedUp.round !== (this.latest?.lastErasure.round ?? 0);
+    const isDue = isNew || (this.hasUnerased && nowMs >= this.cleanupAtMs);
+    if (!isDue || this.writing > 0 || this.isCleaningUp || this.keepsAll) return;
+    this.cleanupAtMs = nowMs + CLEANUP_RETRY_MS;
+    this.isCleaningUp = true;
     this.parts.files.run(
       () => this.removeUnused(),
       () => {
-        this.isTidying = false;
+        this.isCleaningUp = false;
         if (this.due[0]) this.write(this.due[0]);
       },
     );
@@ -210,8 +210,8 @@ export class Checkpoints {
 
   private write(checkpoint: Checkpoint): void {
     const { history, files } = this.parts;
-    // The cleanup in progress would remove the new files. `tidy` calls this again when it finishes.
-    if (this.isTidying) return;
+    // The cleanup in progress would remove the new files. `cleanUp` calls this again when it finishes.
+    if (this.isCleaningUp) return;
     this.writing += 1;
     files.run(
       () => this.filesOf(checkpoint, history),
@@ -291,7 +291,7 @@ export class Checkpoints {
     yield* call('removeOthers', 'history', new Set([...this.usedSegments().map(({ name }) => name), ...unreplaced]));
     this.removing = false;
     if (!latest || writing > 1) return;
-    this.tidied = latest.lastErasure;
+    this.cleanedUp = latest.lastErasure;
     this.hasUnerased = !latest.isErased || unreplaced.length > 0;
   }
 

@@ -33,7 +33,7 @@ export class Eraser {
     { snapshot, erased }: StoredServer,
   ) {
     const last = snapshot?.chat.lastErasure;
-    if (last && erased === markOf(last) && snapshot.owed.length === 0) checkpoints.tidied = this.finished = last;
+    if (last && erased === markOf(last) && snapshot.owed.length === 0) checkpoints.cleanedUp = this.finished = last;
   }
 
   positionOn(server: number): number {
@@ -47,8 +47,8 @@ export class Eraser {
   tick(nowMs: number): void {
     const { parts, checkpoints, finished } = this;
     this.maybePropose(nowMs);
-    checkpoints.tidy(nowMs);
-    if (checkpoints.tidied.round > finished.round) this.maybeFinish(checkpoints.tidied, nowMs);
+    checkpoints.cleanUp(nowMs);
+    if (checkpoints.cleanedUp.round > finished.round) this.maybeFinish(checkpoints.cleanedUp, nowMs);
     const { latest, hasUnerased } = checkpoints;
     const isErased = latest?.isErased && !hasUnerased && latest.lastErasure.round === finished.round;
     if (isErased && this.indexer.hasErased(finished.round)) this.onTold(parts.options.id, finished.position);

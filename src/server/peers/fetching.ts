@@ -10,7 +10,7 @@ import type { ServerParts } from '../parts';
 /** Backoff for a peer that did not respond, in request timeouts. */
 const SILENCE_TIMEOUTS = 6;
 /** A stalled transfer moves to another peer only after this many request timeouts, because it then restarts from the beginning. */
-const PATIENCE_TIMEOUTS = 6;
+const STALL_TIMEOUTS = 6;
 /** A file can be corrupted in transit, so a peer's copy counts as damaged only after this many hash mismatches. */
 const MAX_WRONG_COPIES = 4;
 
@@ -36,7 +36,7 @@ interface Transfer {
 }
 
 /** Whether some of the file has not arrived yet. */
-function isOnItsWay({ file, offset }: Transfer): boolean {
+function isIncomplete({ file, offset }: Transfer): boolean {
   return offset < file.bytes;
 }
 
@@ -128,7 +128,7 @@ export class Fetching {
 
   /** Starts queued transfers, up to one per peer. Each first checks whether its file is already on disk. */
   private start(): void {
-    while (this.transfers.filter(isOnItsWay).length < this.sources.count) {
+    while (this.transfers.filter(isIncomplete).length < this.sources.count) {
       const file = this.waiting.shift();
       if (!file) return;
       const transfer: Transfer = {
@@ -191,7 +191,7 @@ export class Fetching {
 
   /** Handles a timeout or a busy reply. Releases the peer if it has sent nothing yet, or the transfer has stalled for too long. */
   private onNothing(transfer: Transfer): void {
-    const isStuck = transfer.progressAtMs <= this.nowMs() - this.timeouts(PATIENCE_TIMEOUTS);
+    const isStuck = transfer.progressAtMs <= this.nowMs() - this.timeouts(STALL_TIMEOUTS);
     if (transfer.offset === 0 || isStuck) this.restart(transfer);
   }
 
@@ -211,11 +211,11 @@ export class Fetching {
     const nowMs = this.nowMs();
     for (const transfer of this.transfers) {
       const { file, offset, requestedAtMs, writing, without, wrong, silent } = transfer;
-      if (requestedAtMs !== undefined || !isOnItsWay(transfer)) continue;
+      if (requestedAtMs !== undefined || !isIncomplete(transfer)) continue;
       if (transfer.peer === 0) {
         // Wait for the previous peer's chunks to be written, or they could overwrite those of the next peer.
         if (writing > 0) continue;
-        const others = this.transfers.filter(isOnItsWay).map(({ peer }) => peer);
+        const others = this.transfers.filter(isIncomplete).map(({ peer }) => peer);
         const hasUntried = new Set([...without, ...wrong, ...silent]).size < this.sources.count;
         transfer.peer = this.sources.next(nowMs, [...without, ...others, ...(hasUntried ? wrong : [])]) ?? 0;
       }

@@ -43,7 +43,7 @@ export class FileSender {
     };
     const file = this.checkpoints.find(name) ?? this.restoring.find(name);
     if (!file) return tell(NOTHING, 0);
-    const waitMs = this.reading ? BUSY_MS : Math.min(BUSY_MS, this.restMs());
+    const waitMs = this.reading ? BUSY_MS : Math.min(BUSY_MS, this.pauseMs());
     if (waitMs > 0) return tell(NOTHING, waitMs);
     const { transferChunkBytes, restorePauseMs, restorePauseEvents, restoreCreditMs, restoreShare } =
       this.parts.options.limits.server;
@@ -63,13 +63,13 @@ export class FileSender {
         const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;
         this.freeAtMs = Math.max(sharedMs, isBusy ? nowMs + restorePauseMs : 0);
         // An empty reply with no retry delay tells the peer to give up on this server's copy, which is damaged or too short.
-        tell(bytes ?? NOTHING, bytes?.length ? this.restMs() : 0);
+        tell(bytes ?? NOTHING, bytes?.length ? this.pauseMs() : 0);
       },
     );
   }
 
   /** Milliseconds until the next chunk may be read without exceeding `restoreShare`. */
-  private restMs(): number {
+  private pauseMs(): number {
     return Math.max(0, Math.ceil(this.freeAtMs - this.nowMs()));
   }
 

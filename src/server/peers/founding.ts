@@ -1,7 +1,7 @@
 /**
  * Servers restored from a backup agree on a new log ID at their first start (ADR 27). Paxos is paused until then.
  *
- *   Unborn(disk) ─▶ everybody       announces that this data folder was restored, with the folder's random name
+ *   NoLogId(disk) ─▶ everybody      announces that this data folder was restored, with the folder's random name
  *   the lowest ID of a majority     commits the first round by itself: the log ID, with the names of these folders
  *   RequestValue ─▶ Values          a server that finds the name of its folder there commits the round, too
  *

@@ -23,7 +23,7 @@ import type { MessageOfServer } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
 /** What a peer has reported about its log on the current connection. */
-interface Claim {
+interface PeerLog {
   readonly logId: string;
   isForked: boolean;
   /** The latest ballot in which the peer sent a heartbeat, and when the first such heartbeat arrived. */
@@ -33,7 +33,7 @@ interface Claim {
 }
 
 export class PeerLogs {
-  private readonly claims = new Map<number, Claim>();
+  private readonly peerLogs = new Map<number, PeerLog>();
   private peers: readonly number[];
   /** The ID of the log that this server has chosen to join, used until its own log ID is complete; '' if none yet. */
   private chosen = '';
@@ -54,18 +54,18 @@ export class PeerLogs {
 
   setPeers(peers: readonly number[]): void {
     this.peers = peers;
-    for (const id of this.claims.keys()) if (!peers.includes(id)) this.claims.delete(id);
+    for (const id of this.peerLogs.keys()) if (!peers.includes(id)) this.peerLogs.delete(id);
   }
 
   /** Discards the peer's claim, because it may reconnect with a different data folder. */
   onConnectionDown(peer: number): void {
-    this.claims.delete(peer);
+    this.peerLogs.delete(peer);
   }
 
   /** Call this for every message, before `admits`. */
   onHeard(from: number, logId: string, tip: Tip | undefined, message: MessageOfServer): void {
-    const claim = this.claimOf(from, logId);
-    if (message.type === 'Heartbeat') this.noteLeading(claim, message);
+    const peerLog = this.claimOf(from, logId);
+    if (message.type === 'Heartbeat') this.noteLeading(peerLog, message);
     if (!hasLogId(this.logId)) this.maybeChoose(logId, from);
     if (!hasLogId(logId)) return;
     if (areOtherLogs(logId, this.logId)) return this.maybeLeave(logId);
@@ -73,19 +73,19 @@ export class PeerLogs {
     // At least one of two forked servers can detect the fork from the other's tip. The other learns of it from `Declined`.
     const isForked =
       (tip && epochs.forksFrom(tip, position)) ?? (message.type === 'Declined' && message.isForked ? true : undefined);
-    if (isForked && !claim.isForked) this.onForked(from);
-    claim.isForked = isForked ?? claim.isForked;
-    if (claim.isForked && claim.leads) this.maybeLeaveFork();
+    if (isForked && !peerLog.isForked) this.onForked(from);
+    peerLog.isForked = isForked ?? peerLog.isForked;
+    if (peerLog.isForked && peerLog.leads) this.maybeLeaveFork();
   }
 
   /** Whether the peer's messages are accepted: it has the same log as this server, without a fork, or no log yet. */
   admits(peer: number): boolean {
-    const claim = this.claims.get(peer);
-    return claim !== undefined && !claim.isForked && (claim.logId === '' || claim.logId === this.logId);
+    const peerLog = this.peerLogs.get(peer);
+    return peerLog !== undefined && !peerLog.isForked && (peerLog.logId === '' || peerLog.logId === this.logId);
   }
 
   isForked(peer: number): boolean {
-    return this.claims.get(peer)?.isForked ?? false;
+    return this.peerLogs.get(peer)?.isForked ?? false;
   }
 
   get forked(): readonly number[] {
@@ -94,7 +94,7 @@ export class PeerLogs {
 
   /** Whether the peer was restored from the same backup, and has not joined a log yet. */
   isBehind(peer: number): boolean {
-    const logId = this.claims.get(peer)?.logId ?? '';
+    const logId = this.peerLogs.get(peer)?.logId ?? '';
     return isRestored(logId) && continues(this.logId, logId);
   }
 
@@ -108,47 +108,47 @@ export class PeerLogs {
     this.chosen ||= logId;
   }
 
-  private claimOf(from: number, logId: string): Claim {
-    const known = this.claims.get(from);
+  private claimOf(from: number, logId: string): PeerLog {
+    const known = this.peerLogs.get(from);
     if (known?.logId === logId) return known;
     if (areOtherLogs(logId, this.logId)) {
       const text = `server ${from} has another log (log ID ${logId}, here ${this.logId}): ignoring its messages`;
       this.parts.send({ type: 'log', level: 'warn', text });
     }
-    const claim = { logId, isForked: false, led: undefined, leads: false };
-    this.claims.set(from, claim);
-    return claim;
+    const peerLog = { logId, isForked: false, led: undefined, leads: false };
+    this.peerLogs.set(from, peerLog);
+    return peerLog;
   }
 
   /** Tracks how long the peer has led. A leader without a majority steps down after an election timeout, even after a suspend. */
-  private noteLeading(claim: Claim, { ballot }: Heartbeat): void {
+  private noteLeading(peerLog: PeerLog, { ballot }: Heartbeat): void {
     const { clock, limits } = this.parts.options;
     const nowMs = clock.monotonicMs();
-    if (!claim.led || !sameBallot(claim.led.ballot, ballot)) claim.led = { ballot, sinceMs: nowMs };
-    claim.leads = nowMs - claim.led.sinceMs > 2 * limits.paxos.electionTimeoutMs;
+    if (!peerLog.led || !sameBallot(peerLog.led.ballot, ballot)) peerLog.led = { ballot, sinceMs: nowMs };
+    peerLog.leads = nowMs - peerLog.led.sinceMs > 2 * limits.paxos.electionTimeoutMs;
   }
 
   /** Chooses a log to join once it is clear which one is the cluster's. The first peer to respond may be from an earlier cluster. */
   private maybeChoose(logId: string, from: number): void {
     const { chat, view } = this.parts;
     const { standing, incarnation, leader } = view();
-    const having = this.peersWith((claim) => claim.logId === logId).length;
+    const having = this.peersWith((peerLog) => peerLog.logId === logId).length;
     const isOffered = hasLogId(logId) && continues(logId, chat.logId);
     if (isOffered && 2 * having > this.peers.length + 1) return this.choose(logId);
     // A restored folder has its own history, so it joins another log only if a majority has that log.
     if (isRestored(chat.logId) && standing === 'starting') return;
-    const others = this.peersWith((claim) => claim.logId !== '' && claim.logId !== logId).length;
-    const leads = from === leader || (this.claims.get(from)?.leads === true && having >= others);
+    const others = this.peersWith((peerLog) => peerLog.logId !== '' && peerLog.logId !== logId).length;
+    const leads = from === leader || (this.peerLogs.get(from)?.leads === true && having >= others);
     // A voter without a log ID helped to found the cluster when no peer had a log, and has only missed the first round.
     const isFounder = chat.logId === '' && incarnation > 0 && (standing === 'voter' || standing === 'starting');
     if (isOffered && (leads || (isFounder && others === 0))) return this.choose(logId);
-    const [only = '', ...more] = new Set([...this.claims.values()].map((claim) => claim.logId).filter(Boolean));
-    const isAlone = more.length === 0 && this.peers.every((id) => this.claims.has(id));
+    const [only = '', ...more] = new Set([...this.peerLogs.values()].map((peerLog) => peerLog.logId).filter(Boolean));
+    const isAlone = more.length === 0 && this.peers.every((id) => this.peerLogs.has(id));
     if (isAlone && hasLogId(only) && continues(only, chat.logId)) this.choose(only);
   }
 
   private maybeLeave(logId: string): void {
-    if (!this.areMajority(this.peersWith((claim) => claim.logId === logId))) return;
+    if (!this.areMajority(this.peersWith((peerLog) => peerLog.logId === logId))) return;
     const reason = `the log here is not that of the cluster (log ID ${this.logId}, there ${logId})`;
     this.parts.send({ type: 'damaged', reason });
   }
@@ -166,7 +166,7 @@ export class PeerLogs {
     return 2 * peers.filter((id) => servers.includes(id)).length > servers.length;
   }
 
-  private peersWith(isSo: (claim: Claim) => boolean): readonly number[] {
-    return [...this.claims].flatMap(([id, claim]) => (isSo(claim) ? [id] : [])).sort((a, b) => a - b);
+  private peersWith(isSo: (peerLog: PeerLog) => boolean): readonly number[] {
+    return [...this.peerLogs].flatMap(([id, peerLog]) => (isSo(peerLog) ? [id] : [])).sort((a, b) => a - b);
   }
 }

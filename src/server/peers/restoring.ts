@@ -11,7 +11,7 @@
  *
  * Files that are already on disk are not fetched again: the hash in a file's name verifies its content.
  */
-import { areOfOneLog } from '../../chat/log-id';
+import { areSameLog } from '../../chat/log-id';
 import type { FileChunk, FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, type Snapshot } from '../../store/data-folder/snapshot-file';
 import type { Checkpoints } from '../disk/checkpoints';
@@ -19,7 +19,7 @@ import type { ServerParts } from '../parts';
 import { Fetching, Sources } from './fetching';
 
 /** Backoff for a peer that has no newer snapshot, in request timeouts. */
-const REST_TIMEOUTS = 6;
+const BACKOFF_TIMEOUTS = 6;
 
 interface Job {
   /** The number of rounds committed here when the job began; undefined if the job only replaces a damaged segment. */
@@ -190,7 +190,7 @@ export class Restoring {
       () => openSnapshot(file),
       (opened = { bad: 'it is damaged' }) => {
         if (this.job !== job || job.file !== file) return;
-        const isOther = !('bad' in opened) && !areOfOneLog(opened.chat, this.parts.chat);
+        const isOther = !('bad' in opened) && !areSameLog(opened.chat, this.parts.chat);
         const snapshot = isOther ? { bad: 'it does not continue the log of this server' } : opened;
         if ('bad' in snapshot) {
           this.parts.send({ type: 'log', level: 'warn', text: `cannot use ${file.name}: ${snapshot.bad}` });
@@ -230,7 +230,7 @@ export class Restoring {
     // Only a segment needs repair. A damaged snapshot can be dropped: there is a second one, and the next is written soon.
     if (!this.parts.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
-    damage.againAtMs = this.nowMs() + this.restMs;
+    damage.againAtMs = this.nowMs() + this.backoffMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }
 
@@ -271,11 +271,11 @@ export class Restoring {
   /** Puts the peer in backoff. */
   private setAside(job: Job, peer: number): void {
     job.requested = undefined;
-    this.sources.rest(peer, this.nowMs(), this.restMs);
+    this.sources.rest(peer, this.nowMs(), this.backoffMs);
   }
 
-  private get restMs(): number {
-    return REST_TIMEOUTS * this.parts.options.limits.paxos.requestTimeoutMs;
+  private get backoffMs(): number {
+    return BACKOFF_TIMEOUTS * this.parts.options.limits.paxos.requestTimeoutMs;
   }
 
   private nowMs(): number {

@@ -21,7 +21,7 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import {
   type Busy,
   type DuePush,
-  MAX_UNDER_WAY,
+  MAX_IN_FLIGHT,
   type PushesAnswer,
   type PushesRequest,
   unpackBusy,
@@ -182,16 +182,16 @@ export class PushRequests {
   private choose(people: Set<PersonKey>, busy: Busy): { chosen: readonly Chosen[]; againMs: number } {
     const { chat, logClock } = this.parts;
     const { time } = logClock.now;
-    const max = Math.min(MAX_PUSHES, MAX_UNDER_WAY - busy.size);
+    const max = Math.min(MAX_PUSHES, MAX_IN_FLIGHT - busy.size);
     const chosen: Chosen[] = [];
-    const underWay = new Map<number | undefined, number>();
-    for (const person of busy.values()) underWay.set(person, (underWay.get(person) ?? 0) + 1);
+    const inFlight = new Map<number | undefined, number>();
+    for (const person of busy.values()) inFlight.set(person, (inFlight.get(person) ?? 0) + 1);
     let againMs = Number.POSITIVE_INFINITY;
     for (const person of [...people]) {
       // A sender at capacity needs no retry delay: it queries again when a push completes.
       if (chosen.length >= max) return { chosen: chosen.slice(0, max), againMs: max > 0 ? 0 : againMs };
       const subscriber = chat.table(Pushes).of(person);
-      let free = MAX_SUBSCRIPTIONS_OF_ONE - (underWay.get(chat.people.get(person)?.number) ?? 0);
+      let free = MAX_SUBSCRIPTIONS_OF_ONE - (inFlight.get(chat.people.get(person)?.number) ?? 0);
       let [isIdle, isChosen] = [true, false];
       for (const subscription of subscriber?.subscriptions ?? []) {
         const due = dueOf(chat, subscriber as Subscriber, subscription, time);

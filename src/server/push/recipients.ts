@@ -103,7 +103,7 @@ function notifiedBy(chat: ChatState, message: ChatEvent, room: Room, audience: A
   const isHere = ({ level, person }: Listener) =>
     level === 'mentions' && chat.sessionsOf(person.key).some(({ online, since }) => online && since < message.position);
   const here = isForAllHere(message.text) ? audience.everybody.filter(isHere) : [];
-  // A subscription keeps only `MAX_CALLS` notifications, so skip a message that later ones in the room would evict at once.
+  // A subscription keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that later ones in the room would evict at once.
   const ofAll = room.messages - message.index < MAX_NOTIFICATIONS ? audience.ofAllMessages : [];
   return [...new Set([...ofAll, ...named, ...here])];
 }

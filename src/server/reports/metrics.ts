@@ -1,6 +1,6 @@
 /** The server's metrics for monitoring. Collecting them costs a few additions per round, and none per post. */
 import { Durations } from '../../lib/durations';
-import type { ServerGlance } from '../../protocol/wire/client';
+import type { ServerSummary } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
 
 /** Counters since the server started. */
@@ -21,7 +21,7 @@ export interface ServerFigures {
   /** Whether there is a leader with a majority, and this server has caught up. */
   readonly isServing: boolean;
   /** All servers, as this one sees them. */
-  readonly servers: readonly ServerGlance[];
+  readonly servers: readonly ServerSummary[];
   /** How many servers are voting members. This server may not be one yet. */
   readonly members: number;
   readonly people: number;

@@ -1,6 +1,6 @@
 /** The state of all servers as this one knows it from their messages. Clients show it as an overview of the cluster. */
 import type { PeerView, ReplicaView } from '../../paxos/view';
-import type { GlanceState, ServerGlance } from '../../protocol/wire/client';
+import type { SummaryState, ServerSummary } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
@@ -13,7 +13,7 @@ const SILENT_TIMEOUTS = 3;
 const CLOSED_HEARTBEATS = 2;
 
 /** All servers, in order of their ids. */
-export function serverSummaries(parts: ServerParts): readonly ServerGlance[] {
+export function serverSummaries(parts: ServerParts): readonly ServerSummary[] {
   const { options, clients, startedAtMs } = parts;
   const view = parts.view();
   const nowMs = options.clock.monotonicMs();
@@ -38,10 +38,10 @@ export function serverSummaries(parts: ServerParts): readonly ServerGlance[] {
   return [own, ...others].sort((one, other) => one.id - other.id);
 }
 
-function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, parts: ServerParts): GlanceState {
+function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, parts: ServerParts): SummaryState {
   const { paxos, server } = parts.options.limits;
-  const patienceMs = peer.connected ? SILENT_TIMEOUTS * paxos.electionTimeoutMs : CLOSED_HEARTBEATS * paxos.heartbeatMs;
-  if (silentMs >= patienceMs) return 'silent';
+  const timeoutMs = peer.connected ? SILENT_TIMEOUTS * paxos.electionTimeoutMs : CLOSED_HEARTBEATS * paxos.heartbeatMs;
+  if (silentMs >= timeoutMs) return 'silent';
   if (!peer.voting) return 'recovering';
   if (parts.differing().includes(peer.id)) return 'differs';
   if (view.leader === peer.id) return 'leader';

@@ -18,7 +18,7 @@ const OF_TOOLS = [
 ] as const;
 
 /** Whether the message is a tool's request, or the reply to one. */
-export function isOfTools(message: Message): message is Extract<Message, { type: (typeof OF_TOOLS)[number] }> {
+export function isToolMessage(message: Message): message is Extract<Message, { type: (typeof OF_TOOLS)[number] }> {
   return (OF_TOOLS as readonly string[]).includes(message.type);
 }
 

@@ -31,7 +31,7 @@ const FEW_EVENTS = 256;
 /** Above this many events per second, indexing pauses to leave the CPU to the posts. */
 const FLOOD_EVENTS = 5000;
 /** How long a search waits for an index that is still being built (`far`), or lacks only the latest messages (`near`). Milliseconds. */
-const PATIENCE_MS = { far: 2000, near: 20_000 };
+const INDEX_TIMEOUT_MS = { far: 2000, near: 20_000 };
 /** How many erasures are queued for a lagging index. If it falls further behind, it is rebuilt. */
 const MAX_ERASURES = 16;
 
@@ -126,7 +126,7 @@ export class Indexer {
     const isNear = (position: number) =>
       nowMs >= this.failedUntilMs && (!progress || position - reached <= STEP_EVENTS);
     const isDue = ({ position, sinceMs }: Waiting) =>
-      position <= reached || nowMs >= sinceMs + (isNear(position) ? PATIENCE_MS.near : PATIENCE_MS.far);
+      position <= reached || nowMs >= sinceMs + (isNear(position) ? INDEX_TIMEOUT_MS.near : INDEX_TIMEOUT_MS.far);
     this.waiting = waiting.filter((one) => !isDue(one));
     for (const { start } of waiting.filter(isDue)) start();
   }

@@ -26,7 +26,7 @@ export interface Found {
   readonly bytes: number;
 }
 
-/** Reads the index's hits, and keeps the messages whose current text still matches. Stops after about `mostBytes` of text. */
+/** Reads the index's hits, and keeps the messages whose current text still matches. Stops after about `maxBytes` of text. */
 export function* readFound(
   history: History,
   places: readonly SearchHit[],

@@ -100,7 +100,7 @@ const NO_LOG: StoredState = {
     incarnation: 0,
     standing: 'new',
     vector: [0],
-    spoken: [{ ballot: NO_BALLOT, votes: 0 }],
+    voteSummary: [{ ballot: NO_BALLOT, votes: 0 }],
   },
   first: 0,
   accepted: [],

@@ -41,7 +41,7 @@ interface Reached extends Moment {
   readonly messages: number;
 }
 
-/** @param volumes the segments that a snapshot lists @param rooms the rooms as of the same snapshot */
+/** @param segments the segments that a snapshot lists @param rooms the rooms as of the same snapshot */
 export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly RoomMessages[]): Work<HistoryCheck> {
   const [holes, problems, damaged]: [Hole[], string[], SegmentInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));

@@ -56,7 +56,7 @@ function* writeAgain(
   const blocks: Block[] = [];
   let isChanged = old.length > 1;
   const onBlock = (block: Block) => {
-    const left = erasures.reduce((sofar, erasure) => sofar.flatMap((one) => scrubbed(one, erasure)), [block]);
+    const left = erasures.reduce((result, erasure) => result.flatMap((one) => scrubbed(one, erasure)), [block]);
     isChanged ||= left[0] !== block;
     blocks.push(...left);
   };

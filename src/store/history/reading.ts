@@ -243,7 +243,7 @@ function* readIndex(history: History, key: string, after: number, through: numbe
 // ---- One event -----------------------------------------------------------------------------------------------------
 
 /** Selects an event: by message index, or by position if `index` is 0, or the room's last message if both are 0. */
-export interface Sought {
+export interface EventSelector {
   readonly index: number;
   readonly position: number;
 }
@@ -255,7 +255,7 @@ export interface Sought {
 export function* eventOfRoom(
   history: History,
   room: string,
-  { index, position }: Sought,
+  { index, position }: EventSelector,
   floor: number,
 ): Work<ChatEvent | undefined> {
   let event: ChatEvent | undefined;

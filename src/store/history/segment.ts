@@ -31,7 +31,7 @@ const ROOM_WORDS = 2;
 const CHUNK_WORDS = 4;
 const HASH_BITS = 24;
 /** Rooms are bucketed by hash into this many lists. Each is sorted only when it is written, which spreads the work. */
-const HEAPS = 256;
+const BUCKETS = 256;
 
 /** A segment's entry in a snapshot. */
 export const SegmentInfo = record({
@@ -193,7 +193,7 @@ interface RoomEvents {
 /** The events since a segment boundary, in memory and grouped by room. They are read like a segment. */
 export class Events {
   private readonly rooms = new Map<string, RoomEvents>();
-  private readonly heaps: readonly RoomEvents[][] = Array.from({ length: HEAPS }, () => []);
+  private readonly buckets: readonly RoomEvents[][] = Array.from({ length: BUCKETS }, () => []);
   private last: number;
 
   /** @param after the position of the last event before these */
@@ -223,7 +223,7 @@ export class Events {
     const [hash, index] = [hashOf(room), isIndex(room) ? new TargetIndex(room) : undefined];
     const events = { room, hash, blocks: [], writer: new BlockWriter(), index, lastSearched: 0 };
     this.rooms.set(room, events);
-    this.heaps[Math.floor((hash * HEAPS) / 2 ** HASH_BITS)]?.push(events);
+    this.buckets[Math.floor((hash * BUCKETS) / 2 ** HASH_BITS)]?.push(events);
     return events;
   }
 
@@ -246,9 +246,9 @@ export class Events {
   }
 
   *blocks(): Iterable<Block> {
-    for (const heap of this.heaps) {
-      heap.sort((a, b) => a.hash - b.hash || (a.room < b.room ? -1 : 1));
-      for (const events of heap) yield* blocksOf(events);
+    for (const bucket of this.buckets) {
+      bucket.sort((a, b) => a.hash - b.hash || (a.room < b.room ? -1 : 1));
+      for (const events of bucket) yield* blocksOf(events);
     }
   }
 }

@@ -2,7 +2,7 @@
 
 import { InvariantError } from '../../lib/assert';
 import { errorCode } from '../../lib/files';
-import { systemTrouble } from '../../lib/system-errors';
+import { formatSystemError } from '../../lib/system-errors';
 import { StorageError, type StorageErrorCode } from './storage';
 
 const CODES: Readonly<Record<string, StorageErrorCode>> = {
@@ -38,7 +38,7 @@ export function systemFailure(path: string, what: string, cause: unknown, code?:
   if (cause instanceof StorageError || cause instanceof InvariantError) return cause;
   const system = errorCode(cause);
   const kind = code ?? CODES[system] ?? 'failed';
-  const trouble = kind === 'not-permitted' ? systemTrouble(cause, path) : undefined;
+  const trouble = kind === 'not-permitted' ? formatSystemError(cause, path) : undefined;
   if (trouble !== undefined) return new StorageError(kind, `${path}: ${what} (${system}): ${trouble}`, { cause });
   return failure(kind, path, `${what} (${system})`, cause);
 }

@@ -19,7 +19,7 @@ import { invariant } from '../../lib/assert';
 import { count, fromRow, listOf, type Of, optional, record, text, toRow } from '../../lib/schema';
 import { Ballot, ServerId } from '../../paxos/ballot';
 import type { DurableWrite, StoredState } from '../../paxos/effects';
-import { type AcceptedValue, CrashVector, Spoken, Standing } from '../../paxos/messages';
+import { type AcceptedValue, CrashVector, VoteSummary, VoterStanding } from '../../paxos/messages';
 import type { Disk, DiskFile } from './disk';
 import { failure } from './failures';
 import { LastWriteMarker } from './last-write-marker';
@@ -42,9 +42,9 @@ const Facts = record({
     promised: Ballot,
     committed: count,
     incarnation: count,
-    standing: Standing,
+    standing: VoterStanding,
     vector: CrashVector,
-    spoken: listOf(Spoken),
+    voteSummary: listOf(VoteSummary),
   }),
   /** The lowest round that has not been truncated. */
   first: count,

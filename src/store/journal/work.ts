@@ -44,7 +44,7 @@ export function* unlessDamaged<Result>(part: Work<Result>): Work<Result | undefi
 }
 
 /** Executes one task on the storage. @throws StorageError */
-export function carryOut(task: FileTask, storage: Storage): Promise<unknown> {
+export function executeTask(task: FileTask, storage: Storage): Promise<unknown> {
   return (storage[task.call] as (...args: unknown[]) => Promise<unknown>).apply(storage, task.args);
 }
 
@@ -52,7 +52,7 @@ export function carryOut(task: FileTask, storage: Storage): Promise<unknown> {
 export async function finish<Result>(work: Work<Result>, storage: Storage): Promise<Result> {
   let step = work.next();
   while (!step.done) {
-    const go = await carryOut(step.value, storage).then(
+    const go = await executeTask(step.value, storage).then(
       (result) => () => work.next(result),
       (error) => () => work.throw(error),
     );

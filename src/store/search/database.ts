@@ -1,7 +1,7 @@
 /**
  * The search index, in SQLite (ADR 40). It stores only the words and locations of messages, not their texts.
  *
- *   lines        one row per message, keyed by position
+ *   messages     one row per message, keyed by position
  *   words_FIRST  FTS5: the words of the messages from position FIRST on, and tokens for room, author, file and link
  *   parts        one row per FTS5 table
  *

@@ -7,16 +7,16 @@ import { clockOf, dateOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { facts, formatRefusalMessage } from './format';
-import { Entry, Group, Missing, Portrait, Tile } from './layout';
-import { useAnswer, useScene } from './queries';
+import { Entry, Group, Missing, DialogHeader, Tile } from './layout';
+import { useAnswer, useDialogContext } from './queries';
 
 const AUDIT_MESSAGES = 50;
 
 export function Servers() {
-  const scene = useScene();
-  const cluster = useAnswer(scene, { type: 'cluster' }, true);
+  const context = useDialogContext();
+  const cluster = useAnswer(context, { type: 'cluster' }, true);
   // While disconnected, the last response is stale and is not shown.
-  if (cluster?.type !== 'cluster' || scene.chat.model.connection.server === 0)
+  if (cluster?.type !== 'cluster' || context.chat.model.connection.server === 0)
     return <Missing refusal={cluster?.type === 'error' ? formatRefusalMessage(cluster.message) : undefined} />;
   const { servers, server: own, leader } = cluster;
   const up = servers.filter(votes).length;
@@ -26,7 +26,7 @@ export function Servers() {
     .map((part) => part.charAt(0).toUpperCase() + part.slice(1));
   return (
     <>
-      <Portrait
+      <DialogHeader
         picture={<Tile icon={health === 'well' ? 'check' : 'alert'} health={health} />}
         title={title}
         detail={facts(...rest)}
@@ -56,7 +56,7 @@ export function Servers() {
 export function Audit() {
   // A stack of paging cursors: each is the message index before which a page ends. The last one is the page shown.
   const [pages, setPages] = useState([0]);
-  const page = useAnswer(useScene(), {
+  const page = useAnswer(useDialogContext(), {
     type: 'history',
     room: AUDIT_ROOM,
     before: pages.at(-1) ?? 0,

@@ -5,14 +5,14 @@ import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hook
 import { needsConfirmation } from '../../chat/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import { formatRefusalMessage } from './format';
-import { useFirstFocus, What } from './layout';
-import { useScene } from './queries';
+import { useFirstFocus, Summary } from './layout';
+import { useDialogContext } from './queries';
 
 export type Outcome = AckEvent | InvitedEvent | ErrorEvent | undefined;
 /** The action of a control. `confirmed`: the user has confirmed a prompt. `why`: the reason that they entered there. */
-type Deed = (how: { readonly confirmed: boolean; readonly why: string }) => Promise<Outcome>;
+type ControlAction = (how: { readonly confirmed: boolean; readonly why: string }) => Promise<Outcome>;
 
-interface Doubt {
+interface ConfirmationPrompt {
   /** The text of the confirmation prompt, which describes the consequences. */
   readonly text: string;
   /** Whether the prompt has a field for a reason. */
@@ -20,35 +20,35 @@ interface Doubt {
 }
 
 /** Runs a control's action, with confirmation and errors. Render `note` right after the control. `verb` labels the confirm button. */
-function useDeed(verb: string, details?: ComponentChildren) {
-  const { chat, onDeed } = useScene();
+function useAction(verb: string, details?: ComponentChildren) {
+  const { chat, onActionDone } = useDialogContext();
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState('');
-  const [confirmation, setConfirmation] = useState<Doubt & { onAnswer(why: string | undefined): void }>();
+  const [confirmation, setConfirmation] = useState<ConfirmationPrompt & { onAnswer(why: string | undefined): void }>();
 
   /** Shows the confirmation prompt. @returns the reason entered, possibly ''; undefined if the user cancelled */
-  async function confirm(doubt: Doubt): Promise<string | undefined> {
+  async function confirm(confirmation: ConfirmationPrompt): Promise<string | undefined> {
     const opener = document.activeElement as HTMLElement | null;
-    const why = await new Promise<string | undefined>((onAnswer) => setConfirmation({ ...doubt, onAnswer }));
+    const why = await new Promise<string | undefined>((onAnswer) => setConfirmation({ ...confirmation, onAnswer }));
     setConfirmation(undefined);
     opener?.focus();
     return why;
   }
 
-  /** Runs the action, after confirmation if `doubt` is set. A second call cancels an open prompt. @returns whether it succeeded */
-  async function run(deed: Deed, doubt?: Doubt): Promise<boolean> {
+  /** Runs the action, after confirmation if `prompt` is set. A second call cancels an open prompt. @returns whether it succeeded */
+  async function run(action: ControlAction, prompt?: ConfirmationPrompt): Promise<boolean> {
     setRefusal('');
     if (confirmation) {
       confirmation.onAnswer(undefined);
       return false;
     }
-    const why = doubt ? await confirm(doubt) : '';
+    const why = prompt ? await confirm(prompt) : '';
     if (why === undefined) return false;
     setBusy(true);
-    const outcome = await deed({ confirmed: doubt !== undefined, why });
+    const outcome = await action({ confirmed: prompt !== undefined, why });
     setBusy(false);
-    if (outcome?.type !== 'error') onDeed(outcome?.type === 'invited' ? outcome : undefined);
-    else if (needsConfirmation(outcome.code)) return run(deed, { text: formatRefusalMessage(outcome.message) });
+    if (outcome?.type !== 'error') onActionDone(outcome?.type === 'invited' ? outcome : undefined);
+    else if (needsConfirmation(outcome.code)) return run(action, { text: formatRefusalMessage(outcome.message) });
     else setRefusal(formatRefusalMessage(outcome.message));
     return outcome?.type !== 'error';
   }
@@ -77,7 +77,7 @@ function Confirmation({
   details,
   verb,
   onAnswer,
-}: Doubt & { verb: string; details: ComponentChildren; onAnswer(why?: string): void }) {
+}: ConfirmationPrompt & { verb: string; details: ComponentChildren; onAnswer(why?: string): void }) {
   const [id, box] = [useId(), useRef<HTMLDivElement>(null)];
   useLayoutEffect(() => {
     box.current?.querySelector<HTMLElement>(':scope > label input, :scope > button')?.focus();
@@ -112,7 +112,7 @@ interface ButtonProps {
   readonly label: string;
   /** The button's target, appended to its label for screen readers to distinguish buttons with the same label. */
   readonly of?: string;
-  readonly deed: Deed;
+  readonly action: ControlAction;
   /** The text of a confirmation prompt, for irreversible actions. */
   readonly confirmText?: string | undefined;
   readonly hasWhy?: boolean;
@@ -121,8 +121,8 @@ interface ButtonProps {
   readonly look?: 'primary' | 'danger' | 'plain' | undefined;
 }
 
-export function Button({ label, of, deed, confirmText, hasWhy, details, look }: ButtonProps) {
-  const { run, isBusy, note } = useDeed(label, details);
+export function Button({ label, of, action, confirmText, hasWhy, details, look }: ButtonProps) {
+  const { run, isBusy, note } = useAction(label, details);
   return (
     <>
       <button
@@ -130,7 +130,7 @@ export function Button({ label, of, deed, confirmText, hasWhy, details, look }: 
         class={look}
         aria-label={of && `${label}: ${of}`}
         aria-disabled={isBusy}
-        onClick={() => isBusy || run(deed, confirmText ? { text: confirmText, hasWhy } : undefined)}
+        onClick={() => isBusy || run(action, confirmText ? { text: confirmText, hasWhy } : undefined)}
       >
         {label}
       </button>
@@ -144,22 +144,22 @@ interface FormProps {
   readonly label: string;
   readonly of?: string;
   /** The action on submit. @param value returns the trimmed value of the field with that name */
-  deed(value: (name: string) => string, confirmed: boolean): Promise<Outcome>;
+  action(value: (name: string) => string, confirmed: boolean): Promise<Outcome>;
   /** The message shown after a successful submit. */
   readonly done?: string;
   readonly look?: 'primary';
   readonly children: ComponentChildren;
 }
 
-export function Form({ label, of, deed, done, look, children }: FormProps) {
-  const { run, isBusy, note } = useDeed(label);
+export function Form({ label, of, action, done, look, children }: FormProps) {
+  const { run, isBusy, note } = useAction(label);
   const [isDone, setDone] = useState(false);
   const onSubmit = async (event: Event) => {
     event.preventDefault();
     if (isBusy) return;
     const form = event.target as HTMLFormElement;
     const data = new FormData(form);
-    const isGood = await run(({ confirmed }) => deed((name) => String(data.get(name) ?? '').trim(), confirmed));
+    const isGood = await run(({ confirmed }) => action((name) => String(data.get(name) ?? '').trim(), confirmed));
     setDone(isGood);
     if (isGood) form.reset();
   };
@@ -197,7 +197,7 @@ interface SettingProps<Value> {
 
 /** Optimistic update of a setting: shows the chosen value at once, and rolls it back if the change is refused. */
 function useSetting<Value>({ value, set }: SettingProps<Value>, verb = '') {
-  const { run, note } = useDeed(verb);
+  const { run, note } = useAction(verb);
   const [wanted, setWanted] = useState<Value>();
   useEffect(() => setWanted(undefined), [value]);
   const choose = async (chosen: Value, confirmText?: string) => {
@@ -213,7 +213,7 @@ export function Switch(props: SettingProps<boolean> & { confirmOn?: string; conf
   return (
     <div class="entry">
       <label class="setting">
-        <What title={props.title} detail={props.detail} />
+        <Summary title={props.title} detail={props.detail} />
         <input
           type="checkbox"
           role="switch"
@@ -236,7 +236,7 @@ export function Choice<Value extends string | number>(
   return (
     <div class="entry">
       <label class="setting">
-        <What title={props.title} detail={props.detail} />
+        <Summary title={props.title} detail={props.detail} />
         <select value={shown} onChange={({ currentTarget }) => choose(values[currentTarget.selectedIndex] as Value)}>
           {values.map((value) => (
             <option key={value} value={value}>

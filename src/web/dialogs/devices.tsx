@@ -3,10 +3,10 @@
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse, relative } from './format';
 import { Entry, Group, List, Tile } from './layout';
-import { useRows, useScene } from './queries';
+import { useRows, useDialogContext } from './queries';
 
 export function Devices() {
-  const { requests, model } = useScene().chat;
+  const { requests, model } = useDialogContext().chat;
   const devices = useRows('devices', '', true);
   const isOnly = devices.rows?.length === 1;
   return (
@@ -15,7 +15,7 @@ export function Devices() {
         hint={isOnly && 'Your key is in this browser only. Add a second device, so that you cannot be locked out.'}
       >
         <Entry title="Chat elsewhere" detail="With a QR code or a link">
-          <Button label="Add a device" look="primary" deed={() => requests.invite({ type: 'invite' })} />
+          <Button label="Add a device" look="primary" action={() => requests.invite({ type: 'invite' })} />
         </Entry>
       </Group>
       <List title="Your devices" {...devices} empty="You have no devices." filter="Find a device">
@@ -32,17 +32,17 @@ export function Devices() {
                 of={device.name}
                 look="danger"
                 confirmText={`${device.current ? 'This browser' : 'It'} is disconnected at once, and needs a new link to come back. Links that you have made stop working.`}
-                deed={() => requests.post({ type: 'remove-device', device: device.name })}
+                action={() => requests.post({ type: 'remove-device', device: device.name })}
               />
             )}
           </Entry>
         )}
       </List>
       <Group title="IRC clients and programs" hint="Each is one more device of yours, and is shown only once.">
-        <Form label="Make a password" deed={(value) => requests.invite({ type: 'add-password', name: value('name') })}>
+        <Form label="Make a password" action={(value) => requests.invite({ type: 'add-password', name: value('name') })}>
           <Field label="IRC client" name="name" placeholder="Its name" />
         </Form>
-        <Form label="Make a token" deed={(value) => requests.invite({ type: 'add-token', name: value('name') })}>
+        <Form label="Make a token" action={(value) => requests.invite({ type: 'add-token', name: value('name') })}>
           <Field label="Program" name="name" placeholder="Its name" />
         </Form>
       </Group>

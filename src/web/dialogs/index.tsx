@@ -14,7 +14,7 @@ import { People } from './people';
 import { Person } from './person';
 import { Notifications, Profile } from './profile';
 import { Programs } from './programs';
-import { rowsOf, Scene, useAnswer } from './queries';
+import { rowsOf, DialogContext, useAnswer } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
 import { Secret } from './secret';
@@ -37,10 +37,10 @@ const VIEWS = {
 };
 
 export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
-  const [deeds, setDeeds] = useState(0);
+  const [actionsDone, setActionsDone] = useState(0);
   const [secret, setSecret] = useState<InvitedEvent>();
   const [root, me] = [useRef<HTMLDivElement>(null), useRef<RowOf<'whois'>>(undefined)];
-  const answer = useAnswer({ chat, deeds }, { type: 'query', what: 'whois', name: chat.model.nick });
+  const answer = useAnswer({ chat, actionsDone }, { type: 'query', what: 'whois', name: chat.model.nick });
   // Keep the previous result if the query finds nobody, which can happen while the user's nick is changing.
   me.current = rowsOf<'whois'>(answer).rows?.[0] ?? me.current;
   useLayoutEffect(() => root.current?.parentElement?.scrollTo(0, 0), [secret]);
@@ -51,20 +51,20 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
     observer.observe(root.current as Element, { childList: true, subtree: true });
     return () => observer.disconnect();
   }, []);
-  const onDeed = (made?: InvitedEvent) => {
-    setDeeds((count) => count + 1);
+  const onActionDone = (made?: InvitedEvent) => {
+    setActionsDone((count) => count + 1);
     setSecret(made);
   };
   const View = dialog.type !== 'person' && VIEWS[dialog.type];
   // Remount the view when the current room changes (say, it is deleted), so that input and prompts do not apply to the next room.
   const key = dialog.type === 'rooms' || dialog.type === 'new-room' ? 0 : chat.model.current.draftId;
   return (
-    <Scene.Provider value={{ chat, me: me.current, deeds, onDeed }}>
+    <DialogContext.Provider value={{ chat, me: me.current, actionsDone, onActionDone }}>
       <div class="manage" tabIndex={-1} ref={root}>
         {secret && <Secret secret={secret} onDone={() => setSecret(undefined)} />}
         {!secret && View && <View key={key} />}
         {!secret && dialog.type === 'person' && <Person key={key} nick={dialog.nick} />}
       </div>
-    </Scene.Provider>
+    </DialogContext.Provider>
   );
 }

@@ -7,10 +7,10 @@ import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { bare, Entry, Group, List, Missing } from './layout';
-import { useRows, useScene } from './queries';
+import { useRows, useDialogContext } from './queries';
 
 export function Invite() {
-  const { chat, me } = useScene();
+  const { chat, me } = useDialogContext();
   const { requests, model } = chat;
   const invitations = useRows('invitations', '', true);
   if (!me) return <Missing />;
@@ -30,7 +30,7 @@ export function Invite() {
   return (
     <>
       <Group hint="You get a link and a QR code. They need nothing but a browser, and can change their nick later.">
-        <Form label="Make a link" look="primary" deed={(value) => invite(bare(value('nick')), value('room'))}>
+        <Form label="Make a link" look="primary" action={(value) => invite(bare(value('nick')), value('room'))}>
           <Field label="Their nick" name="nick" required placeholder="maria" isFirst />
           {rooms.length > 0 && (
             <label class="field">
@@ -67,7 +67,7 @@ export function Invite() {
               of={nick}
               look="danger"
               confirmText={`The link for ${nick} stops working.`}
-              deed={() => requests.post({ type: 'uninvite', nick })}
+              action={() => requests.post({ type: 'uninvite', nick })}
             />
           </Entry>
         )}

@@ -7,7 +7,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import { isTouch } from '../screen';
 import { Icon, type IconName } from '../view/icon';
 import type { Dialog } from './dialog';
-import { type Rows, useScene } from './queries';
+import { type Rows, useDialogContext } from './queries';
 
 /** How many rows of a list are rendered at first, and added by each click on "Show more". */
 const PAGE_ROWS = 50;
@@ -34,7 +34,7 @@ export function Group({
   );
 }
 
-interface WhatProps {
+interface SummaryProps {
   /** An icon or an avatar. */
   readonly picture?: ComponentChildren;
   readonly title: string;
@@ -42,7 +42,7 @@ interface WhatProps {
   readonly detail?: string | false | undefined;
 }
 
-export function What({ picture, title, tags = [], detail }: WhatProps) {
+export function Summary({ picture, title, tags = [], detail }: SummaryProps) {
   return (
     <span class="what">
       {picture}
@@ -74,31 +74,31 @@ export function Tile({ icon, health = '' }: { icon: IconName; health?: 'well' | 
 }
 
 /** A row with a description, followed by its controls. */
-export function Entry({ children, ...what }: WhatProps & { children?: ComponentChildren }) {
+export function Entry({ children, ...what }: SummaryProps & { children?: ComponentChildren }) {
   return (
     <div class="entry">
-      <What {...what} />
+      <Summary {...what} />
       {children}
     </div>
   );
 }
 
 /** An entry that opens another dialog. */
-export function Way({ to, ...what }: WhatProps & { to: Dialog }) {
-  const { chat } = useScene();
+export function DialogLink({ to, ...what }: SummaryProps & { to: Dialog }) {
+  const { chat } = useDialogContext();
   return (
     <button type="button" class="entry way" onClick={() => chat.show(to)}>
-      <What {...what} />
+      <Summary {...what} />
       <Icon name="next" />
     </button>
   );
 }
 
 /** The header of a dialog about one person or room. */
-export function Portrait({ children, ...what }: WhatProps & { children?: ComponentChildren }) {
+export function DialogHeader({ children, ...what }: SummaryProps & { children?: ComponentChildren }) {
   return (
     <div class="portrait">
-      <What {...what} />
+      <Summary {...what} />
       {children}
     </div>
   );
@@ -106,7 +106,7 @@ export function Portrait({ children, ...what }: WhatProps & { children?: Compone
 
 /** The placeholder for a missing query result: its error, or a loading or offline message. */
 export function Missing({ refusal }: { refusal?: string | undefined }) {
-  const isOnline = useScene().chat.model.connection.state === 'online';
+  const isOnline = useDialogContext().chat.model.connection.state === 'online';
   if (refusal) return <p class="nothing">{refusal}</p>;
   return (
     <p class="nothing" aria-busy="true">

@@ -6,7 +6,7 @@ import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
 import { bare, Entry, Filter, Group, List, Tile } from './layout';
-import { useRows, useScene } from './queries';
+import { useRows, useDialogContext } from './queries';
 import { useRoomName } from './room';
 
 type Claim = RowOf<'locks'>;
@@ -17,7 +17,7 @@ const FIRST_CLAIMS = 4;
 const FEW_LOCKS = 8;
 
 export function Locks() {
-  const { chat, me } = useScene();
+  const { chat, me } = useDialogContext();
   const [typed, setTyped] = useState('');
   const part = typed.trim().toLowerCase();
   const { rows, refusal } = useRows('locks', '', true);
@@ -44,7 +44,7 @@ export function Locks() {
     <>
       {me && (
         <Group hint="A lock says that you are using something. It is yours until you release it. If somebody has it, you wait in the queue.">
-          <Form label="Take" look="primary" deed={(value) => take(bare(value('name')), value('why'))}>
+          <Form label="Take" look="primary" action={(value) => take(bare(value('name')), value('why'))}>
             <Field label="Lock" name="name" required placeholder="staging" />
             <Field label="Why (optional)" name="why" placeholder="A test run" autocapitalize="sentences" />
           </Form>
@@ -68,7 +68,7 @@ export function Locks() {
                 title={name}
                 tags={[claims.length > 1 && `${claims.length - 1} waiting`]}
               >
-                {mayWait && <Button label="Wait in the queue" of={name} deed={() => take(name, '')} />}
+                {mayWait && <Button label="Wait in the queue" of={name} action={() => take(name, '')} />}
               </Entry>
               <Queue claims={claims} mayEnd={mayEnd} />
             </>
@@ -80,7 +80,7 @@ export function Locks() {
 }
 
 function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Claim): boolean }) {
-  const { requests, model } = useScene().chat;
+  const { requests, model } = useDialogContext().chat;
   const [isWhole, setWhole] = useState(false);
   return (
     <ol class="queue">
@@ -101,7 +101,7 @@ function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Cla
                   <Button
                     label={holds ? 'Release' : 'Stop waiting'}
                     of={name}
-                    deed={() => requests.post({ type: 'unlock', name, claim, nick })}
+                    action={() => requests.post({ type: 'unlock', name, claim, nick })}
                   />
                 )}
                 {!isOwn && mayEnd(one) && (
@@ -110,7 +110,7 @@ function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Cla
                     of={`${nick}, ${name}`}
                     look="danger"
                     confirmText={`${nick} ${loss}.`}
-                    deed={() => requests.post({ type: 'unlock', name, claim, nick })}
+                    action={() => requests.post({ type: 'unlock', name, claim, nick })}
                   />
                 )}
               </Entry>

@@ -5,13 +5,13 @@ import { useMemo, useState } from 'preact/hooks';
 import { counted } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { Button } from './controls';
-import { Entry, List, Missing, Way } from './layout';
+import { Entry, List, Missing, DialogLink } from './layout';
 import { about, Directory, InviteButton } from './people';
-import { useRows, useScene } from './queries';
-import { mayLetIn, useSettings } from './room';
+import { useRows, useDialogContext } from './queries';
+import { mayAddMembers, useSettings } from './room';
 
 export function Members() {
-  const { chat } = useScene();
+  const { chat } = useDialogContext();
   const { requests, model } = chat;
   const { rows: [settings] = [], refusal } = useSettings();
   const members = useRows('names', model.current.name);
@@ -31,7 +31,7 @@ export function Members() {
         <p>
           {sorted ? `${counted(sorted.length, 'member')} in` : 'In'} <bdi>#{room}</bdi>
         </p>
-        {mayLetIn(settings) && (
+        {mayAddMembers(settings) && (
           <button type="button" class="primary" onClick={() => chat.show({ type: 'add-people' })}>
             Add people
           </button>
@@ -41,7 +41,7 @@ export function Members() {
         {(row) => {
           const shown = about(row);
           const tags = [...shown.tags, row.speaker && options.includes('moderated') && 'voice'];
-          return <Way to={{ type: 'person', nick: row.name }} {...shown} tags={tags} />;
+          return <DialogLink to={{ type: 'person', nick: row.name }} {...shown} tags={tags} />;
         }}
       </List>
       {invited.length > 0 && (
@@ -53,7 +53,7 @@ export function Members() {
                   label="Take back"
                   of={row.name}
                   look="danger"
-                  deed={() => requests.post({ type: 'kick', room, who: row.name, text: '' })}
+                  action={() => requests.post({ type: 'kick', room, who: row.name, text: '' })}
                 />
               )}
             </Entry>
@@ -65,7 +65,7 @@ export function Members() {
           {({ name: who }) => (
             <Entry picture={<Avatar nick={who} />} title={who}>
               {mayModerate && (
-                <Button label="Unmute" of={who} deed={() => requests.post({ type: 'silence', room, who, on: false })} />
+                <Button label="Unmute" of={who} action={() => requests.post({ type: 'silence', room, who, on: false })} />
               )}
             </Entry>
           )}
@@ -76,11 +76,11 @@ export function Members() {
 }
 
 export function AddPeople() {
-  const { people } = useScene().chat.model.current;
+  const { people } = useDialogContext().chat.model.current;
   const { rows: [settings] = [], refusal } = useSettings();
   const inside = useMemo(() => new Set(people.map(({ nick }) => nick)), [people]);
   if (!settings) return <Missing refusal={refusal} />;
-  if (!mayLetIn(settings)) return <Missing refusal="This room is private. Only its moderators can add people." />;
+  if (!mayAddMembers(settings)) return <Missing refusal="This room is private. Only its moderators can add people." />;
   return (
     <Directory
       beside={<InviteButton label="Somebody new" />}
@@ -93,7 +93,7 @@ export function AddPeople() {
 
 /** An entry with a button that invites somebody into a room. */
 export function InviteToRoom({ room, nick, ...what }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
-  const { requests } = useScene().chat;
+  const { requests } = useDialogContext().chat;
   const [isSent, setSent] = useState(false);
   const invite = async () => {
     const outcome = await requests.post({ type: 'invite-to-room', room, nick });
@@ -102,7 +102,7 @@ export function InviteToRoom({ room, nick, ...what }: { room: string; nick: stri
   };
   return (
     <Entry {...what}>
-      <Button label={isSent ? 'Invited ✓' : 'Invite'} of={nick} deed={isSent ? async () => undefined : invite} />
+      <Button label={isSent ? 'Invited ✓' : 'Invite'} of={nick} action={isSent ? async () => undefined : invite} />
     </Entry>
   );
 }

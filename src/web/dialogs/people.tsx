@@ -7,8 +7,8 @@ import type { Chat } from '../chat';
 import { Avatar } from '../view/avatar';
 import { goTo as showRoom } from '../view/sidebar';
 import { formatPresence, roleOf } from './format';
-import { bare, Filter, List, Way } from './layout';
-import { useRows, useScene } from './queries';
+import { bare, Filter, List, DialogLink } from './layout';
+import { useRows, useDialogContext } from './queries';
 
 type Listed = RowOf<'directory'>;
 
@@ -57,7 +57,7 @@ export function Directory({ beside, keeps = () => true, children }: DirectoryPro
 }
 
 export function InviteButton({ label }: { label: string }) {
-  const { chat } = useScene();
+  const { chat } = useDialogContext();
   return (
     <button type="button" class="primary" onClick={() => chat.show({ type: 'invite' })}>
       {label}
@@ -68,7 +68,7 @@ export function InviteButton({ label }: { label: string }) {
 export function People() {
   return (
     <Directory beside={<InviteButton label="Invite" />}>
-      {(row) => <Way to={{ type: 'person', nick: row.name }} {...about(row)} />}
+      {(row) => <DialogLink to={{ type: 'person', nick: row.name }} {...about(row)} />}
     </Directory>
   );
 }

@@ -6,16 +6,16 @@ import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { Button, Switch } from './controls';
 import { facts, formatLastUse, relative } from './format';
-import { Entry, Group, Missing, Portrait, Tile } from './layout';
+import { Entry, Group, Missing, DialogHeader, Tile } from './layout';
 import { InviteToRoom } from './members';
 import { about, goTo } from './people';
 import { ignore } from './profile';
 import { AffectedPrograms } from './programs';
-import { useRows, useScene } from './queries';
-import { mayLetIn, useSettings } from './room';
+import { useRows, useDialogContext } from './queries';
+import { mayAddMembers, useSettings } from './room';
 
 export function Person({ nick: requested }: { nick: string }) {
-  const { chat, me } = useScene();
+  const { chat, me } = useDialogContext();
   const { rows: [person] = [], refusal } = useRows('whois', requested);
   const [account] = useRows('account', me?.admin ? requested : undefined).rows ?? [];
   const nick = person?.name ?? account?.name;
@@ -26,7 +26,7 @@ export function Person({ nick: requested }: { nick: string }) {
     : { picture: <Avatar nick={nick} />, title: nick, detail: 'Removed' };
   return (
     <>
-      <Portrait {...shown}>
+      <DialogHeader {...shown}>
         {person && (
           <button
             type="button"
@@ -36,7 +36,7 @@ export function Person({ nick: requested }: { nick: string }) {
             {isSelf ? 'Your profile' : 'Message'}
           </button>
         )}
-      </Portrait>
+      </DialogHeader>
       {person && (
         <Group>
           <Entry title="Rooms" detail={person.rooms.map((room) => `#${room}`).join(', ') || 'None that you can see'} />
@@ -58,7 +58,7 @@ export function Person({ nick: requested }: { nick: string }) {
 
 /** The actions on a person in the current room: invite, make moderator, give voice, mute and kick. */
 function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean }) {
-  const { requests, model } = useScene().chat;
+  const { requests, model } = useDialogContext().chat;
   const [settings] = useSettings().rows ?? [];
   const isModerated = settings?.options.includes('moderated');
   const members = useRows('names', isModerated ? settings?.name : undefined).rows;
@@ -67,7 +67,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   if (!person.rooms.some((one) => fold(one) === fold(room))) {
     return (
       !person.bot &&
-      mayLetIn(settings) && (
+      mayAddMembers(settings) && (
         <Group title={`In #${room}`}>
           <InviteToRoom room={room} nick={who} title="Not in this room" />
         </Group>
@@ -111,7 +111,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
               look="danger"
               confirmText={`${who} leaves #${room}, with their bots and webhooks. ${comesBack}`}
               hasWhy
-              deed={({ why }) => requests.post({ type: 'kick', room, who, text: why })}
+              action={({ why }) => requests.post({ type: 'kick', room, who, text: why })}
             />
           </Entry>
         </>
@@ -122,7 +122,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
 
 /** A person's account details and account actions. Shown only to admins. */
 function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boolean }) {
-  const { requests, model } = useScene().chat;
+  const { requests, model } = useDialogContext().chat;
   const { name: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
   const [isPerson, isRemoved] = [role === 'member' || role === 'admin', state === 'removed'];
   const isProgram = role === 'bot' || role === 'webhook';
@@ -151,7 +151,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               label="Take back"
               look="danger"
               confirmText={`The link for ${who} stops working.`}
-              deed={() => requests.post({ type: 'uninvite', nick: who })}
+              action={() => requests.post({ type: 'uninvite', nick: who })}
             />
           </Entry>
         )}
@@ -181,7 +181,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               label={muted ? 'Unmute' : 'Mute'}
               confirmText={muted ? undefined : `All rooms of ${who} are told.`}
               hasWhy
-              deed={({ why }) => requests.post({ type: 'mute', who, on: !muted, text: why })}
+              action={({ why }) => requests.post({ type: 'mute', who, on: !muted, text: why })}
             />
           </Entry>
         )}
@@ -190,7 +190,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Release"
               confirmText={`${who} loses all locks and places in the queue, and may still be working.`}
-              deed={() => requests.post({ type: 'unlock', name: '*', claim: '', nick: who })}
+              action={() => requests.post({ type: 'unlock', name: '*', claim: '', nick: who })}
             />
           </Entry>
         )}
@@ -207,7 +207,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
                 devices.length > 0 ? `All devices, passwords and tokens of ${who} stop working at once.` : undefined
               }
               details={affected}
-              deed={() => requests.invite({ type: 'recover', nick: who })}
+              action={() => requests.invite({ type: 'recover', nick: who })}
             />
           </Entry>
         )}
@@ -219,7 +219,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               confirmText={`${who} is disconnected at once, and leaves all rooms.`}
               hasWhy
               details={affected}
-              deed={({ why }) => requests.post({ type: 'remove-person', who, text: why })}
+              action={({ why }) => requests.post({ type: 'remove-person', who, text: why })}
             />
           </Entry>
         )}
@@ -231,7 +231,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Remove all"
               look="danger"
-              deed={({ confirmed }) => requests.post({ type: 'remove-with-invitees', who, text: '', confirmed })}
+              action={({ confirmed }) => requests.post({ type: 'remove-with-invitees', who, text: '', confirmed })}
             />
           </Entry>
         )}
@@ -241,7 +241,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               label="Erase"
               look="danger"
               details={affected}
-              deed={({ confirmed }) => requests.post({ type: 'erase-person', who, confirmed })}
+              action={({ confirmed }) => requests.post({ type: 'erase-person', who, confirmed })}
             />
           </Entry>
         )}

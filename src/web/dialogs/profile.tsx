@@ -8,16 +8,16 @@ import { type PushState, pushState } from '../push';
 import { Avatar } from '../view/avatar';
 import { Button, Choice, Field, Form, type Outcome, Switch } from './controls';
 import { formatPresence, roleOf } from './format';
-import { bare, Entry, Group, List, Portrait, Tile, Way } from './layout';
-import { useScene } from './queries';
+import { bare, Entry, Group, List, DialogHeader, Tile, DialogLink } from './layout';
+import { useDialogContext } from './queries';
 
 export function Profile() {
-  const { chat, me } = useScene();
+  const { chat, me } = useDialogContext();
   const { requests, model } = chat;
   const { nick } = model;
   return (
     <>
-      <Portrait
+      <DialogHeader
         picture={<Avatar nick={nick} />}
         title={nick}
         tags={[me && roleOf(me)]}
@@ -28,47 +28,47 @@ export function Profile() {
           label="Save"
           of="Nick"
           done="Saved."
-          deed={(value) => requests.post({ type: 'nick', nick: bare(value('nick')) })}
+          action={(value) => requests.post({ type: 'nick', nick: bare(value('nick')) })}
         >
           <Field label="Nick" name="nick" required defaultValue={nick} />
         </Form>
         {me?.away ? (
           <Entry title="You are away" detail={me.away}>
-            <Button label="I am back" deed={() => requests.post({ type: 'away', text: '' })} />
+            <Button label="I am back" action={() => requests.post({ type: 'away', text: '' })} />
           </Entry>
         ) : (
-          <Form label="Set away" deed={(value) => requests.post({ type: 'away', text: value('text') || 'away' })}>
+          <Form label="Set away" action={(value) => requests.post({ type: 'away', text: value('text') || 'away' })}>
             <Field label="Away message" name="text" placeholder="At lunch until two" autocapitalize="sentences" />
           </Form>
         )}
       </Group>
       <Group>
-        <Way
+        <DialogLink
           to={{ type: 'notifications' }}
           picture={<Tile icon="bell" />}
           title="Notifications"
           detail="What notifies you, and what you do not want to see"
         />
-        <Way
+        <DialogLink
           to={{ type: 'devices' }}
           picture={<Tile icon="device" />}
           title="Devices"
           detail="Add a phone, an IRC client or a program"
         />
-        <Way
+        <DialogLink
           to={{ type: 'invite' }}
           picture={<Tile icon="invite" />}
           title="Invite people"
           detail="With a link or a QR code"
         />
-        <Way
+        <DialogLink
           to={{ type: 'servers' }}
           picture={<Tile icon="server" />}
           title="Servers"
           detail="Which are up, and how many may fail"
         />
         {me?.admin && (
-          <Way
+          <DialogLink
             to={{ type: 'audit' }}
             picture={<Tile icon="clock" />}
             title="Audit log"
@@ -101,7 +101,7 @@ const LEVEL_NAMES = new Map([
 
 /** The drop-down for a room's notification level. */
 export function LevelChoice({ room, title, detail }: { room: string; title: string; detail?: string }) {
-  const { model, requests } = useScene().chat;
+  const { model, requests } = useDialogContext().chat;
   const value = model.rooms.get(fold(room))?.level ?? 'mentions';
   return (
     <Choice
@@ -120,7 +120,7 @@ const REACH: Readonly<Record<PushState, string>> = {
 };
 
 export function Notifications() {
-  const { chat } = useScene();
+  const { chat } = useDialogContext();
   const { notify, joins, highlights, ignored } = chat.model.preferences;
   return (
     <>
@@ -136,7 +136,7 @@ export function Notifications() {
           value={joins === 'on'}
           set={(on) => prefer(chat, 'joins', on ? 'on' : 'off')}
         />
-        <Form label="Save" of="Words" done="Saved." deed={(value) => prefer(chat, 'highlights', value('words'))}>
+        <Form label="Save" of="Words" done="Saved." action={(value) => prefer(chat, 'highlights', value('words'))}>
           <Field
             label="Words that count as a mention"
             name="words"
@@ -156,10 +156,10 @@ export function Notifications() {
       <Group title="People you ignore" hint="This browser hides what they write. They are not told.">
         {ignored.map((nick) => (
           <Entry key={nick} picture={<Avatar nick={nick} />} title={nick}>
-            <Button label="Stop ignoring" of={nick} deed={() => ignore(chat, nick, false)} />
+            <Button label="Stop ignoring" of={nick} action={() => ignore(chat, nick, false)} />
           </Entry>
         ))}
-        <Form label="Ignore" deed={(value) => ignore(chat, bare(value('nick')), true)}>
+        <Form label="Ignore" action={(value) => ignore(chat, bare(value('nick')), true)}>
           <Field label="Nick to ignore" name="nick" required />
         </Form>
       </Group>

@@ -5,8 +5,8 @@ import type { RowOf } from '../../chat/queries';
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse } from './format';
 import { bare, Entry, List, Missing, Tile } from './layout';
-import { useRows, useScene } from './queries';
-import { mayLetIn, useSettings } from './room';
+import { useRows, useDialogContext } from './queries';
+import { mayAddMembers, useSettings } from './room';
 
 const KINDS = {
   webhook: {
@@ -26,10 +26,10 @@ const KINDS = {
 } as const;
 
 export function Programs() {
-  const { me } = useScene();
+  const { me } = useDialogContext();
   const [settings] = useSettings().rows ?? [];
   if (!me) return <Missing />;
-  const room = settings && mayLetIn(settings) ? settings.name : undefined;
+  const room = settings && mayAddMembers(settings) ? settings.name : undefined;
   return (
     <>
       <OfKind kind="bot" room={room} />
@@ -45,7 +45,7 @@ interface KindProps {
 }
 
 function OfKind({ kind, room }: KindProps) {
-  const { requests } = useScene().chat;
+  const { requests } = useDialogContext().chat;
   const { title, name, example, hint } = KINDS[kind];
   const add = (nick: string) =>
     requests.invite({ type: kind === 'webhook' ? 'add-webhook' : 'add-bot', nick, room: room ?? '', renew: false });
@@ -53,7 +53,7 @@ function OfKind({ kind, room }: KindProps) {
     room === undefined && kind === 'webhook' ? (
       <p class="nothing">To add one, open a public room, or a private one of which you are a moderator.</p>
     ) : (
-      <Form label="Add" of={name} look="primary" deed={(value) => add(bare(value('nick')))}>
+      <Form label="Add" of={name} look="primary" action={(value) => add(bare(value('nick')))}>
         <Field label={`New ${name}${room ? ` in #${room}` : ''}`} name="nick" required placeholder={example} />
       </Form>
     );
@@ -85,12 +85,12 @@ export function AffectedPrograms({ owner }: { owner: string }) {
 }
 
 function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
-  const { requests, model } = useScene().chat;
+  const { requests, model } = useDialogContext().chat;
   const { name: nick, owner, rooms, moreRooms, hasToken } = row;
   const { secret } = KINDS[kind];
   const mayEnter =
     kind === 'bot' ? !model.current.people.some((one) => one.nick === nick) : rooms.length + moreRooms === 0;
-  const isAdmin = useScene().me?.admin;
+  const isAdmin = useDialogContext().me?.admin;
   return (
     <Entry
       picture={<Tile icon={kind === 'bot' ? 'bot' : 'link'} />}
@@ -106,11 +106,11 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
           label="Take over"
           of={nick}
           confirmText={`You become the owner of ${nick}, and its ${secret} ${hasToken ? 'stays the same' : 'works again'}. Whoever knows it can still use it.`}
-          deed={() => requests.post({ type: 'take-over-bot', nick })}
+          action={() => requests.post({ type: 'take-over-bot', nick })}
         />
       )}
       {room !== undefined && mayEnter && (
-        <Button label="Let in here" of={nick} deed={() => requests.post({ type: 'invite-to-room', room, nick })} />
+        <Button label="Let in here" of={nick} action={() => requests.post({ type: 'invite-to-room', room, nick })} />
       )}
       <Button
         label="Renew"
@@ -120,14 +120,14 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
             ? `The ${secret} of ${nick} stops working, and you get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
             : undefined
         }
-        deed={() => requests.invite({ type: `add-${kind}`, nick, room: '', renew: true })}
+        action={() => requests.invite({ type: `add-${kind}`, nick, room: '', renew: true })}
       />
       <Button
         label="Remove"
         of={nick}
         look="danger"
         confirmText={`The ${secret} of ${nick} stops working, and it leaves its rooms. Its messages stay.`}
-        deed={() => requests.post({ type: 'remove-bot', nick })}
+        action={() => requests.post({ type: 'remove-bot', nick })}
       />
     </Entry>
   );

@@ -14,26 +14,26 @@ const AGAIN_MS = 3000;
 /** Debounce delay for a query that changes as the user types. */
 const TYPING_MS = 150;
 
-export interface Scene {
+export interface DialogContext {
   readonly chat: Chat;
   /** The current user; undefined until the servers have responded. */
   readonly me: RowOf<'whois'> | undefined;
   /** The number of actions completed in this dialog. Each increment reruns all its queries. */
-  readonly deeds: number;
+  readonly actionsDone: number;
   /** Call after a successful action. @param secret a newly created link, password or token, shown in place of the dialog's content */
-  onDeed(secret?: InvitedEvent): void;
+  onActionDone(secret?: InvitedEvent): void;
 }
 
-export const Scene = createContext(undefined as unknown as Scene);
-export const useScene = () => useContext(Scene);
+export const DialogContext = createContext(undefined as unknown as DialogContext);
+export const useDialogContext = () => useContext(DialogContext);
 
 /**
  * Runs a query, and returns its latest response; undefined before the first one.
- * @param question the query; undefined to send none
+ * @param query undefined to send none
  * @param isLive whether to poll
  */
 export function useAnswer<Sent extends Query>(
-  { chat, deeds }: Pick<Scene, 'chat' | 'deeds'>,
+  { chat, actionsDone }: Pick<DialogContext, 'chat' | 'actionsDone'>,
   query: Sent | undefined,
   isLive = false,
 ): AnswerTo<Sent> | ErrorEvent | undefined {
@@ -55,7 +55,7 @@ export function useAnswer<Sent extends Query>(
       isWanted = false;
       clearTimeout(timer);
     };
-  }, [text, deeds]);
+  }, [text, actionsDone]);
   return query && answer;
 }
 
@@ -66,15 +66,15 @@ export interface Rows<Row> {
 }
 
 /** Runs a list query. @param name the query's argument; undefined to send no query */
-export function useRows<What extends QueryKind>(
-  what: What,
+export function useRows<Summary extends QueryKind>(
+  what: Summary,
   name: string | undefined,
   isLive = false,
-): Rows<RowOf<What>> {
-  return rowsOf<What>(useAnswer(useScene(), name === undefined ? name : { type: 'query', what, name }, isLive));
+): Rows<RowOf<Summary>> {
+  return rowsOf<Summary>(useAnswer(useDialogContext(), name === undefined ? name : { type: 'query', what, name }, isLive));
 }
 
-export function rowsOf<What extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<What>> {
+export function rowsOf<Summary extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<Summary>> {
   if (answer?.type === 'error') return { refusal: formatRefusalMessage(answer.message) };
-  return { rows: answer?.rows as readonly RowOf<What>[] | undefined };
+  return { rows: answer?.rows as readonly RowOf<Summary>[] | undefined };
 }

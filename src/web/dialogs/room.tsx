@@ -8,9 +8,9 @@ import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
 import { Button, Field, Form, type Outcome, Switch } from './controls';
 import { facts } from './format';
-import { bare, Entry, Group, Missing, Portrait, Tile, Way } from './layout';
+import { bare, Entry, Group, Missing, DialogHeader, Tile, DialogLink } from './layout';
 import { LevelChoice } from './profile';
-import { useRows, useScene } from './queries';
+import { useRows, useDialogContext } from './queries';
 
 type Settings = RowOf<'settings'>;
 
@@ -23,7 +23,7 @@ const KEPT = [
 
 /** The name of the current room; undefined if a direct conversation or no room is shown. */
 export function useRoomName(): string | undefined {
-  const { name } = useScene().chat.model.current;
+  const { name } = useDialogContext().chat.model.current;
   return name === NO_ROOM || isConversation(name) ? undefined : name;
 }
 
@@ -34,12 +34,12 @@ export function useSettings() {
 }
 
 /** Whether the user may add people, bots and webhooks to the room. */
-export function mayLetIn({ mayModerate, options }: Settings): boolean {
+export function mayAddMembers({ mayModerate, options }: Settings): boolean {
   return mayModerate || !options.includes('invite-only');
 }
 
 export function Room() {
-  const { chat } = useScene();
+  const { chat } = useDialogContext();
   const { requests, model } = chat;
   const { name: room, topic, people, isPrivate } = model.current;
   const { rows: [settings] = [], refusal } = useSettings();
@@ -47,7 +47,7 @@ export function Room() {
   const maySetTopic = settings && (settings.mayModerate || settings.options.includes('free-topic'));
   return (
     <>
-      <Portrait
+      <DialogHeader
         picture={<Tile icon={isPrivate ? 'lock' : 'hash'} />}
         title={room}
         tags={[isPrivate ? 'private' : 'public', settings?.options.includes('archived') && 'archived']}
@@ -59,7 +59,7 @@ export function Room() {
             label="Save"
             of="Topic"
             done="Saved."
-            deed={(value) => requests.post({ type: 'topic', room, text: value('topic') })}
+            action={(value) => requests.post({ type: 'topic', room, text: value('topic') })}
           >
             <Field
               label="Topic"
@@ -73,19 +73,19 @@ export function Room() {
         <LevelChoice room={room} title="Notify me of" />
       </Group>
       <Group>
-        <Way
+        <DialogLink
           to={{ type: 'members' }}
           picture={<Tile icon="people" />}
           title="Members"
           detail={counted(people.length, 'member')}
         />
-        <Way
+        <DialogLink
           to={{ type: 'programs' }}
           picture={<Tile icon="bot" />}
           title="Bots and webhooks"
           detail="Let programs post here"
         />
-        <Way to={{ type: 'locks' }} picture={<Tile icon="key" />} title="Locks" detail="Who is using what" />
+        <DialogLink to={{ type: 'locks' }} picture={<Tile icon="key" />} title="Locks" detail="Who is using what" />
       </Group>
       {settings ? (
         settings.mayModerate ? (
@@ -96,7 +96,7 @@ export function Room() {
       ) : (
         <Missing refusal={refusal} />
       )}
-      <Life room={room} settings={settings} />
+      <LifecycleControls room={room} settings={settings} />
     </>
   );
 }
@@ -126,7 +126,7 @@ function OptionsSummary({ options, retention }: Settings) {
 }
 
 function Options({ name: room, options, retention }: Settings) {
-  const { chat, me } = useScene();
+  const { chat, me } = useDialogContext();
   const { requests } = chat;
   const option = (name: Settings['options'][number]) => ({
     value: options.includes(name),
@@ -151,7 +151,7 @@ function Options({ name: room, options, retention }: Settings) {
         {me?.admin && <Switch title="New people start here" {...option('auto-join')} />}
       </Group>
       <Group title="Keep at most" hint="Older messages are deleted for everybody. An empty field is no limit.">
-        <Form label="Save" of="What is kept" done="Saved." deed={retain}>
+        <Form label="Save" of="What is kept" done="Saved." action={retain}>
           {KEPT.map(({ name, label, size }) => (
             <Field
               key={name}
@@ -168,8 +168,8 @@ function Options({ name: room, options, retention }: Settings) {
 }
 
 /** The controls for renaming, archiving, leaving and deleting the room. */
-function Life({ room, settings }: { room: string; settings: Settings | undefined }) {
-  const { chat } = useScene();
+function LifecycleControls({ room, settings }: { room: string; settings: Settings | undefined }) {
+  const { chat } = useDialogContext();
   const { requests, model } = chat;
   const isArchived = settings?.options.includes('archived');
   const closing = (outcome: Outcome) => {
@@ -187,14 +187,14 @@ function Life({ room, settings }: { room: string; settings: Settings | undefined
           <Form
             label="Rename"
             done="Renamed. Links with the old name still work."
-            deed={(value) => requests.post({ type: 'rename-room', room, name: bare(value('name')) })}
+            action={(value) => requests.post({ type: 'rename-room', room, name: bare(value('name')) })}
           >
             <Field label="Name" name="name" required defaultValue={room} />
           </Form>
           <Entry title={isArchived ? 'Archived' : 'Archive the room'} detail="It can be read, but nobody can post">
             <Button
               label={isArchived ? 'Unarchive' : 'Archive'}
-              deed={() => requests.post({ type: 'set-room-option', room, option: 'archived', on: !isArchived })}
+              action={() => requests.post({ type: 'set-room-option', room, option: 'archived', on: !isArchived })}
             />
           </Entry>
         </>
@@ -206,7 +206,7 @@ function Life({ room, settings }: { room: string; settings: Settings | undefined
           confirmText={
             model.current.isPrivate ? `#${room} is private. You may need a new invitation to come back.` : undefined
           }
-          deed={() => requests.post({ type: 'leave', room, text: '' }).then(closing)}
+          action={() => requests.post({ type: 'leave', room, text: '' }).then(closing)}
         />
       </Entry>
       {settings?.mayDelete && (
@@ -215,7 +215,7 @@ function Life({ room, settings }: { room: string; settings: Settings | undefined
             label="Delete"
             look="danger"
             confirmText={`This deletes #${room} with ${counted(settings.messages, 'message')} and its files, for everybody.`}
-            deed={({ confirmed }) => requests.post({ type: 'delete-room', room, confirmed }).then(closing)}
+            action={({ confirmed }) => requests.post({ type: 'delete-room', room, confirmed }).then(closing)}
           />
         </Entry>
       )}

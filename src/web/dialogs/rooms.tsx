@@ -7,9 +7,9 @@ import { counted } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Button, Field, Form, type Outcome } from './controls';
 import { facts } from './format';
-import { bare, Entry, Filter, Group, List, Tile, What } from './layout';
+import { bare, Entry, Filter, Group, List, Tile, Summary } from './layout';
 import { goTo } from './people';
-import { rowsOf, useRows, useScene } from './queries';
+import { rowsOf, useRows, useDialogContext } from './queries';
 
 function join(chat: Chat, command: CommandOf<'join'>): Promise<Outcome> {
   // Setting `joinedFrom` makes the model switch to the room as soon as the join event arrives.
@@ -18,7 +18,7 @@ function join(chat: Chat, command: CommandOf<'join'>): Promise<Outcome> {
 }
 
 export function Rooms() {
-  const { chat } = useScene();
+  const { chat } = useDialogContext();
   const [typed, setTyped] = useState('');
   const enter = async (room: string) => {
     const outcome = findRoom(chat.model, room)?.people.length
@@ -50,7 +50,7 @@ export function Rooms() {
                 ? { label: 'Open', look: 'plain' }
                 : { label: 'Join' })}
               of={room.name}
-              deed={() => enter(room.name)}
+              action={() => enter(room.name)}
             />
           </Entry>
         )}
@@ -58,7 +58,7 @@ export function Rooms() {
       {name !== '' && rooms.rows?.length === 0 && (
         <Group>
           <Entry title={`#${name}`} detail="A private room is not listed. If you were invited, join it by its name">
-            <Button label="Join" deed={() => enter(name)} />
+            <Button label="Join" action={() => enter(name)} />
           </Entry>
         </Group>
       )}
@@ -67,7 +67,7 @@ export function Rooms() {
 }
 
 export function NewRoom() {
-  const { chat } = useScene();
+  const { chat } = useDialogContext();
   const { requests } = chat;
   const create = async (room: string, text: string, isPrivate: boolean) => {
     const { rows } = rowsOf<'rooms'>(await requests.sendQuery({ type: 'query', what: 'rooms', name: room }));
@@ -89,17 +89,17 @@ export function NewRoom() {
       <Form
         label="Create the room"
         look="primary"
-        deed={(value) => create(bare(value('name')), value('topic'), value('who') === 'private')}
+        action={(value) => create(bare(value('name')), value('topic'), value('who') === 'private')}
       >
         <Field label="Name" name="name" required placeholder="launch-plan" isFirst />
         <Field label="Topic (optional)" name="topic" placeholder="What is it about?" autocapitalize="sentences" />
         <div class="group" role="radiogroup" aria-label="Who can read it">
           <label class="entry setting">
-            <What picture={<Tile icon="hash" />} title="Public" detail="Everybody can find it, read it and join" />
+            <Summary picture={<Tile icon="hash" />} title="Public" detail="Everybody can find it, read it and join" />
             <input type="radio" name="who" value="public" defaultChecked />
           </label>
           <label class="entry setting">
-            <What picture={<Tile icon="lock" />} title="Private" detail="Only for the people that you invite" />
+            <Summary picture={<Tile icon="lock" />} title="Private" detail="Only for the people that you invite" />
             <input type="radio" name="who" value="private" />
           </label>
         </div>

@@ -6,7 +6,7 @@ import type { InvitedEvent } from '../../client/session/events';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { Button } from './controls';
 import { Tile } from './layout';
-import { useRows, useScene } from './queries';
+import { useRows, useDialogContext } from './queries';
 
 const ONLY_NOW = 'Copy it now: it is not shown again.';
 
@@ -48,7 +48,7 @@ function useArrival({ what, nick }: InvitedEvent): string {
 }
 
 export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): void }) {
-  const { requests } = useScene().chat;
+  const { requests } = useDialogContext().chat;
   const { what, nick, code, link, token } = secret;
   const [heading, name, advice] = textsFor(secret);
   const example = exampleFor(secret);
@@ -73,7 +73,7 @@ export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): voi
         </>
       )}
       <div class="ends">
-        {url && !arrival && <Button label="Take it back" look="danger" deed={takeBack} />}
+        {url && !arrival && <Button label="Take it back" look="danger" action={takeBack} />}
         {url && !arrival && 'share' in navigator && (
           <button type="button" onClick={() => navigator.share({ url }).catch(() => {})}>
             Share

@@ -75,7 +75,7 @@ export class App extends Component<{ chat: Chat }> {
   };
 
   render({ chat }: this['props']) {
-    const { model, ending, spoken } = chat;
+    const { model, ending, announcements } = chat;
     const rooms = roomsOf(model);
     if (ending) {
       const unsent = rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
@@ -107,7 +107,7 @@ export class App extends Component<{ chat: Chat }> {
             </div>
             {panelOf(chat)}
             <div class="spoken" role="log" aria-label="New messages">
-              {spoken.map(([key, text]) => (
+              {announcements.map(([key, text]) => (
                 <p key={key}>{text}</p>
               ))}
             </div>

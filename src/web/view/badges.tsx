@@ -18,7 +18,7 @@ interface Props {
 }
 
 /** The button that a message's content calls for: expand or collapse a long text, or accept an invitation to a room. */
-export function Below({ chat, message, isUnfolded }: Props & { isUnfolded: boolean }) {
+export function MessageButton({ chat, message, isUnfolded }: Props & { isUnfolded: boolean }) {
   const { index, invitation } = message;
   const rest = folded(message.text)?.rest;
   const [text, onClick] =

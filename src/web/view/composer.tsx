@@ -28,7 +28,7 @@ const EMOJI_NAMED = /:[\w+-]+:/;
 
 export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
   private readonly ref = createRef<HTMLTextAreaElement>();
-  /** The completion list: `how` is `asked` after Tab, `closed` after Esc, and unset for automatic. `at` is the selected entry. */
+  /** The completion list: `how` is `requested` after Tab, `closed` after Esc, and unset for automatic. `at` is the selected entry. */
   private list: { readonly how?: 'requested' | 'closed'; readonly at: number } = { at: 0 };
 
   private get input(): HTMLTextAreaElement {

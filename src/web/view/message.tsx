@@ -3,7 +3,7 @@
 import { linkTo } from '../../client/commands/place';
 import { answeredBy } from '../../client/model/changes';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
-import { type FailedEntry, type PastEntry, type RoomEntry, type Said, shownNick } from '../../client/model/messages';
+import { type FailedEntry, type PastEntry, type RoomEntry, type DisplayedMessage, shownNick } from '../../client/model/messages';
 import { changeCurrent } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
@@ -16,7 +16,7 @@ import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import { toDate } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Avatar, Nick } from './avatar';
-import { Badges, Below } from './badges';
+import { Badges, MessageButton } from './badges';
 import { FileView } from './files';
 import { Icon } from './icon';
 import { Blocks, withLinks } from './markdown';
@@ -85,7 +85,7 @@ export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
         )}
         <Text said={entry} isUnfolded={isUnfolded} />
         {message?.file && <FileView chat={chat} message={message} file={message.file} />}
-        {message && <Below chat={chat} message={message} isUnfolded={isUnfolded} />}
+        {message && <MessageButton chat={chat} message={message} isUnfolded={isUnfolded} />}
         {message && <Badges chat={chat} message={message} isInThread={thread !== undefined} />}
         {message && this.state.isPointedAt && <Toolbar chat={chat} message={message} />}
       </article>
@@ -169,7 +169,7 @@ function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
   );
 }
 
-function Happening({ entry }: { entry: Exclude<RoomEntry, Said & { type: 'message' | 'past' | 'failed' }> }) {
+function Happening({ entry }: { entry: Exclude<RoomEntry, DisplayedMessage & { type: 'message' | 'past' | 'failed' }> }) {
   const text =
     entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
   const nick = entry.type === 'room-event' && text.startsWith(entry.nick) ? entry.nick : '';
@@ -182,7 +182,7 @@ function Happening({ entry }: { entry: Exclude<RoomEntry, Said & { type: 'messag
   );
 }
 
-function Author({ chat, said }: { chat: Chat; said: Said }) {
+function Author({ chat, said }: { chat: Chat; said: DisplayedMessage }) {
   const nick = shownNick(said);
   return (
     <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ type: 'person', nick })}>
@@ -208,7 +208,7 @@ function Quote(props: Pick<Props, 'answered' | 'ignored'> & { target: number; on
   );
 }
 
-function Text({ said, isUnfolded }: { said: Said; isUnfolded?: boolean }) {
+function Text({ said, isUnfolded }: { said: DisplayedMessage; isUnfolded?: boolean }) {
   const { action, notice, edited, deleted, file } = said;
   // Replace an invitation's text, which names the command to type. The web app shows a Join button instead.
   const text = 'invitation' in said ? `invites you to #${said.invitation}` : said.text;

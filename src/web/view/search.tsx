@@ -2,7 +2,7 @@
 
 import { Component, createRef } from 'preact';
 import { NO_ROOM } from '../../client/model/rooms';
-import { foundItems, hasMore, openFound, searchOn, startSearch } from '../../client/model/search';
+import { foundItems, hasMore, openFound, continueSearch, startSearch } from '../../client/model/search';
 import { formatFound } from '../../client/text/events';
 import type { Chat } from '../chat';
 import { isTouch } from '../screen';
@@ -111,7 +111,7 @@ export class Search extends Component<{ chat: Chat }> {
             ))}
           </ul>
           {search && hasMore(search) && (
-            <button type="button" onClick={() => chat.act(searchOn)}>
+            <button type="button" onClick={() => chat.act(continueSearch)}>
               Earlier results
             </button>
           )}

@@ -4,7 +4,7 @@
 declare const WEB_APP: { readonly version: string; readonly files: readonly string[] };
 
 /** If the network takes longer than this to load the web app, the cached copy is used. Milliseconds. */
-const PATIENCE_MS = 3000;
+const NETWORK_TIMEOUT_MS = 3000;
 const FOLDER = new URL('.', location.href).pathname;
 
 /** The IDs of the tabs that were loaded from the cache. Their scripts and styles come straight from it too, so the versions match. */
@@ -42,7 +42,7 @@ async function newest(
   if (kept && !isOpening && fromCache.has(clientId)) return { response: kept, isKept: true };
   const fetched = fetch(request).catch(() => Response.error());
   const late = new Promise<Response>(
-    (resolve) => kept && isOpening && setTimeout(resolve, PATIENCE_MS, Response.error()),
+    (resolve) => kept && isOpening && setTimeout(resolve, NETWORK_TIMEOUT_MS, Response.error()),
   );
   const response = await Promise.race([fetched, late]);
   // Fall back to the cache on errors and 5xx (a proxy's 502 while the gateway is down), but pass on a proxy's login page or

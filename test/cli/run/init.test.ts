@@ -148,7 +148,7 @@ describe('with --url', () => {
   test('links lead terminals to the name of the web app, and browsers into its path', async () => {
     const out = next();
     await init({ url: `${URL}/team`, basePort: 7400, out });
-    expect(targetOf({ config: out }).wayIn).toContain(
+    expect(targetOf({ config: out }).baseLink).toContain(
       `${URL}/team/#cluster=chat.example.org/at=chat.example.org:7400,127.0.0.1:7400/`,
     );
     expect(textOf(out, 'Caddyfile')).toContain('\tredir /team /team/\n\thandle_path /team/* {');

@@ -314,7 +314,7 @@ test('somebody else on the same device is another person, with another key', asy
   ]);
 });
 
-test('only rooms that this client has joined are printed, and each of their lines once', async () => {
+test('only rooms that this client has joined are printed, and each of their messages once', async () => {
   const model = new ModelTransport(2);
   const inputs = [new PassThrough(), new PassThrough()] as const;
   const windows = inputs.map((input) => run(input, { history: 2 }, model));

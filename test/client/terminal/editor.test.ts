@@ -310,7 +310,7 @@ test('characters that bypass the segmenter are split as it would split them', ()
   }
 });
 
-test('a long text is segmented in pieces', () => {
+test('a long text is segmented in chunks', () => {
   const segment = jest.spyOn(Intl.Segmenter.prototype, 'segment');
   expect(graphemes('ab'.repeat(100))).toHaveLength(200);
   for (const [part] of segment.mock.calls) expect(part.length).toBeLessThan(100);

@@ -4,7 +4,7 @@ import { parseInput, parseJsonInput } from '../../../src/client/commands/input';
 import { plainFormat } from '../../../src/client/headless/formats';
 import type { ClusterEvent, WhyEvent } from '../../../src/client/session/events';
 import { clusterHealth, clusterLines, whyLines } from '../../../src/client/text/cluster';
-import { type GlanceState, NO_TIMELINE, type ServerGlance } from '../../../src/protocol/wire/client';
+import { type SummaryState, NO_TIMELINE, type ServerSummary } from '../../../src/protocol/wire/client';
 import { eventsIn, NOBODY, requestsIn, Script } from '../session/script';
 import { Story, TIME } from '../terminal/window-model';
 
@@ -18,7 +18,7 @@ const WHY: WhyEvent = {
   leader: 2,
 };
 
-function servers(...states: readonly GlanceState[]): readonly ServerGlance[] {
+function servers(...states: readonly SummaryState[]): readonly ServerSummary[] {
   return states.map((state, at) => ({ id: at + 1, state, committed: 20, lag: 0, clients: at, silentMs: 0, erased: 0 }));
 }
 
@@ -173,7 +173,7 @@ describe('how a message was agreed on, in words', () => {
 });
 
 test('the servers are a table below their summary', () => {
-  const [one, two, three] = CLUSTER.servers as [ServerGlance, ServerGlance, ServerGlance];
+  const [one, two, three] = CLUSTER.servers as [ServerSummary, ServerSummary, ServerSummary];
   const late = { ...three, state: 'silent', lag: 7, silentMs: 61_234 } as const;
   expect(clusterLines({ ...CLUSTER, servers: [one, two, late] })).toEqual([
     '2 of 3 servers are up; one more failure stops posting',
@@ -195,7 +195,7 @@ test('the servers are a table below their summary', () => {
 });
 
 describe('how many servers may fail', () => {
-  const up = (there: number, all: number, other: GlanceState = 'silent') =>
+  const up = (there: number, all: number, other: SummaryState = 'silent') =>
     servers(...Array.from({ length: all }, (_, at) => (at < there ? 'follower' : other)));
 
   test.each([

@@ -1,5 +1,5 @@
 import { linkOf } from '../../../src/client/session/invitations';
-import { DEFAULT_URL, parseInvitation, wayInOf } from '../../../src/config/keys/invitation-link';
+import { DEFAULT_URL, parseInvitation, baseLinkOf } from '../../../src/config/keys/invitation-link';
 import type { KeyFile } from '../../../src/config/keys/key-file';
 import { newKeyPair } from '../../../src/protocol/transport/security';
 
@@ -18,7 +18,7 @@ test.each([
   [['tcp://[::1]:7400', 'tcp://[2001:db8::7]:7408']],
 ])('a link to %j gives back the key file, the code, the nick and the room', (endpoints) => {
   const key = keyFor(endpoints);
-  const link = linkOf(wayInOf(WEB_APP, endpoints, key), OWN);
+  const link = linkOf(baseLinkOf(WEB_APP, endpoints, key), OWN);
   expect(parseInvitation(` ${link}\n`)).toEqual({ ...PERSON, key });
   // A browser leaves it as it is, and sends nothing of it but the address of the page.
   expect([new URL(link).href, link.split('#')[0]]).toEqual([link, WEB_APP]);
@@ -26,13 +26,13 @@ test.each([
 });
 
 test('a link to a cluster without keys has only the code and the nick', () => {
-  const link = linkOf(wayInOf(DEFAULT_URL, ['tcp://node1:7400'], undefined), { join: 'ABCD', nick: 'bob' });
+  const link = linkOf(baseLinkOf(DEFAULT_URL, ['tcp://node1:7400'], undefined), { join: 'ABCD', nick: 'bob' });
   expect([link, parseInvitation(link)]).toEqual([`${DEFAULT_URL}/#join=ABCD/nick=bob`, { code: 'ABCD', nick: 'bob' }]);
 });
 
 describe('no key comes of a link', () => {
   const endpoints = ['tcp://[::1]:7400', 'tcp://node2:7408'];
-  const link = linkOf(wayInOf(WEB_APP, endpoints, keyFor(endpoints)), OWN);
+  const link = linkOf(baseLinkOf(WEB_APP, endpoints, keyFor(endpoints)), OWN);
 
   test('that is cut off anywhere', () => {
     const cuts = Array.from(link, (_, length) => link.slice(0, length));

@@ -48,7 +48,7 @@ function assigned() {
     cluster: 'test',
     limits: defaultLimits().client,
     frameBytes: 200,
-    wayIn: () => 'https://chat.example.org/#cluster=test/key=KEY',
+    baseLink: () => 'https://chat.example.org/#cluster=test/key=KEY',
     machine: { ...thisMachine, clock },
     throttle: new LoginThrottle(),
   };

@@ -104,15 +104,15 @@ describe('the ZeroMQ transport', () => {
       .connectDealer(address, (frames) => void got.push(text(frames[0])), ignore)
       .send([bytes('hello')]);
     await until('both are known', () => heard.length === 2);
-    const isDeaf = (await routingIdOf(deaf, router, heard)) as PeerKey;
-    const other = heard.find(({ peer }) => peer !== isDeaf)?.peer as PeerKey;
+    const hasWriteFailed = (await routingIdOf(deaf, router, heard)) as PeerKey;
+    const other = heard.find(({ peer }) => peer !== hasWriteFailed)?.peer as PeerKey;
     const payload = Buffer.alloc(90_000);
-    const filling = setInterval(() => router.send(isDeaf, [payload]), 1);
+    const filling = setInterval(() => router.send(hasWriteFailed, [payload]), 1);
     await until('its connection is full', () => undelivered.length > 3);
     clearInterval(filling);
     router.send(other, [bytes('still served')]);
     await until('the other is served', () => got.includes('still served'));
-    expect(new Set(undelivered.map(String))).toEqual(new Set([`${isDeaf},full`]));
+    expect(new Set(undelivered.map(String))).toEqual(new Set([`${hasWriteFailed},full`]));
   });
 
   it('ends only the connection of a peer that reads nothing for too long', async () => {
@@ -134,14 +134,14 @@ describe('the ZeroMQ transport', () => {
       .connectDealer(address, (frames) => void got.push(text(frames[0])), ignore)
       .send([bytes('hello')]);
     await until('both are known', () => heard.length === 2);
-    const isDeaf = (await routingIdOf(deaf, router, heard)) as PeerKey;
-    const other = heard.find(({ peer }) => peer !== isDeaf)?.peer as PeerKey;
-    for (let message = 0; message < 100; message += 1) router.send(isDeaf, [Buffer.alloc(90_000)]);
+    const hasWriteFailed = (await routingIdOf(deaf, router, heard)) as PeerKey;
+    const other = heard.find(({ peer }) => peer !== hasWriteFailed)?.peer as PeerKey;
+    for (let message = 0; message < 100; message += 1) router.send(hasWriteFailed, [Buffer.alloc(90_000)]);
     await until('its connection is closed', () => disconnected > 0);
-    const requesting = setInterval(() => router.send(isDeaf, [bytes('still there?')]), 20);
+    const requesting = setInterval(() => router.send(hasWriteFailed, [bytes('still there?')]), 20);
     await until('it is gone', () => gone.length > 0);
     clearInterval(requesting);
-    expect(gone[0]).toBe(`${isDeaf} gone`);
+    expect(gone[0]).toBe(`${hasWriteFailed} gone`);
     router.send(other, [bytes('still served')]);
     await until('the other is served', () => got.includes('still served'));
     expect(disconnected).toBe(1);

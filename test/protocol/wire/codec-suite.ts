@@ -1,6 +1,6 @@
 /** What every codec of payloads must do, whatever it encodes. */
 import fc from 'fast-check';
-import { SPOKEN_VERSIONS } from '../../../src/protocol/wire/frames';
+import { SUPPORTED_VERSIONS } from '../../../src/protocol/wire/frames';
 import type { Bad } from '../../../src/protocol/wire/msgpack';
 import { corrupted, mutated, packed, prefixes, samples, unpacked } from './hostile';
 
@@ -92,7 +92,7 @@ export function describeHead(name: string, bytes: Uint8Array, decode: (bytes: Ui
     };
 
     test('names another version, before anything else is looked at', () => {
-      const bad = `protocol version 1, not ${SPOKEN_VERSIONS}`;
+      const bad = `protocol version 1, not ${SUPPORTED_VERSIONS}`;
       expect(withField(0, 1)).toEqual({ bad });
       expect(decode(packed([1, 'who', 'knows', [1]]))).toEqual({ bad });
       expect(withField(0, 'x'.repeat(5000))).toEqual({ bad: 'no version' });

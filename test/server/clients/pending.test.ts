@@ -142,7 +142,7 @@ describe('a session that posts too fast', () => {
   function proposed(pending: Pending, nowMs: number): readonly string[] {
     const groups: string[] = [];
     pending.proposeTo(
-      { roomBytes: 1000 },
+      { capacityBytes: 1000 },
       (some) => groups.push(...some.map((one) => Buffer.from(one).toString())),
       nowMs,
     );
@@ -181,11 +181,11 @@ describe('a session that posts too fast', () => {
     say(pending, 'a', 1, 4);
     proposed(pending, 0);
     pending.settle('a', 4, 10);
-    pending.tidy(10);
+    pending.cleanUp(10);
     say(pending, 'a', 5, 6);
     expect([proposed(pending, 10), proposed(pending, 500)]).toEqual([[], ['a5']]);
     pending.settle('a', 6, 600);
-    pending.tidy(10_000);
+    pending.cleanUp(10_000);
     say(pending, 'a', 7, 12);
     expect(proposed(pending, 10_000)).toEqual(['a7', 'a8', 'a9', 'a10']);
   });

@@ -81,7 +81,7 @@ describe('in a cluster', () => {
     await cluster.pass(5000);
     const before = cluster.core(leader).status().committed;
     await cluster.pass(60_000);
-    expect(cluster.ids.map((id) => cluster.core(id).isResting)).toEqual([true, true, true]);
+    expect(cluster.ids.map((id) => cluster.core(id).isIdle)).toEqual([true, true, true]);
     expect(cluster.core(leader).tickMs).toBe(100);
     expect([cluster.core(leader).status().committed, await here()]).toEqual([before, 2]);
     cluster.nowMs += 200;

@@ -4,7 +4,7 @@ import type { FetchChunk, FileChunk, FileInfo } from '../../../src/protocol/wire
 import { FileWork } from '../../../src/server/disk/file-work';
 import type { ServerEffect, ServerParts } from '../../../src/server/parts';
 import { Fetching, Sources } from '../../../src/server/peers/fetching';
-import { carryOut } from '../../../src/store/journal/work';
+import { executeTask } from '../../../src/store/journal/work';
 import { LIMITS } from '../harness';
 import { storageOn } from '../storage';
 
@@ -52,7 +52,7 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
     ({ name }, isCertain) => gone.push(isCertain ? name : `${name}?`),
   );
   const perform = async (effect: ServerEffect) => {
-    if (effect.type === 'files') work.onResult(effect.id, await carryOut(effect.task, storage));
+    if (effect.type === 'files') work.onResult(effect.id, await executeTask(effect.task, storage));
     if (effect.type === 'log') logs.push(effect.text);
     if (effect.type !== 'request' || effect.message.type !== 'FetchChunk') return;
     const { name, offset } = effect.message;

@@ -2,7 +2,7 @@
 
 import type { FileChunk } from '../../../src/protocol/wire/peer';
 import type { ServerEffect } from '../../../src/server/parts';
-import { carryOut } from '../../../src/store/journal/work';
+import { executeTask } from '../../../src/store/journal/work';
 import { LIMITS, ServerHarness, say } from '../harness';
 
 const TRANSFER_CHUNK_BYTES = 3000;
@@ -30,7 +30,7 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   const answered = async (effects: readonly ServerEffect[], readMs = 0): Promise<FileChunk> => {
     let [effect] = effects;
     while (effect?.type === 'files') {
-      const result = await carryOut(effect.task, server.storage);
+      const result = await executeTask(effect.task, server.storage);
       server.nowMs += readMs;
       [effect] = server.core.onFiles(effect.id, result);
     }
@@ -102,7 +102,7 @@ test('a file that is shorter than it should be counts as damaged at once, not on
   await (await server.disk.open(file.name, true)).write(0, [whole.subarray(0, 1000)]);
   const [reading] = sendRequest(1);
   if (reading?.type !== 'files') throw new Error('it reads nothing');
-  const effects = server.core.onFiles(reading.id, await carryOut(reading.task, server.storage));
+  const effects = server.core.onFiles(reading.id, await executeTask(reading.task, server.storage));
   expect(effects.map((effect) => (effect.type === 'log' ? effect.text : effect.type))).toEqual([
     expect.stringContaining(`${file.name} is damaged`),
     'reply',

@@ -1,7 +1,7 @@
 /** Restores, and servers that are left over from an earlier log. */
 import { keepSnapshot } from '../../../src/backup/folder';
 import { restoreInto } from '../../../src/backup/restore';
-import { areOfOneLog, hasLogId } from '../../../src/chat/log-id';
+import { areSameLog, hasLogId } from '../../../src/chat/log-id';
 import { ChatMachine } from '../../../src/chat/machine';
 import { History } from '../../../src/store/history/history';
 import { type Events, writeSegment } from '../../../src/store/history/segment';
@@ -181,17 +181,17 @@ test('a state continues another only if they have the same log ID, and the same 
     [log('a-1', 15, ['x', 1]), false],
     [log('a-1', 40, ['x', 1], ['z', 35]), false],
   ] as const;
-  for (const [other, is] of others) expect([areOfOneLog(own, other), areOfOneLog(other, own)]).toEqual([is, is]);
+  for (const [other, is] of others) expect([areSameLog(own, other), areSameLog(other, own)]).toEqual([is, is]);
 });
 
 test('a founder that missed the first round gets the log from the one other server that is left', async () => {
-  let isDeaf = true;
-  const loses = (_: number, to: number, { type }: { type: string }) => isDeaf && to === 3 && !/Recover/.test(type);
+  let hasWriteFailed = true;
+  const loses = (_: number, to: number, { type }: { type: string }) => hasWriteFailed && to === 3 && !/Recover/.test(type);
   const cluster = new VirtualCluster({ limits: LIMITS, loses });
   await start(cluster, cluster.ids);
   await cluster.until('a log ID', () => [1, 2].every((id) => hasLogId(cluster.core(id).logId)));
   for (const id of cluster.ids) cluster.kill(id);
-  isDeaf = false;
+  hasWriteFailed = false;
   await start(cluster, [2, 3]);
   await cluster.until('a leader', () => cluster.leader() !== 0);
   expect(cluster.core(3).logId).toBe(cluster.core(2).logId);

@@ -8,7 +8,7 @@ import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { History } from '../../../src/store/history/history';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
 import type { KeptFile, Storage } from '../../../src/store/journal/storage';
-import { carryOut } from '../../../src/store/journal/work';
+import { executeTask } from '../../../src/store/journal/work';
 import { LIMITS } from '../harness';
 import { played, roundsOf } from '../rounds';
 
@@ -39,7 +39,7 @@ async function logOf(
   const restoring = new Restoring(parts, {} as Checkpoints);
   const logs: string[] = [];
   const perform = async (effect: ServerEffect) => {
-    if (effect.type === 'files') files.onResult(effect.id, await carryOut(effect.task, own));
+    if (effect.type === 'files') files.onResult(effect.id, await executeTask(effect.task, own));
     if (effect.type === 'log') logs.push(effect.text);
     if (effect.type !== 'request') return;
     const { to, message } = effect;

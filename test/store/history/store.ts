@@ -16,11 +16,11 @@ export class Store {
 
   run<Result>(work: Work<Result>): Result {
     let step = work.next();
-    while (!step.done) step = work.next(this.carryOut(step.value));
+    while (!step.done) step = work.next(this.executeTask(step.value));
     return step.value;
   }
 
-  private carryOut(task: FileTask): unknown {
+  private executeTask(task: FileTask): unknown {
     switch (task.call) {
       case 'read': {
         this.reads += 1;

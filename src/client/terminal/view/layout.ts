@@ -4,7 +4,7 @@ import { NO_ROOM, viewerOf } from '../../model/rooms';
 import type { WindowState } from '../state';
 import { inputView } from './input-view';
 import type { Pane } from './room-view';
-import { BANNER_FROM_ROWS, isTroubled } from './status';
+import { BANNER_FROM_ROWS, hasConnectionProblem } from './status';
 import { ASCII_GLYPHS } from './style';
 
 /** The columns of each pane (0 if it is hidden), and its rows. */
@@ -39,7 +39,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   const people = lists >= 2 && panes === 'on' && hasPeople ? LIST_WIDTH : 0;
   const separators = (rooms > 0 ? SEPARATOR : 0) + (people > 0 ? SEPARATOR : 0);
   const conversation = Math.max(4, columns - rooms - people - separators);
-  const banner = isTroubled(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
+  const banner = hasConnectionProblem(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
   const height = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
   return { rooms, people, conversation, banner, height };
 }

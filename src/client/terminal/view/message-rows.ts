@@ -2,7 +2,7 @@
 
 import type { ThemeName } from '../../../config/preferences';
 import { formatBytes } from '../../../lib/format';
-import type { Said } from '../../model/messages';
+import type { DisplayedMessage } from '../../model/messages';
 import { shownText } from '../../text/events';
 import { folded } from '../../text/folding';
 import { markLinks } from '../../text/links';
@@ -28,12 +28,12 @@ const [BOLD, ITALIC, CODE, DIM] = [1, 2, 4, 8];
 const STYLE_MARKS = /[\u0080-\u008f]/g;
 /** The rendered rows are cached for messages of at least this many UTF-16 units. */
 const KEPT_FROM_UNITS = 200;
-const kept = new WeakMap<Said, Map<string, readonly string[]>>();
+const kept = new WeakMap<DisplayedMessage, Map<string, readonly string[]>>();
 /** Cache entries per message. Measuring, drawing and highlighting a message each use a different `Frame`. */
 const MAX_FRAMES = 4;
 
 /** Renders a message as rows with placeholder characters for styles, which `withStyles` turns into escape sequences. */
-export function messageRows(said: Said, frame: Frame): readonly string[] {
+export function messageRows(said: DisplayedMessage, frame: Frame): readonly string[] {
   if (said.text.length < KEPT_FROM_UNITS) return rowsOf(said, frame);
   const known = kept.get(said) ?? new Map<string, readonly string[]>();
   const key = [frame.head, frame.margin, frame.width, frame.isUnfolded].join();
@@ -52,7 +52,7 @@ export function withStyles(row: string, theme: ThemeName, after: string): string
   });
 }
 
-function rowsOf(said: Said, frame: Frame): readonly string[] {
+function rowsOf(said: DisplayedMessage, frame: Frame): readonly string[] {
   const { head, margin, width, isUnfolded } = frame;
   const short = isUnfolded ? undefined : folded(said.text);
   const lines = linesOf(blocksOf(said.deleted ? shownText(said) : (short?.start ?? said.text)), frame.glyphs);

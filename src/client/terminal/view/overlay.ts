@@ -6,7 +6,7 @@ import { type HelpRow, helpOn } from '../../commands/input';
 import { inboxItems, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
 import { shownNick } from '../../model/messages';
-import { foundItems, openFound, searchOn } from '../../model/search';
+import { foundItems, openFound, continueSearch } from '../../model/search';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, dateOf, isSameDay } from '../../text/dates';
@@ -123,7 +123,7 @@ export function scrollOverlay(state: WindowState, overlay: Overlay, by: number):
       ...state,
       overlay: { ...overlay, at, top: Math.min(at, Math.max(overlay.top, at - layout.height + 3)) },
     };
-    return overlay.type === 'found' && at >= last ? withChat(moved, searchOn(chat)) : noEffects(moved);
+    return overlay.type === 'found' && at >= last ? withChat(moved, continueSearch(chat)) : noEffects(moved);
   }
   const top = topOf(overlay.top + by, rowsOf(overlay, state, layout), layout);
   return noEffects({ ...state, overlay: { ...overlay, top } });

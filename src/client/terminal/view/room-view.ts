@@ -16,7 +16,7 @@ import {
   loggedEntryBefore,
   messagesBefore,
   type RoomEntry,
-  type Said,
+  type DisplayedMessage,
   shownNick,
 } from '../../model/messages';
 import { earlierMessages, type RoomModel, type Scrolled } from '../../model/room';
@@ -218,7 +218,7 @@ function scrolledOrEnd(below: number, hidden: number): Scrolled | undefined {
 /** How many rows there are up to the last visible one. Stops counting at the height of the pane. */
 function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
   const { entries } = room;
-  // Start at 1 to count the row above the oldest message (`aboveInWords`).
+  // Start at 1 to count the row above the oldest message (`formatAbove`).
   let rows = 1 - hidden;
   for (let index = entries.length - 1 - below; index >= 0 && rows < pane.height; index -= 1) {
     rows += heightOf(room, index, pane);
@@ -402,7 +402,7 @@ interface Head {
 /** Renders a post with its nick in colour. Continuation rows start with a mark, so that they cannot pass for another post. */
 function postRows(
   { before, mark, markStyle = '', isUnfolded = false }: Head,
-  said: Said,
+  said: DisplayedMessage,
   appearance: Appearance,
   pane: Pane,
   style: { readonly row: string; readonly nick: string } = { row: '', nick: '' },
@@ -437,7 +437,7 @@ function postRows(
 }
 
 /** The text before and after the nick, as in `* bob waves`, `-bob- done` and `bob: hi`. */
-function aroundNick({ action, notice }: Said): readonly [string, string] {
+function aroundNick({ action, notice }: DisplayedMessage): readonly [string, string] {
   if (action) return ['* ', ''];
   return notice ? ['-', '-'] : ['', ':'];
 }

@@ -28,7 +28,7 @@ const HINT = 'F1 help';
 export const BANNER_FROM_ROWS = 8;
 
 /** Whether there is a problem to show: the client is not online, or a missing-messages alarm has not been dismissed. */
-export function isTroubled({ connection, alarm, alarmHidden }: ChatModel): boolean {
+export function hasConnectionProblem({ connection, alarm, alarmHidden }: ChatModel): boolean {
   return connection.state !== 'online' || (alarm !== undefined && !alarmHidden);
 }
 
@@ -83,7 +83,7 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   const row = (style: string, text: string) => `${style}${padTo(text, columns)}${SGR.reset}`;
   if (chat.quitting) return row(SGR.reverse, ` leaving${after} | Ctrl-C leaves at once`);
   if (quitWarned) return row(SGR.loud, ' Ctrl-C again leaves; your drafts are kept');
-  if (!hasBanner && isTroubled(chat)) return row(troubleStyle(chat), ` ${troubleText(chat, posts)} | ${where}`);
+  if (!hasBanner && hasConnectionProblem(chat)) return row(troubleStyle(chat), ` ${troubleText(chat, posts)} | ${where}`);
   const served = server === 0 ? 'no server' : `server ${server}`;
   const completeness = completenessOf(chat);
   const line = ` ${where} | ${served}${completeness === '' ? '' : ` | ${completeness}`}${after}`;

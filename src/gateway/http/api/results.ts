@@ -6,7 +6,7 @@ import { Attachment } from '../../../chat/attachments';
 import { KINDS } from '../../../chat/kinds';
 import type * as events from '../../../client/session/events';
 import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
-import { ServerGlance } from '../../../protocol/wire/client';
+import { ServerSummary } from '../../../protocol/wire/client';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
 
 /** A schema for each field of an event, except the omitted ones. */
@@ -118,6 +118,6 @@ export const RESULTS = {
     server: count,
     leader: count,
     ballot: text,
-    servers: listOf(ServerGlance),
+    servers: listOf(ServerSummary),
   } satisfies Describes<events.ClusterEvent>,
 };

@@ -170,7 +170,7 @@ async function openAccount(connection: Connection, name: string, password: strin
   // Failures are counted per name, so reject invalid names before they become keys of that table.
   if (nickName(name, connection.gateway.names) === undefined) return WRONG;
   let opened: ChatSession | undefined;
-  const verdict = await connection.gateway.guesses.attempt(fold(name), connection.address, async () => {
+  const verdict = await connection.gateway.failedLogins.attempt(fold(name), connection.address, async () => {
     if (connection.isGone) return 'not-tried';
     const credentials = await connection.gateway.authenticator.login(name, password);
     const session = connection.openSession(credentials);

@@ -1,4 +1,4 @@
-/** Loaded before a window (`node --require`), it appends each line that the window is given to the file `lines` in its home. */
+/** Loaded before a window (`node --require`), it appends each message that the window is given to the file `lines` in its home. */
 const { appendFileSync } = require('node:fs');
 const session = require('../bundled').fileWith('Client');
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Figure, figure, quantile } from './figures';
 
-export interface SteadySettings {
+export interface SustainedSettings {
   /** Bytes of a post. */
   readonly size: number;
   readonly seconds: number;
@@ -23,7 +23,7 @@ export interface Posting {
   writtenBytes?(): number;
 }
 
-export interface Steady {
+export interface Sustained {
   readonly postsPerSec: Figure;
   readonly p50Ms: Figure;
   readonly p99Ms: Figure;
@@ -33,7 +33,7 @@ export interface Steady {
 }
 
 /** It posts already. */
-export async function steady(posting: Posting, settings: SteadySettings): Promise<Steady> {
+export async function measureSustained(posting: Posting, settings: SustainedSettings): Promise<Sustained> {
   settings.progress('warming up');
   await sleep(settings.warmUpSeconds * 1000);
   const runs: Awaited<ReturnType<typeof watch>>[] = [];
@@ -57,7 +57,7 @@ export async function steady(posting: Posting, settings: SteadySettings): Promis
   };
 }
 
-async function watch(posting: Posting, { seconds: forSeconds, size }: SteadySettings) {
+async function watch(posting: Posting, { seconds: forSeconds, size }: SustainedSettings) {
   posting.reset();
   const written = () => posting.writtenBytes?.() ?? Number.NaN;
   const [startedAt, cpuBefore, writtenBefore] = [performance.now(), posting.serverCpuMs(), written()];
