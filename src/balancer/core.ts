@@ -373,7 +373,7 @@ export class Balancer {
     this.dropped += 1 + Math.floor(payload.length / DROPPED_BYTES);
     const pauses = Math.floor(this.dropped / DROPS_BEFORE_PAUSE);
     this.dropped %= DROPS_BEFORE_PAUSE;
-    if (pauses > 0) this.out.push({ type: 'rest', ms: Math.min(pauses * PAUSE_MS, MAX_PAUSE_MS) });
+    if (pauses > 0) this.out.push({ type: 'pause', ms: Math.min(pauses * PAUSE_MS, MAX_PAUSE_MS) });
     if (pace === 'tell') this.out.answer(peer, { type: 'throttled', framesPerSec });
     const heldBack = this.tooFast.pass(nowMs);
     if (heldBack === undefined) return;

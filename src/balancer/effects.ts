@@ -23,7 +23,7 @@ export type BalancerEffect =
   | { readonly type: 'payloadToClients'; readonly to: readonly Recipient[]; readonly payload: Uint8Array }
   | { readonly type: 'toConnection'; readonly peer: PeerKey; readonly bundle: Bundle }
   /** Stop reading from clients for a moment, because they sent too much that had to be dropped. */
-  | { readonly type: 'rest'; readonly ms: number }
+  | { readonly type: 'pause'; readonly ms: number }
   /** Startup is complete: clients are assigned to servers from now on. */
   | { readonly type: 'opened' }
   | { readonly type: 'log'; readonly level: 'info' | 'warn'; readonly text: string };

@@ -25,7 +25,7 @@ export class Placement {
     this.void(client);
     const server = this.startup.isOpen ? (this.homeOf(client) ?? this.leastOccupied()) : undefined;
     if (server) this.assignTo(client, server);
-    else this.out.toClient(client.peer, { type: 'wait', ...this.startup.standing() });
+    else this.out.toClient(client.peer, { type: 'wait', ...this.startup.waitStatus() });
   }
 
   /** Ends the client's assignment and notifies its server. */
@@ -54,11 +54,11 @@ export class Placement {
    * @param displaced clients that lost their server and have not been notified yet
    */
   review(displaced: readonly Client[]): void {
-    const standing = this.startup.standing();
+    const waitStatus = this.startup.waitStatus();
     const serves = this.startup.isOpen && this.servers.serving().length > 0;
-    const news = serves ? 'serves' : `${standing.reason} ${standing.connected}/${standing.needed}`;
-    const waiting = news === this.told ? displaced : this.clients.waiting();
-    this.told = news;
+    const summary = serves ? 'serves' : `${waitStatus.reason} ${waitStatus.connected}/${waitStatus.needed}`;
+    const waiting = summary === this.told ? displaced : this.clients.waiting();
+    this.told = summary;
     for (const client of waiting) this.assign(client);
   }
 

@@ -70,7 +70,7 @@ export async function runBalancer({
   const perform = (effects: readonly BalancerEffect[]) => {
     const toServers = new Map<PeerKey, Message[]>();
     for (const effect of effects) {
-      if (effect.type === 'rest') rest = restOf(effect.ms);
+      if (effect.type === 'pause') pause = pauseFor(effect.ms);
       else if (effect.type === 'opened') onOpened?.();
       else if (routers) performOne(effect, routers.clients, toServers, log);
       else early.push(effect);
@@ -86,11 +86,11 @@ export async function runBalancer({
     });
   };
   /** Set while reading from clients is paused; resolves when the pause ends. */
-  let rest: Promise<void> | undefined;
-  const restOf = (ms: number) => {
+  let pause: Promise<void> | undefined;
+  const pauseFor = (ms: number) => {
     return new Promise<void>((resolve) => {
       machine.timers.after(ms, () => {
-        rest = undefined;
+        pause = undefined;
         resolve();
       });
     });
@@ -100,7 +100,7 @@ export async function runBalancer({
       const bundle = decodeBundle(frames);
       if (bundle) perform(core.onBundle(peer, bundle, now()));
       else perform(core.onClient(peer, frameOf(frames, decodeClient), payloadOf(frames), now()));
-      return rest;
+      return pause;
     },
     onUndelivered: (peer, _, reason) => perform(core.onUndelivered('client', peer, reason, now())),
     onDisconnect: () => perform(core.onDisconnect('client')),
@@ -134,7 +134,7 @@ export async function runBalancer({
   };
 }
 
-type Performed = Exclude<BalancerEffect, { readonly type: 'rest' | 'opened' }>;
+type Performed = Exclude<BalancerEffect, { readonly type: 'pause' | 'opened' }>;
 
 function performOne(effect: Performed, clients: Router, toServers: Map<PeerKey, Message[]>, log: Logger): void {
   switch (effect.type) {

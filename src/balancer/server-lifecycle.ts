@@ -40,7 +40,7 @@ export class ServerLifecycle {
         this.onJoined(registration.server, [], nowMs);
         return;
       case 'known': {
-        const claimant = this.servers.takeContender(beat.server, nowMs);
+        const claimant = this.servers.takeClaimant(beat.server, nowMs);
         if (claimant !== undefined) this.refuse(claimant, beat.server, 'duplicate-server', nowMs);
         const server = this.servers.ofPeer(peer);
         if (server) this.beat(server);

@@ -36,7 +36,7 @@ export interface ConnectedServer {
  * A process that tries to register with the id of a server that may still be alive. It is refused if that server sends another
  * heartbeat, and admitted if that server turns out to be dead.
  */
-interface Contender {
+interface Claimant {
   readonly peer: PeerKey;
   readonly beat: Beat;
   readonly sinceMs: number;
@@ -53,7 +53,7 @@ export type Registration =
 export class Servers {
   private readonly connected = new Map<number, ConnectedServer>();
   private readonly byPeer = new Map<PeerKey, ConnectedServer>();
-  private readonly claims = new Map<number, Contender>();
+  private readonly claims = new Map<number, Claimant>();
   private registrations = 0;
 
   constructor(
@@ -93,7 +93,7 @@ export class Servers {
    * Call after a heartbeat from server `id`. Removes and returns the process that claims the same id, which must be refused. A
    * heartbeat just after the claim does not count: the server may have sent it before it was killed.
    */
-  takeContender(id: number, nowMs: number): PeerKey | undefined {
+  takeClaimant(id: number, nowMs: number): PeerKey | undefined {
     const claim = this.claims.get(id);
     if (!claim || nowMs - claim.sinceMs < CLAIM_SETTLES_MS) return undefined;
     this.claims.delete(id);

@@ -61,7 +61,7 @@ export class Startup {
     return this.opened ? this.majority() : this.servers.ids.length;
   }
 
-  standing(): WaitStatus {
+  waitStatus(): WaitStatus {
     const servers = this.servers.all();
     const [connected, needed] = [servers.length, this.needed()];
     if (!this.opened) return { reason: 'starting', connected, needed };

@@ -110,8 +110,8 @@ export class Recovery {
     if (compareBallots(this.promised, memory.promised) > 0) memory.promise(this.promised);
     for (const value of [...this.accepted.values()].sort((a, b) => a.round - b.round)) {
       const held = memory.log.get(value.round);
-      const isNews = !held || compareBallots(value.ballot, held.ballot) > 0;
-      if (value.round >= memory.committed && isNews) memory.hold(value);
+      const isNew = !held || compareBallots(value.ballot, held.ballot) > 0;
+      if (value.round >= memory.committed && isNew) memory.hold(value);
     }
   }
 

@@ -44,7 +44,7 @@ export class GatewaySocket implements ClientTransport {
   private onMessage: (frames: Frames) => unknown = () => {};
   private onConnectionChange: OnConnectionChange = () => {};
 
-  constructor(private readonly news?: SocketCallbacks) {
+  constructor(private readonly callbacks?: SocketCallbacks) {
     this.connect();
     addEventListener('online', this.connect);
     for (const type of RETURNS) addEventListener(type, this.onActivity);
@@ -82,11 +82,11 @@ export class GatewaySocket implements ClientTransport {
     this.hasOpened = false;
     socket.onopen = () => {
       this.hasOpened = true;
-      this.news?.onOpened();
+      this.callbacks?.onOpened();
     };
     socket.onmessage = ({ data }) => this.onLine(data);
     socket.onclose = () => {
-      if (!this.hasOpened) this.news?.onFailed();
+      if (!this.hasOpened) this.callbacks?.onFailed();
       this.disconnect();
       this.cancelReconnect = systemTimers.after(this.pauseMs * (0.5 + Math.random()), this.connect);
       this.pauseMs = Math.min(2 * this.pauseMs, LONGEST_PAUSE_MS);
@@ -121,11 +121,11 @@ export class GatewaySocket implements ClientTransport {
     this.greeting = greeting;
     this.pauseMs = FIRST_PAUSE_MS;
     this.onConnectionChange('up');
-    this.news?.onGreeting(greeting);
+    this.callbacks?.onGreeting(greeting);
   }
 
   private onTimeout(): void {
-    if (!this.hasOpened) this.news?.onFailed();
+    if (!this.hasOpened) this.callbacks?.onFailed();
     this.connect();
   }
 }

@@ -54,16 +54,16 @@ describe('a client that sends too fast', () => {
   test('makes the balancer pause now and then, and others do not', () => {
     const world = World.open();
     const client = world.join('alice');
-    const rests = () => world.effects.filter(({ type }) => type === 'rest').length;
+    const rests = () => world.effects.filter(({ type }) => type === 'pause').length;
     answered(world, client, framesAtOnce - 1);
     expect(rests()).toBe(0);
     answered(world, client, 10 * DROPS_BEFORE_PAUSE);
     expect(rests()).toBe(10);
     const large = new Uint8Array(3 * DROPS_BEFORE_PAUSE * DROPPED_BYTES);
     world.fromClient(client, { type: 'data', assignment: client.assignment }, large);
-    expect(world.effects.at(-1)).toEqual({ type: 'rest', ms: 3 * PAUSE_MS });
+    expect(world.effects.at(-1)).toEqual({ type: 'pause', ms: 3 * PAUSE_MS });
     world.fromClient(client, undefined, new Uint8Array(100 * DROPS_BEFORE_PAUSE * DROPPED_BYTES));
-    expect(world.effects.at(-1)).toEqual({ type: 'rest', ms: MAX_PAUSE_MS });
+    expect(world.effects.at(-1)).toEqual({ type: 'pause', ms: MAX_PAUSE_MS });
   });
 
   test('does not affect the others, and does not count as dead', () => {
@@ -84,7 +84,7 @@ describe('a client that sends too fast', () => {
       let effects = 0;
       for (let at = 0; at < 2 * framesAtOnce; at += 1) {
         const told = world.balancer.onClient(peer, frame, new Uint8Array(0), world.nowMs);
-        effects += told.filter(({ type }) => type !== 'rest').length;
+        effects += told.filter(({ type }) => type !== 'pause').length;
       }
       return effects;
     };

@@ -46,8 +46,8 @@ test('a client that gets a message in the very round that opened its session rea
   server.sync();
   server.pass(10);
   const [welcome] = server.toldTo(8, 'welcome');
-  const voteSummary = server.acked(7, 1).filter(({ firstSeq }) => firstSeq === 4);
-  expect(voteSummary).toHaveLength(1);
+  const acks = server.acked(7, 1).filter(({ firstSeq }) => firstSeq === 4);
+  expect(acks).toHaveLength(1);
   server.request(8, { type: 'read', after: welcome?.position ?? 0 });
   server.pass(10);
   expect(server.toldTo(8, 'page').flatMap(({ runs }) => eventsOf(runs).map(({ text }) => text))).toEqual(['welcome']);

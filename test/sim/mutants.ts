@@ -20,8 +20,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-balancer-without-servers-keeps-its-clients', {
     path: 'src/client/session/balancers.ts',
-    from: "if (this.standing !== 'serves' || this.isSilent) this.look();",
-    to: "if (this.standing === 'unheard' || this.isSilent) this.look();",
+    from: "if (this.availability !== 'serves' || this.isSilent) this.probeOthers();",
+    to: "if (this.availability === 'unheard' || this.isSilent) this.probeOthers();",
   }),
   mutant('deferred-commands-are-skipped', {
     path: 'src/chat/apply.ts',
@@ -95,8 +95,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('adopts-the-value-of-the-lowest-ballot', {
     path: 'src/paxos/candidacy.ts',
-    from: 'compareBallots(value.ballot, sofar.ballot) > 0',
-    to: 'compareBallots(value.ballot, sofar.ballot) < 0',
+    from: 'compareBallots(value.ballot, existing.ballot) > 0',
+    to: 'compareBallots(value.ballot, existing.ballot) < 0',
   }),
   mutant(
     'late-promises-count',
@@ -182,7 +182,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('votes-again-without-the-values-it-was-told', {
     path: 'src/paxos/recovery.ts',
-    from: 'if (value.round >= memory.committed && isNews) memory.hold(value);',
+    from: 'if (value.round >= memory.committed && isNew) memory.hold(value);',
     to: '',
   }),
   mutant('an-older-copy-is-not-noticed', {

@@ -295,7 +295,7 @@ export function endClaimsOf(application: Application, accounts: ReadonlySet<Pers
 function revokeAll(
   application: Application,
   keys: readonly PersonKey[],
-  isRequestedPerson: (claim: Claim) => boolean,
+  matches: (claim: Claim) => boolean,
   by: string,
 ): number {
   const { state } = application;
@@ -303,7 +303,7 @@ function revokeAll(
   // Revoke from the back of each queue, so that no claim is granted the lock just before it is revoked.
   const meant = [...locks].flatMap(({ name, claims }) =>
     claims
-      .filter(isRequestedPerson)
+      .filter(matches)
       .reverse()
       .map((claim) => ({ name, claim })),
   );

@@ -137,8 +137,8 @@ export class Files implements Table<StoredFile>, Releasing {
   }
 
   /** @param room a room key; '' for the files that have not been posted */
-  inRoom(room: string, isRequestedPerson: (file: StoredFile) => boolean = () => true): readonly StoredFile[] {
-    return [...(this.byRoom.get(room)?.values() ?? [])].filter(isRequestedPerson).sort((a, b) => a.number - b.number);
+  inRoom(room: string, matches: (file: StoredFile) => boolean = () => true): readonly StoredFile[] {
+    return [...(this.byRoom.get(room)?.values() ?? [])].filter(matches).sort((a, b) => a.number - b.number);
   }
 
   usedBy(share: string): number {

@@ -114,10 +114,10 @@ export class Output {
   /** Waits briefly for the output to drain, then restores the stream's original error listeners. */
   async end(): Promise<void> {
     let late: NodeJS.Timeout | undefined;
-    const timeoutTimer = new Promise<void>((resolve) => {
+    const timeout = new Promise<void>((resolve) => {
       late = setTimeout(resolve, LAST_READER_MS);
     });
-    await Promise.race([this.drained, timeoutTimer]);
+    await Promise.race([this.drained, timeout]);
     clearTimeout(late);
     if (this.failed) return; // The error has been reported. The other listeners would report it again.
     this.stream.off('error', this.onError);

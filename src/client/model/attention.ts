@@ -138,7 +138,7 @@ export function tellTyping(before: ChatModel, model: ChatModel): Updated {
   const on = /^(?!\/)\s*\S|^\/(reply|me) /.test(draft);
   const sinceMs = typed?.room === room ? Math.abs(time - typed.time) : Number.POSITIVE_INFINITY;
   // No stop is sent after a post, because the message itself ends the typing indicator.
-  const isNews = on ? sinceMs >= TYPING_AGAIN_MS : sinceMs < TYPING_MS && model.posts === before.posts;
-  const next = { ...model, typed: !on ? undefined : isNews ? { room, time } : typed };
-  return { model: next, effects: isNews && connection.state === 'online' ? [{ type: 'typing', room, on }] : [] };
+  const isNew = on ? sinceMs >= TYPING_AGAIN_MS : sinceMs < TYPING_MS && model.posts === before.posts;
+  const next = { ...model, typed: !on ? undefined : isNew ? { room, time } : typed };
+  return { model: next, effects: isNew && connection.state === 'online' ? [{ type: 'typing', room, on }] : [] };
 }

@@ -104,8 +104,8 @@ export function tellRead(model: ChatModel): Updated {
   const { readMarkers, newlyRead } = model;
   if (newlyRead.length === 0) return noEffects(model);
   const effects = newlyRead.flatMap(({ key, name, readThrough: index = 0 }, at): readonly Effect[] => {
-    const isNews = readMarkers && index > (readMarkers.get(key) ?? 0);
-    return isNews && at === newlyRead.findLastIndex((room) => room.key === key)
+    const isNew = readMarkers && index > (readMarkers.get(key) ?? 0);
+    return isNew && at === newlyRead.findLastIndex((room) => room.key === key)
       ? [{ type: 'read', room: name, index }]
       : [];
   });

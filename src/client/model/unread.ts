@@ -55,11 +55,11 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   if (isSeen) return { unread, mentions, readThrough: Math.max(readThrough, index), divider };
   const last = Math.max(readThrough, lastLoggedEntry(room)?.index ?? 0);
   const missing = Math.max(0, index - 1 - last);
-  const isNews = isOfOthers(viewer, event);
-  const unreadNow = unread + missing + (isNews ? 1 : 0);
+  const countsAsUnread = isOfOthers(viewer, event);
+  const unreadNow = unread + missing + (countsAsUnread ? 1 : 0);
   return {
     unread: unreadNow,
-    mentions: mentions + (isNews && concerns(event, viewer) ? 1 : 0),
+    mentions: mentions + (countsAsUnread && concerns(event, viewer) ? 1 : 0),
     // An own message counts as read, unless there are unread messages before it.
     readThrough: unreadNow === 0 ? Math.max(readThrough, index) : readThrough,
     divider: unread === 0 && unreadNow > 0 ? readThrough : divider,

@@ -75,7 +75,7 @@ class Failover implements Dealer {
   /** Connections to the other balancers. Open only during a failover, because each connection costs a balancer memory. */
   private others: readonly Connection[] = [];
   /** Whether the current balancer last reported having a server; `unheard` if it has not reported on this connection. */
-  private standing: 'unheard' | 'serves' | 'no-server' = 'unheard';
+  private availability: 'unheard' | 'serves' | 'no-server' = 'unheard';
   /** The connection state last reported to the owner. */
   private told: ConnectionState | 'nothing' = 'nothing';
   /** The owner's first hello, buffered until a connection opens. */
@@ -112,7 +112,7 @@ class Failover implements Dealer {
   close(): void {
     this.isClosed = true;
     this.alarm.clear();
-    this.stopLooking();
+    this.stopProbing();
     this.current.dealer.close();
   }
 
@@ -121,7 +121,7 @@ class Failover implements Dealer {
   }
 
   private wake(): void {
-    const isIdle = this.standing === 'serves' && this.silentTicks === undefined && this.others.length === 0;
+    const isIdle = this.availability === 'serves' && this.silentTicks === undefined && this.others.length === 0;
     if (!isIdle && !this.isClosed) this.alarm.within(TICK_MS);
   }
 
@@ -134,7 +134,7 @@ class Failover implements Dealer {
     const probesAll = this.others.length > 0 && this.ticks % PROBE_EVERY_TICKS === 0;
     if (probesAll || this.silentTicks === PROBE_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
     if (probesAll) for (const other of this.others) sendIfUp(other, INFO_REQUEST);
-    if (this.standing !== 'serves' || this.isSilent) this.look();
+    if (this.availability !== 'serves' || this.isSilent) this.probeOthers();
   }
 
   private connect(endpoint: string): Connection {
@@ -151,9 +151,9 @@ class Failover implements Dealer {
   private onConnectionChange(connection: Connection, state: ConnectionState, refused?: RefusalReason): void {
     connection.isUp = state === 'up';
     if (connection === this.current) {
-      this.standing = 'unheard';
+      this.availability = 'unheard';
       this.wake();
-      if (state === 'down') this.look();
+      if (state === 'down') this.probeOthers();
       this.tell(state, refused);
     } else if (refused && !this.current.isUp) this.tell('down', refused);
     else sendIfUp(connection, INFO_REQUEST);
@@ -170,10 +170,10 @@ class Failover implements Dealer {
     // Drop a frame that was still buffered when the connection closed. The owner has already abandoned that assignment.
     if (!connection.isUp) return undefined;
     this.silentTicks = undefined;
-    if (frame?.type === 'assigned') this.standing = 'serves';
-    else if (frame?.type === 'wait') this.standing = 'no-server';
-    else if (frame?.type === 'info') this.standing = standingOf(frame.info);
-    if (this.standing === 'serves') this.stopLooking();
+    if (frame?.type === 'assigned') this.availability = 'serves';
+    else if (frame?.type === 'wait') this.availability = 'no-server';
+    else if (frame?.type === 'info') this.availability = availabilityOf(frame.info);
+    if (this.availability === 'serves') this.stopProbing();
     else this.wake();
     const busy = this.toOwner(frames);
     if (busy) this.isReading = false;
@@ -189,9 +189,9 @@ class Failover implements Dealer {
     if (!isBetter || !next.isUp || (cluster !== '' && info.cluster !== cluster)) return;
     if (this.current.isUp && this.isSilent) this.timeoutTicks = Math.min(2 * this.timeoutTicks, MAX_TIMEOUT_TICKS);
     this.others = [this.current, ...this.others.filter((other) => other !== next)];
-    this.stopLooking();
+    this.stopProbing();
     this.current = next;
-    this.standing = standingOf(info);
+    this.availability = availabilityOf(info);
     this.movedMs = this.balancers.machine.clock.monotonicMs();
     this.ticks = 0;
     this.silentTicks = undefined;
@@ -207,19 +207,19 @@ class Failover implements Dealer {
     this.tellOwner(state, refused);
   }
 
-  private look(): void {
+  private probeOthers(): void {
     if (this.isClosed || this.others.length > 0) return;
     const endpoints = this.balancers.endpoints.filter((endpoint) => endpoint !== this.current.endpoint);
     this.others = endpoints.map((endpoint) => this.connect(endpoint));
   }
 
-  private stopLooking(): void {
+  private stopProbing(): void {
     for (const { dealer } of this.others) dealer.close();
     this.others = [];
   }
 }
 
-function standingOf({ phase }: BalancerInfo): 'serves' | 'no-server' {
+function availabilityOf({ phase }: BalancerInfo): 'serves' | 'no-server' {
   return phase === 'serving' ? 'serves' : 'no-server';
 }
 

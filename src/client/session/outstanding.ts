@@ -170,8 +170,8 @@ export class Outstanding {
   }
 
   /** Removes a command that was not sent in this session. */
-  private remove(isRequestedPerson: (command: OutstandingCommand) => boolean): OutstandingCommand | undefined {
-    const at = this.commands.findIndex(isRequestedPerson);
+  private remove(matches: (command: OutstandingCommand) => boolean): OutstandingCommand | undefined {
+    const at = this.commands.findIndex(matches);
     const removed = this.commands[at];
     if (!removed) return undefined;
     this.editCount += 1;

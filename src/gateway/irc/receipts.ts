@@ -32,7 +32,7 @@ export class Receipts {
 
   /**
    * @param onGot called to mark a room as read up to this index
-   * @param lot jitter from 0 to 1, so that clients that received the same message do not all act at once
+   * @param jitter from 0 to 1, so that clients that received the same message do not all act at once
    */
   constructor(
     private readonly onGot: (room: string, index: number) => void,

@@ -78,7 +78,7 @@ export class Balancers {
   /** Stops the server if all balancers refuse it (a single one may have a stale configuration), or if any reports a duplicate ID. */
   onRefused(at: number, why: RefuseReason): void {
     const balancer = this.get(at);
-    const isNews = !balancer.refuses;
+    const isNew = !balancer.refuses;
     balancer.refuses = true;
     const reason = `${balancer.name} refused this server: ${REFUSAL_TEXTS[why]}`;
     const byAll = this.all.every(({ refuses }) => refuses);
@@ -86,7 +86,7 @@ export class Balancers {
       this.parts.send({ type: 'stop', status: EXIT.removed, reason: `${reason}, unless this server was removed` });
     } else if (why === 'duplicate-server' || (why !== 'unknown-server' && byAll)) {
       this.parts.send({ type: 'stop', status: EXIT.refused, reason });
-    } else if (isNews) this.parts.send({ type: 'log', level: 'warn', text: reason });
+    } else if (isNew) this.parts.send({ type: 'log', level: 'warn', text: reason });
   }
 
   /** Whether this may be a newly added server. It can start, and even vote, before any balancer has the new configuration. */

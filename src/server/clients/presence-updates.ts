@@ -43,25 +43,25 @@ export class PresenceUpdates {
     const byNick = new Map<string, Set<Presence>>();
     for (const [key, { before, position }] of [...this.changed].slice(0, MAX_AT_ONCE)) {
       this.changed.delete(key);
-      const news = this.presenceOf(key, before);
-      if (!news) continue;
+      const updates = this.presenceOf(key, before);
+      if (!updates) continue;
       // Skip rooms joined after the change, since the join already shows the person as online, unless there is an away text.
-      const rooms = [...(chat.people.get(key)?.rooms ?? [])].filter(([, from]) => from <= position || news.away !== '');
-      for (const room of [...rooms.map(([one]) => one), ...chat.conversations(key)]) addTo(byRoom, room, news);
-      for (const nick of [before, news.nick]) addTo(byNick, fold(nick), news);
-      if (rooms.length === 0) this.tell([...clients.ofPerson(key)], [news]);
+      const rooms = [...(chat.people.get(key)?.rooms ?? [])].filter(([, from]) => from <= position || updates.away !== '');
+      for (const room of [...rooms.map(([one]) => one), ...chat.conversations(key)]) addTo(byRoom, room, updates);
+      for (const nick of [before, updates.nick]) addTo(byNick, fold(nick), updates);
+      if (rooms.length === 0) this.tell([...clients.ofPerson(key)], [updates]);
     }
-    for (const [key, news] of byRoom) {
+    for (const [key, updates] of byRoom) {
       const room = chat.roomsByKey.get(key);
       if (room)
         this.tell(
           listenersOf(room).flatMap((person) => [...clients.ofPerson(person)]),
-          [...news],
+          [...updates],
         );
     }
     for (const client of clients.all()) {
-      const news = client.watched.flatMap((nick) => [...(byNick.get(nick) ?? [])]);
-      if (news.length > 0) this.tell([client], [...new Set(news)]);
+      const updates = client.watched.flatMap((nick) => [...(byNick.get(nick) ?? [])]);
+      if (updates.length > 0) this.tell([client], [...new Set(updates)]);
     }
   }
 

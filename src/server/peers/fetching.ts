@@ -89,7 +89,7 @@ export class Fetching {
     if (transfer?.requestedAtMs === undefined || transfer.offset !== offset) return;
     transfer.requestedAtMs = undefined;
     transfer.silent.delete(from);
-    this.sources.rest(from, this.nowMs(), waitMs);
+    this.sources.backOff(from, this.nowMs(), waitMs);
     const isTooLong = offset + bytes.length > transfer.file.bytes;
     if (isTooLong || (bytes.length === 0 && waitMs === 0)) this.leave(transfer);
     else if (bytes.length === 0) this.onNothing(transfer);
@@ -119,7 +119,7 @@ export class Fetching {
       transfer.requestedAtMs = undefined;
       this.onNothing(transfer);
       if (transfer.peer !== 0) continue;
-      this.sources.rest(peer, this.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
+      this.sources.backOff(peer, this.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
       transfer.silent.add(peer);
       this.endIfGone(transfer);
     }
@@ -265,7 +265,7 @@ export class Sources {
   }
 
   /** Puts the peer in backoff for `ms` milliseconds. */
-  rest(peer: number, nowMs: number, ms: number): void {
+  backOff(peer: number, nowMs: number, ms: number): void {
     if (this.freeAtMs.delete(peer)) this.freeAtMs.set(peer, nowMs + ms);
   }
 }

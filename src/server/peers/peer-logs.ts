@@ -57,14 +57,14 @@ export class PeerLogs {
     for (const id of this.peerLogs.keys()) if (!peers.includes(id)) this.peerLogs.delete(id);
   }
 
-  /** Discards the peer's claim, because it may reconnect with a different data folder. */
+  /** Discards what the peer reported, because it may reconnect with a different data folder. */
   onConnectionDown(peer: number): void {
     this.peerLogs.delete(peer);
   }
 
   /** Call this for every message, before `admits`. */
   onHeard(from: number, logId: string, tip: Tip | undefined, message: MessageOfServer): void {
-    const peerLog = this.claimOf(from, logId);
+    const peerLog = this.peerLogOf(from, logId);
     if (message.type === 'Heartbeat') this.noteLeading(peerLog, message);
     if (!hasLogId(this.logId)) this.maybeChoose(logId, from);
     if (!hasLogId(logId)) return;
@@ -108,7 +108,7 @@ export class PeerLogs {
     this.chosen ||= logId;
   }
 
-  private claimOf(from: number, logId: string): PeerLog {
+  private peerLogOf(from: number, logId: string): PeerLog {
     const known = this.peerLogs.get(from);
     if (known?.logId === logId) return known;
     if (areOtherLogs(logId, this.logId)) {

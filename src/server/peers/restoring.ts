@@ -120,7 +120,7 @@ export class Restoring {
     const { job } = this;
     if (!job || job.requested?.peer !== from) return;
     job.requested = undefined;
-    if (!file || !this.isNews(job, round, file)) this.onUseless(job, from);
+    if (!file || !this.isUseful(job, round, file)) this.onUseless(job, from);
     else if (job.snapshot && (job.file?.name === file.name || logFrom <= job.snapshot.round)) {
       this.complete(job, job.snapshot, from);
     } else {
@@ -235,7 +235,7 @@ export class Restoring {
   }
 
   /** Whether the snapshot is ahead of this server or, when only replacing a segment, differs from the local one and is no older. */
-  private isNews({ committed }: Job, round: number, file: FileInfo): boolean {
+  private isUseful({ committed }: Job, round: number, file: FileInfo): boolean {
     if (committed !== undefined) return round > committed;
     const { latest } = this.checkpoints;
     return !latest || (round >= latest.round && file.name !== latest.file.name);
@@ -271,7 +271,7 @@ export class Restoring {
   /** Puts the peer in backoff. */
   private setAside(job: Job, peer: number): void {
     job.requested = undefined;
-    this.sources.rest(peer, this.nowMs(), this.backoffMs);
+    this.sources.backOff(peer, this.nowMs(), this.backoffMs);
   }
 
   private get backoffMs(): number {

@@ -74,31 +74,31 @@ export function Tile({ icon, health = '' }: { icon: IconName; health?: 'well' | 
 }
 
 /** A row with a description, followed by its controls. */
-export function Entry({ children, ...what }: SummaryProps & { children?: ComponentChildren }) {
+export function Entry({ children, ...summary }: SummaryProps & { children?: ComponentChildren }) {
   return (
     <div class="entry">
-      <Summary {...what} />
+      <Summary {...summary} />
       {children}
     </div>
   );
 }
 
 /** An entry that opens another dialog. */
-export function DialogLink({ to, ...what }: SummaryProps & { to: Dialog }) {
+export function DialogLink({ to, ...summary }: SummaryProps & { to: Dialog }) {
   const { chat } = useDialogContext();
   return (
     <button type="button" class="entry way" onClick={() => chat.show(to)}>
-      <Summary {...what} />
+      <Summary {...summary} />
       <Icon name="next" />
     </button>
   );
 }
 
 /** The header of a dialog about one person or room. */
-export function DialogHeader({ children, ...what }: SummaryProps & { children?: ComponentChildren }) {
+export function DialogHeader({ children, ...summary }: SummaryProps & { children?: ComponentChildren }) {
   return (
     <div class="portrait">
-      <Summary {...what} />
+      <Summary {...summary} />
       {children}
     </div>
   );

@@ -92,7 +92,7 @@ export function AddPeople() {
 }
 
 /** An entry with a button that invites somebody into a room. */
-export function InviteToRoom({ room, nick, ...what }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
+export function InviteToRoom({ room, nick, ...summary }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
   const { requests } = useDialogContext().chat;
   const [isSent, setSent] = useState(false);
   const invite = async () => {
@@ -101,7 +101,7 @@ export function InviteToRoom({ room, nick, ...what }: { room: string; nick: stri
     return outcome;
   };
   return (
-    <Entry {...what}>
+    <Entry {...summary}>
       <Button label={isSent ? 'Invited ✓' : 'Invite'} of={nick} action={isSent ? async () => undefined : invite} />
     </Entry>
   );
