@@ -124,7 +124,7 @@ export class Chat {
     const outbox = parts.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.others = parts.outboxes.filter((other) => other !== outbox && other.saved);
     this.client = this.connect(parts.socket, outbox, code, (event) => this.onEvent(event));
-    for (const effect of effects) this.executeTask(effect);
+    for (const effect of effects) this.execute(effect);
     this.listen();
     // An invitation code may switch this browser to another person, so the offline copy is not shown then.
     if (code === '') this.lastSeen.showUntilOnline();
@@ -150,7 +150,7 @@ export class Chat {
     const last = name === before.current.name && entries.at(-1) !== before.current.entries.at(-1) && entries.at(-1);
     if (last && last.type === 'failed') this.speak(this.formatNotice(last.reason));
     this.tell(model.notices ?? [], cause);
-    for (const effect of effects) this.executeTask(effect, cause);
+    for (const effect of effects) this.execute(effect, cause);
     this.redraw();
   }
 
@@ -412,7 +412,7 @@ export class Chat {
     this.announcements = [...this.announcements.slice(1 - MAX_ANNOUNCEMENTS), [(this.announcements.at(-1)?.[0] ?? 0) + 1, text]];
   }
 
-  private executeTask(effect: Effect, cause?: ClientEvent): void {
+  private execute(effect: Effect, cause?: ClientEvent): void {
     passToSession(this.client, effect);
     switch (effect.type) {
       case 'set-preference':

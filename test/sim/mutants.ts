@@ -357,8 +357,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-version-is-switched-on-without-the-silent', {
     path: 'src/server/peers/members.ts',
-    from: 'this.voteSummaryOf.get(id) ?? 0',
-    to: 'this.voteSummaryOf.get(id) ?? this.speaks',
+    from: 'this.versionOfPeer.get(id) ?? 0',
+    to: 'this.versionOfPeer.get(id) ?? this.speaks',
   }),
   mutant('a-version-is-never-switched-on', {
     path: 'src/server/perform.ts',
@@ -377,8 +377,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('an-erasure-misses-later-edits', {
     path: 'src/store/history/erasing.ts',
-    from: 'keys.add(hashOf(indexKey(room, index)));',
-    to: 'void [room, index];',
+    from: 'touched.add(info);\n    keys.add(hashOf(indexKey(room, index)));',
+    to: 'touched.add(info);\n    void [room, index];',
   }),
   mutant('anybody-edits', {
     path: 'src/chat/features/changes.ts',

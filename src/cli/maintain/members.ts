@@ -72,7 +72,7 @@ export async function members(
   if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
   if (moved) config = await move(config, moved, flags);
   config = await admit(config, newcomers, flags, moved !== undefined);
-  const done = await connected(config, flags, (transport) => executeTask(change, config, transport, flags));
+  const done = await connected(config, flags, (transport) => execute(change, config, transport, flags));
   await rewrite(config, (all) => all.filter(({ id }) => !leavers.includes(id)), done);
   say(`The members are ${done.members.join(', ')}.`);
   if (!isOnOneHost(config)) say(`Copy ${config.file} to all hosts once more.`);
@@ -188,7 +188,7 @@ function show(config: ClusterConfig, reports: readonly MemberReport[], { json }:
 }
 
 /** Polls the servers and drives the membership change to completion, printing each new reason for waiting. */
-async function executeTask(change: ChangeOfMembers, config: ClusterConfig, transport: Transport, flags: MembersFlags) {
+async function execute(change: ChangeOfMembers, config: ClusterConfig, transport: Transport, flags: MembersFlags) {
   const endMs = performance.now() + 1000 * (flags.timeout ?? Number.POSITIVE_INFINITY);
   let reports: readonly MemberReport[] = [];
   for (let shown = ''; ; await sleep(POLL_MS)) {

@@ -85,7 +85,7 @@ export class Transfers {
     const upload = { id, file, secret: hexOf(this.carrier.randomBytes(16)), isCancelled: false, isPosted: false };
     this.uploads = [...this.uploads, upload];
     this.tell(upload, 0);
-    this.turn = this.turn.then(() => (upload.isCancelled ? undefined : this.executeTask(upload)));
+    this.turn = this.turn.then(() => (upload.isCancelled ? undefined : this.execute(upload)));
   }
 
   /** Cancels an upload. @returns false if no upload has this ID, or if its message has already been posted */
@@ -124,7 +124,7 @@ export class Transfers {
     return true;
   }
 
-  private async executeTask(upload: Upload): Promise<void> {
+  private async execute(upload: Upload): Promise<void> {
     const { file, secret } = upload;
     const { room, name, bytes, text = '', target, width, height } = file;
     const id = idOfSecret(secret);

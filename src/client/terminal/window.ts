@@ -144,7 +144,7 @@ class ChatWindow {
       () => pauses.next(),
     );
     this.client.active();
-    this.executeTask(first.effects);
+    this.execute(first.effects);
   }
 
   private onInput(event: WindowEvent): void {
@@ -231,11 +231,11 @@ class ChatWindow {
     const { model, effects } = update(this.state, event);
     this.state = model;
     this.drafts.onChange(model);
-    this.executeTask(effects);
+    this.execute(effects);
     this.drawSoon();
   }
 
-  private executeTask(effects: readonly WindowEffect[]): void {
+  private execute(effects: readonly WindowEffect[]): void {
     for (const effect of effects) {
       switch (effect.type) {
         case 'close':

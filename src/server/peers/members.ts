@@ -16,7 +16,7 @@ export class Members {
   /** This server's ticket, which a membership change must include; undefined until it is durable. */
   ticket: Ticket | undefined;
   /** The newest protocol version of each peer that has sent a message on its current connection. */
-  private readonly voteSummaryOf = new Map<number, number>();
+  private readonly versionOfPeer = new Map<number, number>();
   private readonly connected = new Set<number>();
   private hasRequestedTicket = false;
   /** The protocol version that the data folder's format is known to be marked with. */
@@ -42,12 +42,12 @@ export class Members {
   }
 
   onSpeaks(peer: number, version: number): void {
-    this.voteSummaryOf.set(peer, version);
+    this.versionOfPeer.set(peer, version);
   }
 
   onConnectionChange(peer: number, state: 'up' | 'down'): void {
     // The peer may reconnect running an older version.
-    this.voteSummaryOf.delete(peer);
+    this.versionOfPeer.delete(peer);
     if (state === 'up') this.connected.add(peer);
     else this.connected.delete(peer);
   }
@@ -111,7 +111,7 @@ export class Members {
   private maybeSwitchOn(nowMs: number): void {
     const { options, chat, propose, send, view } = this.parts;
     const { role, peers } = view();
-    const version = Math.min(this.speaks, ...peers.map(({ id }) => this.voteSummaryOf.get(id) ?? 0));
+    const version = Math.min(this.speaks, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? 0));
     if (role !== 'leader' || !hasLogId(chat.logId) || version <= this.version) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
     send({ type: 'log', level: 'info', text: `switches on protocol version ${version}, as all members speak it` });
