@@ -15,7 +15,7 @@ const LONGEST_PAUSE_MS = 4000;
 const RETURNS = ['focus', 'visibilitychange'];
 
 /** Callbacks for the connection's events. */
-export interface SocketNews {
+export interface SocketCallbacks {
   onGreeting(greeting: Greeting): void;
   onOpened(): void;
   /** Called when a connection attempt ends before the WebSocket has opened. */
@@ -30,7 +30,7 @@ export class GatewaySocket implements ClientTransport {
     timers: { ...systemTimers, soon: (act) => queueMicrotask(act) },
   };
   /** The suffix that links append to the web app's URL. The gateway sends it only to clients that are logged in. */
-  wayIn = '#';
+  baseLink = '#';
   private socket: WebSocket | undefined;
   private greeting: Greeting | undefined;
   private hasOpened = false;
@@ -44,7 +44,7 @@ export class GatewaySocket implements ClientTransport {
   private onMessage: (frames: Frames) => unknown = () => {};
   private onConnectionChange: OnConnectionChange = () => {};
 
-  constructor(private readonly news?: SocketNews) {
+  constructor(private readonly callbacks?: SocketCallbacks) {
     this.connect();
     addEventListener('online', this.connect);
     for (const type of RETURNS) addEventListener(type, this.onActivity);
@@ -82,11 +82,11 @@ export class GatewaySocket implements ClientTransport {
     this.hasOpened = false;
     socket.onopen = () => {
       this.hasOpened = true;
-      this.news?.onOpened();
+      this.callbacks?.onOpened();
     };
     socket.onmessage = ({ data }) => this.onLine(data);
     socket.onclose = () => {
-      if (!this.hasOpened) this.news?.onFailed();
+      if (!this.hasOpened) this.callbacks?.onFailed();
       this.disconnect();
       this.cancelReconnect = systemTimers.after(this.pauseMs * (0.5 + Math.random()), this.connect);
       this.pauseMs = Math.min(2 * this.pauseMs, LONGEST_PAUSE_MS);
@@ -111,7 +111,7 @@ export class GatewaySocket implements ClientTransport {
     if (line === 'ping') return this.socket?.send('pong');
     if (line === 'pong') return;
     if (line.startsWith('#')) {
-      this.wayIn = line;
+      this.baseLink = line;
       return;
     }
     if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));
@@ -121,11 +121,11 @@ export class GatewaySocket implements ClientTransport {
     this.greeting = greeting;
     this.pauseMs = FIRST_PAUSE_MS;
     this.onConnectionChange('up');
-    this.news?.onGreeting(greeting);
+    this.callbacks?.onGreeting(greeting);
   }
 
   private onTimeout(): void {
-    if (!this.hasOpened) this.news?.onFailed();
+    if (!this.hasOpened) this.callbacks?.onFailed();
     this.connect();
   }
 }

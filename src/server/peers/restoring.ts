@@ -11,7 +11,7 @@
  *
  * Files that are already on disk are not fetched again: the hash in a file's name verifies its content.
  */
-import { areOfOneLog } from '../../chat/log-id';
+import { areSameLog } from '../../chat/log-id';
 import type { FileChunk, FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, type Snapshot } from '../../store/data-folder/snapshot-file';
 import type { Checkpoints } from '../disk/checkpoints';
@@ -19,7 +19,7 @@ import type { ServerParts } from '../parts';
 import { Fetching, Sources } from './fetching';
 
 /** Backoff for a peer that has no newer snapshot, in request timeouts. */
-const REST_TIMEOUTS = 6;
+const BACKOFF_TIMEOUTS = 6;
 
 interface Job {
   /** The number of rounds committed here when the job began; undefined if the job only replaces a damaged segment. */
@@ -124,7 +124,7 @@ export class Restoring {
     const { job } = this;
     if (!job || job.requested?.peer !== from) return;
     job.requested = undefined;
-    if (!file || !this.isNews(job, round, file)) this.onUseless(job, from);
+    if (!file || !this.isUseful(job, round, file)) this.onUseless(job, from);
     else if (job.snapshot && (job.file?.name === file.name || logFrom <= job.snapshot.round)) {
       this.complete(job, job.snapshot, from);
     } else {
@@ -194,7 +194,7 @@ export class Restoring {
       () => openSnapshot(file),
       (opened = { bad: 'it is damaged' }) => {
         if (this.job !== job || job.file !== file) return;
-        const isOther = !('bad' in opened) && !areOfOneLog(opened.chat, this.parts.chat);
+        const isOther = !('bad' in opened) && !areSameLog(opened.chat, this.parts.chat);
         const snapshot = isOther ? { bad: 'it does not continue the log of this server' } : opened;
         if ('bad' in snapshot) {
           this.parts.send({ type: 'log', level: 'warn', text: `cannot use ${file.name}: ${snapshot.bad}` });
@@ -234,12 +234,12 @@ export class Restoring {
     // Only a segment needs repair. A damaged snapshot can be dropped: there is a second one, and the next is written soon.
     if (!this.parts.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
-    damage.againAtMs = this.nowMs() + this.restMs;
+    damage.againAtMs = this.nowMs() + this.backoffMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }
 
   /** Whether the snapshot is ahead of this server or, when only replacing a segment, differs from the local one and is no older. */
-  private isNews({ committed }: Job, round: number, file: FileInfo): boolean {
+  private isUseful({ committed }: Job, round: number, file: FileInfo): boolean {
     if (committed !== undefined) return round > committed;
     const { latest } = this.checkpoints;
     return !latest || (round >= latest.round && file.name !== latest.file.name);
@@ -275,11 +275,11 @@ export class Restoring {
   /** Puts the peer in backoff. */
   private setAside(job: Job, peer: number): void {
     job.requested = undefined;
-    this.sources.rest(peer, this.nowMs(), this.restMs);
+    this.sources.backOff(peer, this.nowMs(), this.backoffMs);
   }
 
-  private get restMs(): number {
-    return REST_TIMEOUTS * this.parts.options.limits.paxos.requestTimeoutMs;
+  private get backoffMs(): number {
+    return BACKOFF_TIMEOUTS * this.parts.options.limits.paxos.requestTimeoutMs;
   }
 
   private nowMs(): number {

@@ -3,10 +3,10 @@
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse, relative } from './format';
 import { Entry, Group, List, Tile } from './layout';
-import { useRows, useScene } from './queries';
+import { useRows, useDialogContext } from './queries';
 
 export function Devices() {
-  const { requests, model } = useScene().chat;
+  const { requests, model } = useDialogContext().chat;
   const devices = useRows('devices', '', true);
   const isOnly = devices.rows?.length === 1;
   return (
@@ -15,7 +15,7 @@ export function Devices() {
         hint={isOnly && 'You are signed in only in this browser. Add a second device so that you cannot be locked out.'}
       >
         <Entry title="Sign in on another device" detail="With a QR code or a link">
-          <Button label="Add a device" look="primary" deed={() => requests.invite({ type: 'invite' })} />
+          <Button label="Add a device" look="primary" action={() => requests.invite({ type: 'invite' })} />
         </Entry>
       </Group>
       <List title="Your devices" {...devices} empty="You have no devices." filter="Find a device">
@@ -32,7 +32,7 @@ export function Devices() {
                 of={device.name}
                 look="danger"
                 confirmText={`${device.current ? 'This browser' : 'The device'} will be signed out immediately, and needs a new link to sign in again. Unused links that you created will stop working.`}
-                deed={() => requests.post({ type: 'remove-device', device: device.name })}
+                action={() => requests.post({ type: 'remove-device', device: device.name })}
               />
             )}
           </Entry>
@@ -42,10 +42,10 @@ export function Devices() {
         title="IRC clients and programs"
         hint="A password or token is shown only once, and is then listed as one of your devices."
       >
-        <Form label="Create password" deed={(value) => requests.invite({ type: 'add-password', name: value('name') })}>
+        <Form label="Create password" action={(value) => requests.invite({ type: 'add-password', name: value('name') })}>
           <Field label="IRC client" name="name" placeholder="Name" />
         </Form>
-        <Form label="Create token" deed={(value) => requests.invite({ type: 'add-token', name: value('name') })}>
+        <Form label="Create token" action={(value) => requests.invite({ type: 'add-token', name: value('name') })}>
           <Field label="Program" name="name" placeholder="Name" />
         </Form>
       </Group>
