@@ -6,7 +6,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ChatWindow } from '../test/e2e/chat-window';
+import { ChatWindow, F2 } from '../test/e2e/chat-window';
 import { Cluster } from '../test/e2e/cluster';
 import { screenSvg } from './screen-svg';
 import { shootWebApp } from './web-pictures';
@@ -45,8 +45,6 @@ async function run(): Promise<void> {
   await shootWebApp(FOLDER);
 }
 
-const KEY_F2 = '\u001bOQ';
-
 async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>): Promise<void> {
   const [alice, bob] = [windows.get('alice'), windows.get('bob')];
   if (!alice || !bob) return;
@@ -70,14 +68,14 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   windows.get('carol')?.write('go');
   await alice.until(/carol is typing/);
   save('conversation', alice);
-  const served = await alice.until(/\| server (\d)/);
+  const served = await alice.server();
   await cluster.signal(`server ${served}`, 'SIGKILL');
-  await alice.until(/now on server/);
+  await alice.until(/reconnected after/);
   // Once there is a leader again, and before the killed server is back.
-  alice.write(KEY_F2);
+  alice.write(F2);
   await alice.until(/stops posting *\n.*silent +\d+ +\d+.*up to date/s);
   save('cluster', alice);
-  alice.write(KEY_F2);
+  alice.write(F2);
   alice.say('there it is');
   await alice.until(/✓ alice: there it is/);
   save('outage', alice);

@@ -5,6 +5,8 @@ import { type IPty, spawn } from '@lydell/node-pty';
 import { Terminal } from '@xterm/headless';
 import { BIN, PATIENCE_MS } from './constants';
 
+export const F2 = '\u001bOQ';
+
 export interface ChatWindowOptions {
   /** The file of the cluster's configuration. */
   readonly config: string;
@@ -83,6 +85,14 @@ export class ChatWindow {
       };
       this.onChange();
     });
+  }
+
+  /** @returns the ID of the window's server, as the cluster pane (F2) shows it */
+  async server(): Promise<number> {
+    this.write(F2);
+    const server = await this.until(/as seen by server (\d)/);
+    this.write(F2);
+    return Number(server);
   }
 
   /** Leaves as a person does. @returns the exit status */

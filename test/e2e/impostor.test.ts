@@ -16,7 +16,7 @@ jest.setTimeout(120_000);
 const ACK_MS = 1000;
 
 /** What a server says of it; whether the other end's greeting is read before it closes is chance. */
-const WHY = /tcp:\S+ (?:has another key than this process expects|and this process do not agree on encryption)/;
+const WHY = /tcp:\S+ (?:has a different key than this process expects|and this process do not agree on encryption)/;
 
 let cluster: Cluster;
 let impostor: Impostor | undefined;

@@ -67,7 +67,7 @@ async function bot(): Promise<Chat> {
 /** The next event that is wanted. */
 async function next(chat: Chat, isWanted: (event: ChatEvent) => boolean): Promise<ChatEvent> {
   for await (const event of chat) if (isWanted(event)) return event;
-  throw new Error('the chat has ended');
+  throw new Error('the connection to the chat is closed');
 }
 
 /** Runs a module in the project. @returns what it printed */

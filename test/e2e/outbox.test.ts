@@ -35,7 +35,7 @@ test('three messages that are typed while no server runs, and a window that is k
   const open = `'${process.execPath}' '${BIN}' chat --config '${cluster.config}' --nick alice\r`;
   await shell.until(/prompt\$/, false);
   shell.write(open);
-  await shell.until(/NOT CONNECTED/, true);
+  await shell.until(/Cannot connect/, true);
   for (const text of TEXTS) shell.write(`${text}\r`);
   await shell.until(/◦ alice: first[\s\S]*◦ alice: second[\s\S]*◦ alice: third/, true);
   const [file = ''] = outboxes();

@@ -412,11 +412,12 @@ testPage(
     const { leader } = await cluster.untilServing();
     await cluster.signal(`server ${leader}`, 'SIGKILL');
     window.write('\u001bx\r');
-    await window.until(/erased on 2 of 3 servers/);
+    await window.until(/Message deleted/);
     await sees(page, 'This message was deleted.');
-    expect(filesWith(cluster.folder, SECRET).filter((file) => !file.startsWith(backup))).toEqual(
-      filesWith(data(leader), SECRET),
-    );
+    const withSecret = () => filesWith(cluster.folder, SECRET).filter((file) => !file.startsWith(backup));
+    const onKilled = filesWith(data(leader), SECRET);
+    await until('the running servers have erased it', () => withSecret().every((file) => onKilled.includes(file)));
+    expect(withSecret()).toEqual(onKilled);
     cluster.startServer(leader);
     await backUp();
     await until('the secret is in no file', () => filesWith(cluster.folder, SECRET).length === 0);

@@ -1,5 +1,5 @@
 /** The chat window on a real terminal, with a real cluster behind it whose servers die. */
-import { ChatWindow } from './chat-window';
+import { ChatWindow, F2 } from './chat-window';
 import { Cluster } from './cluster';
 
 jest.setTimeout(240_000);
@@ -9,7 +9,6 @@ const EARLIER = 10_000;
 /** Between two beats of a server, the last of which is the last sign of it; and what two decimals of a second hide. */
 const BEAT_MS = 250;
 const ROUNDING_MS = 10;
-const F2 = '\u001bOQ';
 const PAGE_UP = '\u001b[5~';
 
 let cluster: Cluster | undefined;
@@ -44,7 +43,7 @@ test('what one says the other sees, and both go on when the server of one is kil
   const bob = await at(running, 'bob');
   alice.say('good morning');
   await bob.until(/alice: good morning/);
-  const server = await alice.until(/\| server (\d)/);
+  const server = await alice.server();
   // It has stopped before it can take what she says: that is sent, and sent again to the next one.
   const stoppingMs = performance.now();
   await running.signal(`server ${server}`, 'SIGSTOP');
@@ -54,7 +53,7 @@ test('what one says the other sees, and both go on when the server of one is kil
   const killingMs = performance.now();
   await running.signal(`server ${server}`, 'SIGKILL');
   const outage = new RegExp(
-    `-- server ${server} failed, now on server [1-3] after (\\d+\\.\\d\\d) s; nothing lost, 1 sent again`,
+    `-- reconnected after (\\d+\\.\\d\\d) s \\(server ${server} failed\\); nothing lost, 1 sent again`,
   );
   const tookMs = 1000 * Number(await alice.until(outage));
   expect(tookMs).toBeGreaterThanOrEqual(killingMs - stoppedMs - ROUNDING_MS);
@@ -64,8 +63,10 @@ test('what one says the other sees, and both go on when the server of one is kil
   alice.say('still here');
   await bob.until(/alice: still here/);
   await alice.until(/✓ alice: still here/);
-  expect(alice.text).not.toMatch(new RegExp(`\\| server ${server} \\|`));
   for (const text of ['good morning', 'between two servers', 'still here']) expect(timesOf(bob, text)).toBe(1);
+  alice.write(F2);
+  await alice.until(new RegExp(`as seen by server (?!${server})\\d`));
+  alice.write(F2);
   expect(await alice.quit()).toBe(0);
 });
 
@@ -73,16 +74,14 @@ test('without a majority it says so at once; what is typed meanwhile is posted w
   const running = await started();
   const alice = await at(running, 'alice');
   const bob = await at(running, 'bob');
-  const left = Number(await alice.until(/\| server (\d)/));
+  const left = await alice.server();
   const killed = running.serverIds.filter((id) => id !== left);
   for (const id of killed) await running.signal(`server ${id}`, 'SIGKILL');
-  await Promise.all([alice, bob].map((window) => window.until(/NO MAJORITY|NO SERVER/)));
+  await Promise.all([alice, bob].map((window) => window.until(/Reconnecting\. Your messages will be sent\./)));
   // His server is gone and the other one cannot take his session: it tells him all the same how things are.
   for (const window of [alice, bob]) {
     window.write(F2);
-    await window.until(
-      /posting has stopped: 1 of 3 servers\s+is up, 2 are needed, since\s+\d\d:\d\d:\d\d|no server serves you/,
-    );
+    await window.until(/(no majority|no server available) for \d+ s/);
     window.write(F2);
   }
   // Her server is there and takes it; of his nobody does, and no other one can take his session.

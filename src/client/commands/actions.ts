@@ -85,7 +85,7 @@ export function inRoom(room: string, action: (room: string) => Action): Action {
 
 /** Like `inRoom`, but refuses direct conversations. @param what the feature that they lack, for the error message */
 export function ofRoom(what: string, room: string, action: (room: string) => Action): Action {
-  return isConversation(room) ? problem(`a conversation has no ${what}`) : inRoom(room, action);
+  return isConversation(room) ? problem(`a direct message has no ${what}`) : inRoom(room, action);
 }
 
 /** A nick without the `@` that people may write before it. */
@@ -97,7 +97,7 @@ export function bareNick(nick: string): string {
 export function onOrOff(name: string, typed: string, action: (on: boolean) => Action): Action {
   return typed === '' || typed === 'off'
     ? action(typed === '')
-    : problem(`/${name} takes a NICK, and off to take it back`);
+    : problem(`/${name} takes NICK, or NICK off to undo it`);
 }
 
 /** A room without the `#` that people may write before it. */

@@ -12,13 +12,13 @@ export const FOR_ADMINS: readonly CommandEntry[] = [
     name: 'audit',
     usage: '[COUNT]',
     admins: true,
-    help: 'show what admins did',
+    help: 'show the audit log of what admins did',
     action: (count) => {
       const limit = count === '' ? DEFAULT_AUDIT_MESSAGES : Number(count);
       const isCount = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY;
       return isCount
         ? sendQuery({ type: 'history', room: AUDIT_ROOM, before: 0, limit })
-        : problem(`/audit takes 1 to ${MAX_HISTORY}`);
+        : problem(`/audit takes a number of entries from 1 to ${MAX_HISTORY}`);
     },
   },
 ];

@@ -102,7 +102,7 @@ export function parseJsonInput(line: string, room: string): JsonRequest {
     return refuse('a line that begins with { has to be a JSON object');
   }
   const { type, id: rawId = '', ...fields } = value;
-  if (typeof rawId !== 'string' && typeof rawId !== 'number') return refuse('id is neither a text nor a number');
+  if (typeof rawId !== 'string' && typeof rawId !== 'number') return refuse('id has to be a string or a number');
   const id = String(rawId);
   if (id.length > MAX_ID_UNITS) return refuse(`id has more than ${MAX_ID_UNITS} characters`);
   const form = JSON_FORMS.find((each) => each.type === type);
@@ -155,7 +155,7 @@ export function helpOn(admins: boolean, mode: Mode): { readonly rows: readonly H
   };
 }
 
-function withUsage({ name, usage }: CommandEntry): string {
+export function withUsage({ name, usage }: CommandEntry): string {
   return `/${name} ${usage}`.trimEnd();
 }
 

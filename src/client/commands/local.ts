@@ -3,9 +3,9 @@ import { bareNick, needs, onOrOff, window } from './actions';
 import { type CommandEntry, onlyInWindow } from './entry';
 
 const NOT_FOR_SCRIPTS = {
-  missing: { in: ['json'], instead: 'leave out the messages of a nick in your script' },
+  missing: { in: ['json'], instead: 'filter messages by their nick field in your script' },
 } as const;
-const NO_SETTINGS = onlyInWindow('lines have no colours; config.json has nick, room, history, ignored and notify');
+const NO_SETTINGS = onlyInWindow('set nick, room, history, ignored and notify in config.json');
 
 export const LOCAL: readonly CommandEntry[] = [
   {
@@ -19,14 +19,14 @@ export const LOCAL: readonly CommandEntry[] = [
     name: 'ignore',
     usage: '[NICK] [off]',
     ...NOT_FOR_SCRIPTS,
-    help: "hide somebody's messages, or show them again; without a nick: list whom you ignore",
+    help: "hide somebody's messages, or show them again; without NICK, list whom you ignore",
     action: (nick, off) =>
       onOrOff('ignore', off, (on) => window({ type: on ? 'ignore' : 'unignore', nick: bareNick(nick) })),
   },
   {
     name: 'clear',
     usage: '',
-    ...onlyInWindow('your terminal clears itself, mostly with Ctrl-L'),
+    ...onlyInWindow('clear the screen with your terminal, usually Ctrl-L'),
     help: 'clear the screen; PgUp brings the messages back',
     action: () => window({ type: 'clear' }),
   },
@@ -40,8 +40,8 @@ export const LOCAL: readonly CommandEntry[] = [
   {
     name: 'open',
     usage: '[NUMBER]',
-    ...onlyInWindow('your terminal opens links'),
-    help: 'open the link or file of the message that you picked, or the last one of this room, or the NUMBER-th from the end',
+    ...onlyInWindow('open links with your terminal'),
+    help: 'open the link or file of the selected message, or the last link; NUMBER counts back from the last',
     action: (back) => {
       return /^([1-9]\d{0,3})?$/.test(back)
         ? window({ type: 'open', back: Number(back || 1) })

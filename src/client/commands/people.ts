@@ -12,7 +12,7 @@ const show = (nick: string) => sendQuery({ type: 'query', what: 'account', name:
 export const PEOPLE: CommandEntry = {
   name: 'people',
   usage: '[MASK|invite NICK]',
-  help: 'list who is here, or only nicks like al*; invite gives a link for somebody new',
+  help: 'list who is here, or only usernames like al*; invite creates a link for a new person',
   action: people,
 };
 
@@ -21,15 +21,18 @@ export const PEOPLE_FOR_ADMINS = [
   ['/people list', 'list everybody, with role and last visit'],
   ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
   ['/people role NICK admin|member', 'give somebody that role'],
-  ['/people recover NICK', 'end all their devices and passwords, and get a new link for them; undoes remove'],
-  ['/people remove NICK [WHY]', 'put somebody out at once; their messages and their nick stay'],
+  ['/people recover NICK', 'revoke all their devices and passwords, and create a new link for them; undoes remove'],
+  ['/people remove NICK [WHY]', 'remove somebody from the chat; their messages and username stay'],
   [
     '/people remove-with-invitees NICK [WHY]',
     'also remove everybody whom they invited, and all their bots; asks first',
   ],
   ['/people erase NICK', 'remove somebody, and erase all that they wrote from all servers; asks first'],
   ['/webhook take-over NAME', 'become the owner of a webhook, with the same URL; /bot does so for a bot'],
-  ['/bot budget NAME own|owner', "give a bot rates and quotas of its own, or let it share its owner's; also /webhook"],
+  [
+    '/bot budget NAME own|owner',
+    "give a bot its own rate limits and quotas, or let it share its owner's; also /webhook",
+  ],
 ] as const;
 
 /**

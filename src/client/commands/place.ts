@@ -54,7 +54,7 @@ export function placeProblem(text: string): string {
   const quoted = typed.length > MAX_QUOTED_CHARS ? `${typed.slice(0, MAX_QUOTED_CHARS).join('')}…` : text;
   if (/^synod:/i.test(text))
     return `${quoted} is not a valid link: links look like synod://lobby/1042, with a room and a position from 1 on`;
-  return `${quoted} is not a valid place: use a position (1042), a message (#12), 14:05, today, yesterday, 2026-11-24, or a synod:// link`;
+  return `${quoted} is not a message or a time to go to: use a position (1042), a message (#12), 14:05, today, yesterday, 2026-11-24, or a synod:// link`;
 }
 
 /** @returns undefined if it is not a link */

@@ -16,7 +16,7 @@ export const PROGRAMS: readonly CommandEntry[] = [
   {
     name: 'unlock',
     usage: 'NAME [NICK]',
-    help: "give up a lock or your place in the queue, or end NICK's; * for all of theirs",
+    help: 'release a lock or leave its queue; with NICK, release theirs; * means all locks',
     action: (name, nick) => post({ type: 'unlock', name, claim: '', nick: bareNick(nick) }),
   },
   {

@@ -15,7 +15,7 @@ export const LOOK_UPS: readonly CommandEntry[] = [
   {
     name: 'inbox',
     usage: '',
-    help: 'list mentions of you, and unread conversations',
+    help: 'list your mentions and unread direct messages',
     action: () => sendQuery({ type: 'inbox' }),
     json: jsonForm('inbox', {}, () => sendQuery({ type: 'inbox' })),
   },
@@ -34,20 +34,20 @@ export const LOOK_UPS: readonly CommandEntry[] = [
     action: (which) =>
       which === '' || which === 'archived'
         ? sendQuery({ type: 'query', what: which || 'rooms', name: '' })
-        : problem('/rooms takes archived, or nothing'),
+        : problem('/rooms takes no argument, or the word archived'),
     json: jsonForm('rooms', {}, () => sendQuery({ type: 'query', what: 'rooms', name: '' })),
   },
   {
     name: 'whois',
     usage: 'NICK',
-    help: 'show who somebody is',
+    help: "show somebody's profile",
     action: (nick) => sendQuery({ type: 'query', what: 'whois', name: bareNick(nick) }),
     json: jsonForm('whois', { nick: text }, ({ nick }) => sendQuery({ type: 'query', what: 'whois', name: nick })),
   },
   {
     name: 'search',
     usage: '[TEXT]',
-    help: 'find messages in all that you may read: words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link',
+    help: 'search messages: words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link',
     action: (text) => (text === '' ? window({ type: 'found' }) : sendQuery(searchFor(text))),
     json: jsonForm(
       'search',
@@ -69,7 +69,7 @@ export const LOOK_UPS: readonly CommandEntry[] = [
   {
     name: 'status',
     usage: '',
-    help: 'show how the servers are, and how many may fail',
+    help: 'show the state of the servers, and how many may fail',
     action: () => sendQuery({ type: 'cluster' }),
     json: jsonForm('cluster', {}, () => sendQuery({ type: 'cluster' })),
   },
@@ -90,7 +90,7 @@ export const HISTORY_JSON = jsonForm(
 function queryWhy(place: string, room: string): Action {
   const [, mark, digits] = /^(#?)([1-9]\d{0,14})$/.exec(place) ?? [];
   if (place !== '' && digits === undefined)
-    return problem('/why takes a position, as 1042, or the index of a message, as #12');
+    return problem('/why takes a log position, such as 1042, or a message number, such as #12');
   const number = Number(digits ?? 0);
   const [index, position] = mark === '#' ? [number, 0] : [0, number];
   return inRoom(room, (name) => sendQuery({ type: 'why', room: name, index, position }));

@@ -19,12 +19,12 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
   {
     name: 'invite',
     usage: '[NICK]',
-    help: 'invite somebody into this room; without a nick: list who may join this private room and is not in it',
+    help: 'add somebody to this room; without NICK, list its pending invitations',
     action: (nick, _, room) => {
       if (nick === '')
         return ofRoom('invitations', room, (name) => sendQuery({ type: 'query', what: 'invited', name }));
       if (isConversation(room))
-        return problem('a conversation takes nobody else in; /msg with all their nicks begins another one');
+        return problem('you cannot add people to a direct message; /msg with all their usernames starts a new one');
       return inRoom(room, (name) => post({ type: 'invite-to-room', room: name, nick: bareNick(nick) }));
     },
     json: jsonForm('invite', { room: text, nick: text }, ({ room, nick }) =>
@@ -47,23 +47,23 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     },
   },
   ofRoomModerators('voice', 'let-speak', 'let somebody post here while the room is moderated'),
-  ofRoomModerators('op', 'set-moderator', 'make somebody a moderator of this room, as whoever created it is'),
+  ofRoomModerators('op', 'set-moderator', 'make somebody a moderator of this room'),
   {
     name: 'mute',
     usage: 'NICK [everywhere] [off] [WHY]',
-    help: 'stop somebody from posting in this room, or everywhere; off takes that back',
+    help: 'stop somebody from posting in this room, or everywhere; off unmutes',
     action: mute,
   },
   {
     name: 'kick',
     usage: 'NICK [WHY]',
-    help: 'remove somebody from this room, or take their invitation back',
+    help: 'remove somebody from this room, or revoke their invitation',
     action: (who, text, room) => inRoom(room, (name) => post({ type: 'kick', room: name, who: bareNick(who), text })),
   },
   {
     name: 'rename',
     usage: 'NAME',
-    help: 'give this room another name',
+    help: 'rename this room',
     action: (name, _, room) =>
       ofRoom('name', room, (place) => post({ type: 'rename-room', room: place, name: bareRoom(name) })),
   },
@@ -73,7 +73,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     help: 'delete this room and its messages, for everybody',
     action: (_, __, room) =>
       isConversation(room)
-        ? problem('a conversation cannot be deleted')
+        ? problem('a direct message cannot be deleted as a whole, only its messages')
         : inRoom(room, (place) => post({ type: 'delete-room', room: place, confirmed: true })),
   },
 ];
@@ -84,7 +84,7 @@ function mute(nick: string, rest: string, room: string): Action {
   const [, options = '', text = ''] = /^((?:(?:everywhere|off)(?:\s+|$))*)(.*)$/s.exec(rest) ?? [];
   const [who, on] = [bareNick(nick), !options.includes('off')];
   if (options.includes('everywhere')) return post({ type: 'mute', who, on, text });
-  if (text !== '') return problem('/mute takes a reason only after everywhere: /mute NICK everywhere WHY');
+  if (text !== '') return problem('/mute takes a reason only for muting in all rooms: /mute NICK everywhere WHY');
   if (isConversation(room))
     return problem('you cannot mute somebody in a direct message; /ignore hides their messages');
   return inRoom(room, (place) => post({ type: 'silence', room: place, who, on }));

@@ -31,7 +31,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   {
     name: 'quit',
     usage: '[TEXT]',
-    help: 'leave the window; you stay in your rooms',
+    help: 'quit; you stay in your rooms',
     action: () => ({ type: 'quit' }),
     json: jsonForm('quit', { text: optional(text) }, () => ({ type: 'quit' })),
   },
@@ -104,5 +104,7 @@ export function helpOf({ name, help }: CommandEntry): string {
 }
 
 export function unknown(name: string): Action {
-  return problem(`there is no command /${name.slice(0, 32)}; /help lists all, and a second / in front posts it`);
+  return problem(
+    `there is no command /${name.slice(0, 32)}; /help lists the commands; to post it as text, begin with //`,
+  );
 }

@@ -32,7 +32,7 @@ export const TALK: readonly CommandEntry[] = [
   {
     name: 'create',
     usage: 'ROOM',
-    help: 'make a new room; everybody can read it until you say /private on',
+    help: 'create a room; it is public until you enter /private on',
     action: (room) => post({ type: 'join', room: bareRoom(room), create: true }),
   },
   {
@@ -44,7 +44,7 @@ export const TALK: readonly CommandEntry[] = [
   {
     name: 'msg',
     usage: 'NICK[,NICK…] [TEXT]',
-    help: 'write to one person, or to up to seven together; without a text, switch to that conversation',
+    help: 'write to one person, or to up to seven together; without TEXT, open that direct message',
     action: (named, rest) => {
       // The list of nicks may have spaces after its commas, so split the arguments again.
       const [, nicks = '', text = ''] = /^((?:[^\s,]+,\s*)*\S*)\s*(.*)$/s.exec(`${named} ${rest}`) ?? [];
@@ -55,33 +55,33 @@ export const TALK: readonly CommandEntry[] = [
   {
     name: 'me',
     usage: 'TEXT',
-    help: 'say what you do: * alice waves',
+    help: 'post an action: * alice waves',
     action: (text, _, room) => say(room, text, 'action'),
   },
   {
     name: 'notice',
     usage: 'ROOM TEXT',
-    help: 'say something in a room, or to @NICK, that no bot answers by itself',
+    help: 'post a notice, which bots do not reply to, in a room or to @NICK',
     action: (to, text) => say(isConversation(to) ? to : bareRoom(to), text, 'notice'),
   },
   {
     name: 'react',
     usage: 'EMOJI [#INDEX|off]',
-    help: 'react to the message that you picked, or to the last one: /react tada; off takes it back',
+    help: 'react to the selected or last message: /react tada; off removes the reaction',
     action: (typed, _, room) => react(typed, room),
     onMessage: { title: 'React', key: 'r', start: () => '/react :' },
   },
   {
     name: 'reply',
     usage: '[#INDEX] TEXT',
-    help: 'answer the message that you picked, or the last one',
+    help: 'reply to the selected or last message',
     action: (typed, _, room) => withMessage('reply', typed, (index, text) => say(room, text, 'message', index)),
     onMessage: { title: 'Reply', key: 'q', start: ({ index }) => `/reply #${index} ` },
   },
   {
     name: 'thread',
     usage: '[#INDEX]',
-    help: 'show a message with all that it answers, and all answers to it',
+    help: 'show the thread of a message',
     action: (reference, _, room) =>
       ofMessage('thread', reference, room, (name, index) => sendQuery({ type: 'thread', room: name, index })),
     json: jsonForm('thread', { room: optional(text), index: count }, ({ index }, room) =>
@@ -92,7 +92,7 @@ export const TALK: readonly CommandEntry[] = [
   {
     name: 'edit',
     usage: '[#INDEX] TEXT',
-    help: 'replace the text of your last message, or of one that you picked; s/old/new/ replaces a part',
+    help: 'edit the selected message or your last one; s/old/new/ replaces a part',
     action: (typed, _, room) =>
       withMessage('edit', typed, (index, text) =>
         inRoom(room, (name) => post({ type: 'edit', room: name, index, text })),
@@ -102,7 +102,7 @@ export const TALK: readonly CommandEntry[] = [
   {
     name: 'delete',
     usage: '[#INDEX]',
-    help: 'delete your last message, or one that you picked, and erase it from all servers',
+    help: 'delete the selected message or your last one, permanently',
     action: (reference, _, room) =>
       ofMessage('delete', reference, room, (name, index) => post({ type: 'delete', room: name, index })),
     onMessage: { title: 'Delete', key: 'x', of: 'own', start: ({ index }) => `/delete #${index}` },
@@ -111,7 +111,7 @@ export const TALK: readonly CommandEntry[] = [
     name: 'copy',
     usage: '[#INDEX]',
     ...onlyInWindow('synod history --json has the exact text'),
-    help: 'copy the code of the message that you picked, or of the last one; without code, all of it',
+    help: 'copy the code of the selected or last message, or its text if it has no code',
     action: (reference, _, room) =>
       ofMessage('copy', reference, room, (_room, index) => window({ type: 'copy', index })),
     onMessage: { title: 'Copy', key: 'w' },
@@ -120,14 +120,14 @@ export const TALK: readonly CommandEntry[] = [
     name: 'upload',
     usage: 'PATH',
     ...onlyInWindow('use synod post --file PATH'),
-    help: 'send a file; /cancel stops that',
+    help: 'upload a file; /cancel stops the upload',
     action: (path, _, room) => inRoom(room, () => window({ type: 'upload', path })),
   },
   {
     name: 'save',
     usage: '[#INDEX] [PATH]',
-    ...onlyInWindow('its message has a link'),
-    help: 'save the file of the message that you picked, or the last one; without a path: in your folder for downloads',
+    ...onlyInWindow('download the file from the link in its message'),
+    help: 'save the file of the selected message, or the last file; by default in your downloads folder',
     action: (typed) => {
       const [, index = '0', path = ''] = /^(?:#(\d{1,15})(?: +|$))?(.*)$/s.exec(typed) ?? [];
       return window({ type: 'save', index: Number(index), path });
@@ -137,7 +137,7 @@ export const TALK: readonly CommandEntry[] = [
     name: 'more',
     usage: '[#INDEX]',
     ...onlyInWindow('long messages are printed whole'),
-    help: 'show all of a long message, or fold it again',
+    help: 'expand or collapse a long message',
     action: (reference, _, room) =>
       ofMessage('more', reference, room, (_room, index) => window({ type: 'fold', index })),
     onMessage: { title: 'More', key: 'm' },
@@ -157,7 +157,7 @@ export const TALK: readonly CommandEntry[] = [
   {
     name: 'nick',
     usage: 'NAME',
-    help: 'change your nick',
+    help: 'change your username',
     action: (nick) => post({ type: 'nick', nick }),
   },
   {
@@ -179,7 +179,7 @@ export const TALK: readonly CommandEntry[] = [
   {
     name: 'away',
     usage: '[TEXT]',
-    help: 'mark yourself away; without a text: back',
+    help: 'mark yourself as away; without TEXT, as back',
     action: (text) => post({ type: 'away', text }),
   },
 ];
@@ -188,15 +188,15 @@ export const OWN_POSTS: readonly CommandEntry[] = [
   {
     name: 'retry',
     usage: '[all|NUMBER]',
-    ...onlyInWindow('post again what an error names'),
-    help: 'post again what failed here: the last one, all, or the NUMBER-th from the end',
+    ...onlyInWindow('send the failed message again yourself'),
+    help: 'resend failed messages: the last one, or all; NUMBER counts back from the last',
     action: (which) => ({ type: 'retry', which }),
   },
   {
     name: 'cancel',
     usage: '[all|NUMBER]',
     ...onlyInWindow('each line is posted as soon as it is read'),
-    help: 'take back what was not sent yet: the last one, all, or the NUMBER-th from the end',
+    help: 'cancel unsent messages: the last one, or all; NUMBER counts back from the last',
     action: (which) => ({ type: 'cancel', which }),
   },
 ];
@@ -224,7 +224,7 @@ function react(words: string, room: string): Action {
   const [typed = '', ...rest] = words.split(/\s+/);
   const reference = rest.filter((word) => word !== 'off').join(' ');
   if (typed === '' || !MESSAGE_NUMBER.test(reference))
-    return needs('react', 'EMOJI, and maybe the number of a message: #12');
+    return needs('react', 'EMOJI, and optionally a message number, such as #12');
   const [, short] = /^:?([\w+-]*):?$/.exec(typed) ?? [];
   const emoji = short === undefined ? withEmoji(typed) : emojiOf(`:${short.toLowerCase()}:`);
   if (short !== undefined && emoji.startsWith(':') && (emoji !== typed || short === '')) {

@@ -4,7 +4,7 @@ import { correctionIn, isCorrection } from '../text/correction';
 import { type Action, post, problem, sendQuery } from './actions';
 
 export const NO_MESSAGE = 'there is no message here yet';
-export const UNCONFIRMED = 'your last message is not confirmed yet; try again when it is';
+export const UNCONFIRMED = 'your last message is still being sent; try again in a moment';
 
 /** What a client must provide about a room's displayed messages. */
 export interface MessagesAtHand {
@@ -50,5 +50,7 @@ export function withMessageMeant(action: Action, typed: string, messagesIn: (roo
   if (isPosting) return problem(UNCONFIRMED);
   return correction
     ? post(correction)
-    : problem('your last message here does not have that text; to post this as it is, begin with a space');
+    : problem(
+        'your last message here does not contain the text to replace; to post s/old/new/ as text, begin with a space',
+      );
 }

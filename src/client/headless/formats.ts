@@ -135,7 +135,7 @@ function linesOf(
     case 'cluster':
       return remarks(clusterLines(event));
     case 'welcome':
-      return event.nick === nick ? [] : remarks([`your nick here is ${sanitizeLine(event.nick)}`]);
+      return event.nick === nick ? [] : remarks([`your username here is ${sanitizeLine(event.nick)}`]);
     case 'error': // Printed on standard error.
     case 'ack':
     case 'sent':

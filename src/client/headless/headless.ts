@@ -314,7 +314,9 @@ class Headless {
     if (this.hasFoundServer || this.client.server !== 0) return;
     const { endpoints, connectTimeoutMs } = this.options;
     const endpoint = endpoints.join(' or ');
-    const silence = this.hasFoundBalancer ? `the balancer at ${endpoint} found none` : `nothing answers at ${endpoint}`;
+    const silence = this.hasFoundBalancer
+      ? `the balancer at ${endpoint} found no available server`
+      : `nothing answers at ${endpoint}`;
     const why = this.client.refusal || `${silence} in ${connectTimeoutMs / 1000} s`;
     this.endWith(EXIT.unreachable, 'unreachable', `no server reachable: ${why}`);
   }

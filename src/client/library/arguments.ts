@@ -10,7 +10,7 @@ export function badOption(name: string, allowed: string): SynodError {
 }
 
 export function checkTexts(given: Readonly<Record<string, unknown>>): void {
-  for (const [name, value] of Object.entries(given)) if (typeof value !== 'string') throw badOption(name, 'a text');
+  for (const [name, value] of Object.entries(given)) if (typeof value !== 'string') throw badOption(name, 'a string');
 }
 
 export function checkNumber(name: string, value: unknown, min: number, max = Number.MAX_SAFE_INTEGER): void {
@@ -32,7 +32,7 @@ export function messageCommandOf(room: string, text: string, options: PostOption
 
 export function commandOf(given: ChatCommand): Command {
   const described = PUBLIC_COMMANDS.find(({ type }) => type === given?.type);
-  if (!described) throw badOption('type', 'that of a command');
+  if (!described) throw badOption('type', 'the name of a command');
   try {
     return { type: described.type, ...fromJson(described.fields, given) } as Command;
   } catch (error) {

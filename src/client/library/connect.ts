@@ -62,7 +62,11 @@ export async function connect(options: ConnectOptions): Promise<Chat> {
 function byToken(token: string): ReturnType<typeof identityOfToken> & ReturnType<typeof targetOfKey> {
   checkTexts({ token });
   const { secret, way } = parseToken(token.trim()) ?? {};
-  if (!secret || !way) throw new SynodError('bad-token', 'the token does not say where the cluster is; copy all of it');
+  if (!secret || !way)
+    throw new SynodError(
+      'bad-token',
+      'the token is incomplete: it lacks the address of the cluster; copy the whole token',
+    );
   return { ...targetOfKey('the token', way), ...identityOfToken(secret) };
 }
 

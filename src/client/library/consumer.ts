@@ -179,7 +179,11 @@ class Gathered {
   }
 
   private add(command: Command): void {
-    if (this.isClosed) throw new SynodError('too-late', 'the loop has gone on; await your work before it does');
+    if (this.isClosed)
+      throw new SynodError(
+        'too-late',
+        'the consumer has moved on to the next event; await all work for an event inside the loop body',
+      );
     if (!ANSWERS.some((type) => type === command.type)) throw badOption('type', 'react, edit, delete or topic');
     const answers = [...this.answers, command as AnswerCommand];
     const refusal = refusalOf({ type: 'advance', consumer: 'any', from: 0, to: 0, answers }, this.textBytes);
@@ -189,5 +193,5 @@ class Gathered {
 }
 
 function warn({ code, message }: SynodError, { room }: ChatEvent): void {
-  process.emitWarning(`an answer to an event in ${room} was refused: ${message}`, { type: 'SynodWarning', code });
+  process.emitWarning(`a response to an event in ${room} was refused: ${message}`, { type: 'SynodWarning', code });
 }

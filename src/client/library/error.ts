@@ -7,7 +7,7 @@
  *   unreachable    no server was reached before the timeout
  *   aborted        the option `signal` was aborted; `cause` has the reason
  *   unconfirmed    the chat ended, and it is unknown whether the post was committed
- *   closed         the chat has ended, so nothing more can be posted
+ *   closed         the connection to the chat is closed, so nothing more can be posted
  *   too-slow       the buffer of unread events overflowed
  *   too-late       a consumer answered an event after its loop had moved on
  *   lease-over     as the abort reason of a lock's signal: no renewal was confirmed in time

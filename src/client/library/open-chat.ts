@@ -47,7 +47,7 @@ export interface OpenOptions
 const CLOSE_MS = 10_000;
 const GOODBYE_MS = 1000;
 
-const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the chat has ended' };
+const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the connection to the chat is closed' };
 
 /** @internal @throws SynodError when the session cannot be opened */
 export async function openChat(options: OpenOptions): Promise<Chat> {
@@ -311,13 +311,13 @@ class OpenChat implements Chat {
     // The queue can overflow despite backpressure, which is off while a request is pending or no loop reads the chat.
     if (this.unread.fill <= 1) return;
     const max = `${MAX_UNREAD} events, or ${MAX_UNREAD_BYTES / 2 ** 20} MB,`;
-    this.unread.end(new SynodError('too-slow', `more than ${max} waited to be read`));
+    this.unread.end(new SynodError('too-slow', `more than ${max} were waiting to be read; consume events faster`));
   }
 
   /** Ends the chat if the log was replaced or rolled back, as the program's positions, indexes and fencing tokens are then invalid. */
   private endInOtherLog(event: ClientEvent): void {
     if (event.type !== 'error' || !isOtherLog(event.code)) return;
-    const what = event.code === 'log-rolled-back' ? 'rolled back to an older copy of its log' : 'set up anew';
+    const what = event.code === 'log-rolled-back' ? 'rolled back to an older copy of its log' : 'recreated';
     this.finish({ ...event, message: `the cluster was ${what}, and what you have read may be gone; connect again` });
     this.session.drop();
   }

@@ -63,7 +63,7 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
   const place = parsePlace(typed, model.time);
   if (!place) return noEffects(errorNotice(model, placeProblem(typed)));
   const room = roomOfPlace(model, place);
-  if (room === undefined) return noEffects(notice(model, 'this link leads into a conversation of other people'));
+  if (room === undefined) return noEffects(notice(model, 'this link points to a direct message between other people'));
   if (room === NO_ROOM) return noEffects(errorNotice(model, JOIN_FIRST));
   if (place.type === 'index') return goToIndex(setOut(model), room, place.index);
   const isTime = place.type === 'time';
@@ -128,7 +128,7 @@ function remarkOn({ destination }: ChatModel, event: PlaceEvent): string {
   if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
   const position = destination?.position;
   if (event.position === undefined || position === undefined || event.position >= position) return '';
-  return `position ${position} is not in ${roomLabel(event.room)}: this is the message before it, at ${event.position}`;
+  return `position ${position} is not in ${roomLabel(event.room)}: showing the previous message, at position ${event.position}`;
 }
 
 function withRemark(model: ChatModel, remark: string): ChatModel {
@@ -233,7 +233,7 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   return {
     model: isWanted
       ? sayRemark(showRoom(moved, key))
-      : notice(moved, `${roomLabel(name)} now shows the place that you asked for`),
+      : notice(moved, `${roomLabel(name)} has jumped to the message that you asked for`),
     effects: [{ type: 'reveal', room: key }],
   };
 }

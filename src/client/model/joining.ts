@@ -51,7 +51,7 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
 
 export function onWelcome(model: ChatModel, { nick, person, session, position, rooms }: WelcomeEvent): Updated {
   // The web app starts with an empty nick, so for it the nick in the welcome is no change to announce.
-  const told = nick === model.nick || model.nick === '' ? model : notice(model, `your nick here is ${nick}`);
+  const told = nick === model.nick || model.nick === '' ? model : notice(model, `your username here is ${nick}`);
   const next = {
     ...told,
     nick,

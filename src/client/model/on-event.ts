@@ -13,7 +13,7 @@ import {
 } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
-import { answerLines, auditLines, erasedText, invitationLines, outageText } from '../text/events';
+import { answerLines, auditLines, invitationLines, outageText } from '../text/events';
 import { LEVELS_ID, onInbox, onLevels, onTyping, tellLevel } from './attention';
 import { onQuoted, showListing } from './changes';
 import { onAllRooms } from './completion';
@@ -97,12 +97,11 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onInbox(model, event));
     case 'typing':
       return noEffects(onTyping(model, event));
-    case 'erased':
-      return noEffects(notice(model, erasedText(event)));
     case 'why':
       return noEffects(notice(model, whyLines(event).join('\n')));
     case 'invited':
       return noEffects(notice(model, ...invitationLines(event)));
+    case 'erased':
     case 'ended':
       return noEffects(model);
   }
@@ -114,7 +113,7 @@ function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
     const state = sent ? 'sent' : 'queued';
     return changeRoom(changed, roomOfPost(command), (room) => addEcho(room, id, model.nick, command, state));
   }, model);
-  const what = counted(posts.length, 'unconfirmed post');
+  const what = counted(posts.length, 'unsent message');
   return notice(next, `sending ${what} from last time`);
 }
 

@@ -68,7 +68,7 @@ function withoutNamesake(model: ChatModel, { room: name, index, position, earlie
   if (!room) return unmarked;
   const last = lastLoggedEntry(room);
   if (!last || last.index === 0 || last.position >= position) return model;
-  const text = `somebody else has the nick ${name.slice(1)} now`;
+  const text = `the username ${name.slice(1)} now belongs to somebody else`;
   return replaceRoom(unmarked, room, appendNotice(forgetLog(room), { type: 'notice', text, time: model.time }, text));
 }
 
@@ -86,7 +86,10 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   if (unread === 0) return without;
   const many = counted(unread, 'unread message');
   const partner = name.slice(1);
-  return notice(without, `too many conversations: closed ${name} with ${many}; /msg ${partner} opens it again`);
+  return notice(
+    without,
+    `too many direct messages are open: closed ${name} with ${many}; /msg ${partner} opens it again`,
+  );
 }
 
 /** The notification for a new message; undefined if none is due, for example because the user sees the message arrive. */
@@ -107,6 +110,9 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.room === '') {
     const nick = event.event === 'nick' ? event.text : before.nick;
     return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
+  }
+  if (event.event === 'delete' && event.session === before.session) {
+    return noEffects(notice(changeMessages(before, event), 'Message deleted'));
   }
   if (changesTarget(event.event) || event.event === 'erased') return noEffects(changeMessages(before, event));
   if (event.again) return noEffects(showJoined(before, event) ?? before);

@@ -3,6 +3,7 @@
 import type { Command } from '../../chat/commands';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import { utf8Length } from '../../chat/text';
+import { counted } from '../../lib/format';
 import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';
 import { reviewBefore } from '../commands/people';
@@ -103,9 +104,8 @@ function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
   // A server without a majority still answers queries, so a query only waits if there is no server at all.
   const waits = effects.some(({ type }) => type === 'post' || type === 'invite' || (type === 'query' && server === 0));
   if (!waits || state === 'online' || state === 'slowed') return model;
-  const until = server === 0 ? 'you are connected' : 'a majority of the servers is up';
   const [command = ''] = typed.trim().split(/\s/);
-  return notice(model, `${command} waits until ${until}`);
+  return notice(model, `${command} will run when you are reconnected`);
 }
 
 /** Executes a parsed action. @param typed the input that the action was parsed from */
@@ -215,8 +215,8 @@ function post(model: ChatModel, requested: Command): Updated {
   // Do not switch to the post's room: the user's next message is meant for the current one.
   const partner = name.slice(1);
   const where = isConversation(name)
-    ? `for ${partner} only: /msg ${partner} opens the conversation`
-    : `for ${roomLabel(name)}: /join ${name} shows it`;
+    ? `your message goes to ${partner}: /msg ${partner} opens the direct message`
+    : `your message goes to ${roomLabel(name)}: /join ${name} opens that room`;
   return { model: notice(echoed, where), effects };
 }
 
@@ -254,7 +254,7 @@ function closeConversation(model: ChatModel, name: string): ChatModel {
   if (!isPosting) return leaveRoom(model, name);
   return notice(
     model,
-    `your last message to ${name.slice(1)} is not confirmed yet: /leave when it is, or /cancel it first`,
+    `your last message to ${name.slice(1)} is still being sent: /leave again in a moment, or /cancel it first`,
   );
 }
 
@@ -296,7 +296,8 @@ export function quit(model: ChatModel): Updated {
 function retry(model: ChatModel, which: string): Updated {
   const room = model.current;
   const chosen = choose(room.failed, which);
-  if (typeof chosen === 'string') return noEffects(notice(model, `/retry: ${chosen || 'nothing has failed here'}`));
+  if (typeof chosen === 'string')
+    return noEffects(notice(model, `/retry: ${chosen || 'no message in this room has failed to send'}`));
   const without = noEffects(changeCurrent(model, (same) => withoutFailed(same, chosen)));
   return chosen.reduce<Updated>((done, failed) => {
     const again = say(room.name, failed.text, kindOf(failed), failed.target);
@@ -311,7 +312,10 @@ function cancel(model: ChatModel, which: string): Updated {
     model.uploads.length > 0 ? model.uploads : echoes.filter(({ state }) => state === 'queued');
   const chosen = choose(queued, which);
   if (typeof chosen !== 'string') return { model, effects: chosen.map(({ id }) => ({ type: 'cancel', id })) };
-  const none = echoes.length > 0 ? 'it was sent already' : 'nothing is waiting to be sent here';
+  const none =
+    echoes.length > 0
+      ? 'the message has already been sent, so it cannot be cancelled'
+      : 'nothing is waiting to be sent here';
   return noEffects(notice(model, `/cancel: ${chosen || none}`));
 }
 
@@ -387,7 +391,7 @@ function namedOrLast(
 function toggleFold(model: ChatModel, requested: number): ChatModel {
   const { scrolled, unfolded } = model.current;
   const message = namedOrLast(model.current, requested, ({ text }) => folded(text) !== undefined);
-  if (!message) return errorNotice(model, 'there is no long message to show more of');
+  if (!message) return errorNotice(model, 'there is no long message to expand');
   const others = unfolded.filter((index) => index !== message.index);
   const next = others.length < unfolded.length ? others : [...others, message.index].slice(-MAX_UNFOLDED);
   return changeCurrent(model, (room) => ({
@@ -409,7 +413,9 @@ function openLink(model: ChatModel, back: number): Updated {
     if (address !== undefined) return follow(model, address);
     left -= links.length;
   }
-  return noEffects(notice(model, `links here: ${back - left}`));
+  return noEffects(
+    notice(model, `there is no such link: the loaded messages of this room have ${counted(back - left, 'link')}`),
+  );
 }
 
 /** Opens a link in the browser, or goes to its place in the log. */

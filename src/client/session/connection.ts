@@ -154,7 +154,7 @@ export class Connection {
     if (this.previous !== 0 && server !== this.previous) {
       this.out.emitStatus('rerouted', server, `was on server ${this.previous}, now on server ${server}`);
     } else if (reason === 'lagged') {
-      this.out.emitStatus('rerouted', server, 'this client did not read fast enough; it reads what it missed');
+      this.out.emitStatus('rerouted', server, 'this client fell behind and is catching up');
     }
     this.phase = 'assigned';
     this.assignment = assignment;

@@ -71,7 +71,7 @@ export class Lease {
   onEvent(event: ClientEvent): void {
     if (event.type === 'error' && isOtherLog(event.code)) {
       // The replaced log may not contain this claim, so the lock may be granted to somebody else at any moment.
-      const message = `the lock ${this.options.name} was lost, because the cluster was restored or set up anew`;
+      const message = `the lock ${this.options.name} was lost, because the cluster was restored or recreated`;
       return this.stop({ ...event, message });
     }
     // Lock events are only an optimization: the lease checks the lock at each renewal anyway.

@@ -30,8 +30,8 @@ import { Outstanding, type OutstandingCommand, type SavedCommands } from './outs
 import { Retry } from './retry';
 
 /** The message of the error `unconfirmed`. */
-export const MAYBE_POSTED = 'not confirmed: it may have been posted or not';
-const FOR_OTHER_LOG = 'it was written for another log of this cluster';
+export const MAYBE_POSTED = 'not confirmed: the message may or may not have been posted';
+const FOR_OTHER_LOG = 'the cluster has been restored or recreated since it was written';
 /** About how many UTF-16 units of a command an error quotes. */
 const MAX_QUOTED_UNITS = 80;
 /** Bytes that a command takes on the wire in addition to its text. */
@@ -172,7 +172,8 @@ export class Posts {
 
   /** Queues a command, or emits an error if it cannot be sent. */
   add(command: Command, origin: Origin, nowMs: number): void {
-    if (this.closing) return this.out.emitError('ended', 'the session is ending; nothing more is posted', origin);
+    if (this.closing)
+      return this.out.emitError('ended', 'the session is closing, so nothing more can be posted', origin);
     const refusal = this.refuseMore() ?? refusalOf(command, this.limits.textBytes);
     if (refusal) this.out.emitError(refusal.code, refusal.message, origin);
     else this.take(command, origin, bytesOf(command), nowMs);
@@ -378,9 +379,13 @@ export class Posts {
   private refuseMore(): { readonly code: string; readonly message: string } | undefined {
     const { size, bytes } = this.outstanding;
     const max = this.isSaved ? Math.min(this.limits.queue, MAX_SAVED_COMMANDS) : this.limits.queue;
-    if (size >= max) return { code: 'queue-full', message: `more than ${max} posts wait to be confirmed` };
+    if (size >= max)
+      return { code: 'queue-full', message: `more than ${max} messages are waiting to be sent; try again later` };
     if (!this.isSaved || bytes < MAX_SAVED_BYTES) return undefined;
-    return { code: 'queue-full', message: `more than ${MAX_SAVED_BYTES} bytes wait to be confirmed` };
+    return {
+      code: 'queue-full',
+      message: `more than ${MAX_SAVED_BYTES} bytes of messages are waiting to be sent; try again later`,
+    };
   }
 
   private take(command: Command, origin: Origin, bytes: number, postedMs: number | undefined): void {
@@ -450,7 +455,7 @@ function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
 function notDone(command: Command): string {
   const text = Object.values(command).join(' ').trimEnd();
   const quoted = text.length > MAX_QUOTED_UNITS ? `${text.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : text;
-  return `not done, as ${FOR_OTHER_LOG}: ${quoted}`;
+  return `not sent, because ${FOR_OTHER_LOG}: ${quoted}`;
 }
 
 /** Validates a command: returns why it cannot be sent, or undefined if it can. The servers check the rules of the chat. */
@@ -482,7 +487,7 @@ function refusalOfCarrier(command: CommandOf<'once' | 'advance'>, textBytes: num
   const refusal = carried.map((one) => refusalOf(one, textBytes)).find(Boolean) ?? refuseMalformed(command);
   // The wrapped commands are sent in one frame, so their total size is limited too.
   if (refusal || carried.length < 2 || bytesOf(command) <= MAX_STRING_BYTES) return refusal;
-  return { code: 'text-too-long', message: `the answers have more than ${MAX_STRING_BYTES} bytes together` };
+  return { code: 'text-too-long', message: `the responses to one event exceed ${MAX_STRING_BYTES} bytes in total` };
 }
 
 /** Validates a command against its schema, because a server would refuse the whole group for one malformed command. */
@@ -498,7 +503,7 @@ function refuseMalformed(command: Command): { readonly code: string; readonly me
 
 const NO_SERVICES = {
   code: 'no-such-nick',
-  message: 'Synod has no services such as NickServ; the message was sent nowhere',
+  message: 'Synod has no services such as NickServ; the message was not sent',
 };
 
 function bytesOf(command: Command): number {

@@ -274,7 +274,10 @@ export class Queries {
 
   private refusalOf(query: SingleQuery): { readonly code: string; readonly message: string } | undefined {
     if (this.pending.size >= MAX_QUERIES) {
-      return { code: TOO_MANY_QUERIES, message: `${MAX_QUERIES} queries have no answer yet` };
+      return {
+        code: TOO_MANY_QUERIES,
+        message: `${MAX_QUERIES} queries are still waiting for a response; try again later`,
+      };
     }
     const name = nameIn(query);
     if (name.length > MAX_NAME_UNITS || !name.isWellFormed()) {

@@ -58,7 +58,7 @@ export const SavedSession = checked(
     sent <= settled + commands.length &&
     done.every((seq) => seq > settled && seq <= sent) &&
     (logId !== '' || sent === 0),
-  'its sequence numbers do not fit',
+  'its sequence numbers are inconsistent',
 );
 export type SavedSession = Of<typeof SavedSession>;
 

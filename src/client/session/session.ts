@@ -267,7 +267,7 @@ export class ClientSession {
     this.nowMs = nowMs;
     const seq = this.posts.cancel(id);
     if (seq > 0) this.queries.onRemoved(seq);
-    else this.out.emitError('was-sent', 'it was sent already');
+    else this.out.emitError('was-sent', 'the message has already been sent, so it cannot be cancelled');
     return this.finishStep();
   }
 
@@ -436,7 +436,11 @@ export class ClientSession {
   /** The balancer's rate limit was hit. Commands can be slowed down; if none are pending, the caller sends too many queries. */
   private onThrottled(framesPerSec: number): void {
     if (this.posts.size > 0) this.posts.slowDown(framesPerSec, this.nowMs);
-    else this.out.emitError('too-fast', `more than ${framesPerSec} frames a second: some of them were dropped`);
+    else
+      this.out.emitError(
+        'too-fast',
+        `more than ${framesPerSec} requests a second were sent, so some were dropped; send more slowly`,
+      );
   }
 
   /** The balancer is gone. */
@@ -485,7 +489,7 @@ export class ClientSession {
     if (this.stage !== 'opening') return; // A duplicate welcome, because the open request was retried.
     const { session, server, position, time, lastSeq, rooms } = welcome;
     if (lastSeq > this.posts.sentThrough) {
-      return this.replaceSession(SESSION_SHARED, 'this session was used by another client as well');
+      return this.replaceSession(SESSION_SHARED, 'another client was using the same session');
     }
     const readsOn = this.identity.onWelcome(welcome);
     this.identity.person = welcome.person;
@@ -523,7 +527,7 @@ export class ClientSession {
     if (code === 'not-invited' && this.ownerOfDevice !== '') {
       return this.fail(
         code,
-        `${this.ownerOfDevice}; ask for that nick, or get an invitation for ${this.identity.nick}`,
+        `${this.ownerOfDevice}; use that username, or get an invitation for ${this.identity.nick}`,
       );
     }
     if ((code === 'device-removed' || code === 'removed') && this.identity.useCode()) return this.open();

@@ -94,7 +94,11 @@ export class Transfers {
     if (!upload) return false;
     upload.isCancelled = true;
     if (upload === this.uploads[0]) this.interrupt();
-    this.end(upload, { type: 'error', code: 'cancelled', message: `${upload.file.name} was not sent, as you asked` });
+    this.end(upload, {
+      type: 'error',
+      code: 'cancelled',
+      message: `${upload.file.name} was not sent: the upload was cancelled`,
+    });
     return true;
   }
 
@@ -168,7 +172,10 @@ export class Transfers {
       // The answer may predate the storing of the previous chunk, so resend this chunk to get a current count.
       if (chunks <= stored) ({ chunks } = await send(stored + 1, first.bytes));
       if (chunks < stored)
-        throw new TransferError('no-such-file', 'the servers went back to an older copy; send it again');
+        throw new TransferError(
+          'no-such-file',
+          'the cluster was restored from an older copy during the upload; send the file again',
+        );
       if (chunks === stored) first.answer = send(stored + 1, first.bytes);
       else {
         open.shift();
@@ -218,6 +225,6 @@ export class Transfers {
 async function readPart(file: FileToSend, offset: number, max: number): Promise<Uint8Array> {
   const length = Math.min(max, file.bytes - offset);
   const bytes = await file.read(offset, length);
-  if (bytes.length !== length) throw new TransferError('bad-file', 'it got shorter while it was sent');
+  if (bytes.length !== length) throw new TransferError('bad-file', 'the file shrank during the upload; send it again');
   return bytes;
 }

@@ -25,13 +25,14 @@ export async function fileAt(file: string): Promise<Pick<FileToSend, 'name' | 'b
   const before = await stat(file).catch(failed);
   if (!before.isFile())
     throw new Error(
-      `${file}: not a file; ${before.isDirectory() ? 'pack the folder into one' : 'write it to one'} first`,
+      `${file}: not a file; ${before.isDirectory() ? 'make an archive of the folder' : 'save it as a regular file'} first`,
     );
   const read = async (offset: number, length: number) => {
     const handle = await open(file, constants.O_RDONLY | constants.O_NONBLOCK).catch(failed);
     try {
       // Compare inodes, not sizes: a log file may legitimately grow during the upload.
-      if ((await handle.stat()).ino !== before.ino) throw new Error('it was replaced while it was sent');
+      if ((await handle.stat()).ino !== before.ino)
+        throw new Error('the file was replaced during the upload; send it again');
       const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, offset);
       return buffer.subarray(0, bytesRead);
     } finally {
@@ -56,7 +57,7 @@ export async function saveFile(place: string, name: string, content: AsyncIterab
     const file = path.resolve(wanted, isFolder ? `${start}${copy > 1 ? `-${copy}` : ''}${ext}` : '');
     const handle = await open(file, 'wx').catch((cause) => {
       if (errorCode(cause) !== 'EEXIST') throw new Error(fileProblem(file, 'cannot be written', cause));
-      if (!isFolder || copy === MAX_COPIES) throw new Error(`${file}: is there already; choose another name`);
+      if (!isFolder || copy === MAX_COPIES) throw new Error(`${file}: already exists; choose another name`);
     });
     if (!handle) continue;
     try {

@@ -64,11 +64,11 @@ export const OUTBOX_FILE: FileKind<SavedSession> = {
     });
   },
   warnings: {
-    damaged: 'saved posts cannot be read and are not sent',
-    more: 'another window has left unsent posts as well: open one more window to send them',
+    damaged: 'the unsent messages saved last time cannot be read, and will not be sent',
+    more: 'another chat window also left unsent messages: start synod chat once more to send them',
     elsewhere:
-      'a window that may still be open on another host or in another container has unsent posts: if it is gone, open one more in a minute to send them',
-    notSaved: 'unsent posts cannot be saved for the next time',
+      'a chat window on another host or in another container has unsent messages: if it is no longer running, start synod chat again in a minute to send them',
+    notSaved: 'unsent messages cannot be saved to disk',
   },
 };
 
@@ -85,11 +85,11 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
   ),
   isWorth: (drafts) => drafts.some(({ text }) => text !== ''),
   warnings: {
-    damaged: 'unfinished text cannot be read',
-    more: 'another window has left unfinished text as well: open one more window to get it',
+    damaged: 'your saved drafts cannot be read',
+    more: 'another chat window also left drafts: start synod chat once more to restore them',
     elsewhere:
-      'a window that may still be open on another host or in another container has unfinished text: if it is gone, open one more in a minute to get it',
-    notSaved: 'unfinished text cannot be saved for the next time',
+      'a chat window on another host or in another container has drafts: if it is no longer running, start synod chat again in a minute to restore them',
+    notSaved: 'your drafts cannot be saved to disk',
   },
 };
 
@@ -188,8 +188,8 @@ export function decodeFile<Content>(
   }
   const version = file?.version;
   if (!isCount(version)) throw new UnreadableFile('it has no version');
-  if (version > VERSION) throw new UnreadableFile(`a later synod wrote it (version ${version})`, true);
-  if (version < VERSION) throw new UnreadableFile(`an earlier synod wrote it (version ${version})`);
+  if (version > VERSION) throw new UnreadableFile(`written by a newer version of synod (version ${version})`, true);
+  if (version < VERSION) throw new UnreadableFile(`written by an older version of synod (version ${version})`);
   try {
     return fromRow(schema, file?.content, prefix);
   } catch (error) {
@@ -222,7 +222,7 @@ function read<Content>(file: string, kind: FileKind<Content>, warnings: string[]
 
 function setAside(file: string, why: string, kind: Pick<FileKind<unknown>, 'warnings'>, warnings: string[]): void {
   renameSync(file, `${file}.damaged`);
-  warnings.push(`${kind.warnings.damaged} (${why}); the file is put aside: ${file}.damaged`);
+  warnings.push(`${kind.warnings.damaged} (${why}); the file was moved to ${file}.damaged`);
 }
 
 /** Whether a file has content worth keeping. Never changes the file, because another window may still be writing it. */

@@ -385,7 +385,7 @@ function statusOf(signal: NodeJS.Signals): number {
 }
 
 function formatUnconfirmed(messages: number, savedIn: string): string {
-  const posts = `${messages} of your posts ${messages === 1 ? 'was' : 'were'} not confirmed`;
+  const posts = `${messages} of your messages ${messages === 1 ? 'was' : 'were'} not confirmed`;
   return savedIn === '' ? posts : `${posts}. The next window sends them from ${savedIn}`;
 }
 

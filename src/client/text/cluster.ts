@@ -17,7 +17,7 @@ export function whyLines(event: WhyEvent): readonly string[] {
 }
 
 function formatResends({ resends, afterMs = 0 }: WhyEvent): string {
-  if (resends === undefined) return 'only the client that posted it knows whether it was sent again';
+  if (resends === undefined) return 'retries are known only to the client that posted it';
   const again = resends === 0 ? 'sent once' : `sent again ${counted(resends, 'time')}`;
   return `${again}, acknowledged ${afterMs} ms after it was posted`;
 }

@@ -33,20 +33,19 @@ const EXCERPT_UNITS = 240;
 const EXCERPT_BEFORE = 60;
 
 /** The summary of an outage. */
-export function outageText({ reason, from, to, afterMs, lost, resent, doubled }: OutageEvent): string {
+export function outageText({ reason, from, afterMs, lost, resent, doubled }: OutageEvent): string {
   const why = {
     lost: `server ${from} failed`,
     left: `server ${from} was stopped`,
     differed: `server ${from} had a different history than the others`,
-    'cannot-serve': `server ${from} could not serve`,
-    'too-slow': 'this client read too slowly',
-    connection: 'the connection to the balancer broke',
+    'cannot-serve': `server ${from} was unavailable`,
+    'too-slow': 'this client fell behind',
+    connection: 'the connection was lost',
     moved: `moved away from server ${from}`,
   }[reason];
-  const where = `${from === to ? 'back' : 'now'} on server ${to} after ${(afterMs / 1000).toFixed(2)} s`;
   const losses = lost === 0 ? 'nothing lost' : `${counted(lost, 'message')} lost`;
   const again = [...(resent > 0 ? [`${resent} sent again`] : []), ...(doubled > 0 ? [`${doubled} posted twice`] : [])];
-  return `${why}, ${where}; ${[losses, ...again].join(', ')}`;
+  return `reconnected after ${(afterMs / 1000).toFixed(2)} s (${why}); ${[losses, ...again].join(', ')}`;
 }
 
 /** Formats a message or event with its time, on one line unless it has a code block. @param answered a reply's parent, if known */
@@ -119,8 +118,8 @@ export function quotation(index: number, message: MessageEvent | undefined, igno
 
 /** Reports on how many servers the user's deletions have been erased from disk. */
 export function erasedText({ erased, servers }: ErasedEvent): string {
-  const rest = erased < servers ? '; the others erase it as soon as they can' : '';
-  return `what you deleted is erased on ${erased} of ${counted(servers, 'server')}${rest}`;
+  const rest = erased < servers ? '; the others will erase it when they catch up' : '';
+  return `the deleted content is erased on ${erased} of ${counted(servers, 'server')}${rest}`;
 }
 
 /** Truncates a long message for display in a list. */
@@ -152,13 +151,13 @@ export function eventText(event: RoomEvent): string {
 export function formatInvitation({ what, nick }: Pick<InvitedEvent, 'what' | 'nick'>): string {
   const works = `it works once, within ${what === 'invite' ? 'ten minutes' : 'a week'}, in a browser or as synod chat LINK`;
   const ended = what === 'recover' ? `all devices and passwords of ${nick} have stopped working; ` : '';
-  return sanitizeLine(`${ended}whoever uses this link is ${what === 'invite' ? 'you' : nick}; ${works}`);
+  return sanitizeLine(`${ended}whoever uses this link is signed in as ${what === 'invite' ? 'you' : nick}; ${works}`);
 }
 
 /** The instructions shown with a new code, link or token. Whatever the user must copy is on a line of its own. */
 export function invitationLines(invited: InvitedEvent): readonly string[] {
   const { what, nick, code, link, token } = invited;
-  if (token) return [sanitizeLine(`whoever has this token is ${nick}; it is shown only now`), token];
+  if (token) return [sanitizeLine(`whoever has this token can act as ${nick}; it is shown only now`), token];
   if (what === 'add-webhook')
     return [sanitizeLine(`what is sent to this address is posted as ${nick}; it is shown only now`), link ?? ''];
   if (what === 'add-password') return [`log in to IRC as ${nick} with this password; it is shown only now`, code];
@@ -172,7 +171,7 @@ export function invitationLines(invited: InvitedEvent): readonly string[] {
 export function missingText({ room, after, before, missing }: DiscontinuityEvent): string {
   const [are, them] = missing === 1 ? ['is', 'it'] : ['are', 'them'];
   const where = `between messages ${after} and ${before}`;
-  return `${counted(missing, 'message')} of ${roomLabel(room)} ${are} missing ${where}, though the log has ${them}`;
+  return `${counted(missing, 'message')} of ${roomLabel(room)} ${are} missing ${where}: the servers have ${them}, but did not deliver ${them}`;
 }
 
 /** The headline of search results: their count, and what was not searched. @param shown the count without ignored people */
@@ -180,16 +179,15 @@ export function formatFound(
   { room, text, messages, before, indexed }: Omit<FoundEvent, 'type'>,
   shown: number,
 ): string {
-  const many = shown === 0 ? 'no message' : counted(shown, 'message');
-  const rest = [
-    before > 0 && ', and maybe earlier ones',
-    messages.length > shown && `; ${counted(messages.length - shown, 'message')} of ignored nicks`,
+  const mayBeMore = before > 0;
+  const count = shown === 0 ? 'No results' : mayBeMore ? `${shown}+ results` : counted(shown, 'result');
+  const hidden = messages.length - shown;
+  const parts = [
+    `${count}${room && ` in ${roomLabel(room)}`} for ${text}${mayBeMore && shown === 0 ? ' so far' : ''}`,
+    hidden > 0 && `${hidden} hidden from people you ignore`,
+    indexed !== undefined && `the index is only ${indexed} % built, so recent messages are missing`,
   ];
-  const partial =
-    indexed === undefined ? '' : `the index is only ${indexed} % built, so the latest messages are left out: `;
-  return sanitizeLine(
-    `${partial}${many}${room && ` in ${roomLabel(room)}`} for ${text}${rest.filter(Boolean).join('')}`,
-  );
+  return sanitizeLine(parts.filter(Boolean).join('; '));
 }
 
 /** A sanitized one-line excerpt of a search result around its first match, in parts. Those at odd indexes are the matches. */
@@ -233,7 +231,7 @@ export function formatFile({ name, bytes }: Attachment, text = ''): string {
 }
 
 export function auditLines({ messages }: HistoryEvent): readonly string[] {
-  const head = messages.length === 0 ? 'admins have done nothing yet' : 'what admins did';
+  const head = messages.length === 0 ? 'the audit log is empty' : 'audit log';
   const rows = messages.map(
     ({ time, nick, text }) => `  ${dateOf(time)} ${clockOf(time)} ${sanitizeLine(nick)} ${sanitizeLine(text)}`,
   );
@@ -263,8 +261,8 @@ export function inboxLines({ conversations, messages }: InboxEvent, ignored: rea
     ),
   ];
   return rows.length === 0
-    ? ['no mentions, and no unread conversations']
-    : ['mentions and unread conversations', ...rows.map((row) => `  ${row}`)];
+    ? ['no mentions or unread direct messages']
+    : ['mentions and unread direct messages', ...rows.map((row) => `  ${row}`)];
 }
 
 /**

@@ -2,10 +2,10 @@
 import type { Refusal, RefusalReason } from '../../protocol/transport/security';
 
 const OF_THE_OTHER: Readonly<Partial<Record<RefusalReason, string>>> = {
-  key: 'its key is not on the list',
-  'other key': 'it expects another key here',
-  mechanism: 'it does not speak CURVE',
-  'broken off': 'it broke off',
+  key: 'its key is not among the allowed keys',
+  'other key': 'it expects a different public key from this process',
+  mechanism: 'it does not use CURVE encryption',
+  'broken off': 'it closed the connection during the handshake',
 };
 
 /** @param self how the text refers to this process when the other end refuses it */
@@ -18,7 +18,7 @@ export function formatRefusal({ address, bound, why }: Refusal, self = 'this pro
       return `${address} and ${self} do not agree on encryption: does one of them run with --insecure?`;
     case 'other key':
     case 'broken off':
-      return `${address} has another key than ${self} expects, or is just ending`;
+      return `${address} has a different key than ${self} expects, or is shutting down`;
     case 'unknown name':
       return `${address}: there is no host of this name; check its spelling, DNS and /etc/hosts`;
     case 'slow name':

@@ -95,7 +95,7 @@ export function ignoredAfter(
   }
   if (nick === '') return { say: formatIgnored(ignored) };
   if (isThere) return { say: `${nick} is ignored already` };
-  return fold(nick) === fold(own) ? { say: 'that is you' } : { ignored: [...ignored, nick] };
+  return fold(nick) === fold(own) ? { say: 'you cannot ignore yourself' } : { ignored: [...ignored, nick] };
 }
 
 export function formatIgnored(ignored: readonly string[]): string {

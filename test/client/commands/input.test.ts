@@ -60,13 +60,16 @@ describe('a line typed in #lobby', () => {
       { type: 'query', query: { type: 'search', room: '', text: 'two words', before: 0, limit: 20 } },
     ],
     ['/search', { type: 'window', command: { type: 'found' } }],
-    ['/why twelve', problem('/why takes a position, as 1042, or the index of a message, as #12')],
-    ['/why 0', problem('/why takes a position, as 1042, or the index of a message, as #12')],
+    ['/why twelve', problem('/why takes a log position, such as 1042, or a message number, such as #12')],
+    ['/why 0', problem('/why takes a log position, such as 1042, or a message number, such as #12')],
     ['/help', { type: 'help', about: '' }],
     ['/help admins', { type: 'help', about: 'admins' }],
     ['/help Join', { type: 'help', about: 'join' }],
     ['/help /mute', { type: 'help', about: 'mute' }],
-    ['/help frobnicate', problem('there is no command /frobnicate; /help lists all, and a second / in front posts it')],
+    [
+      '/help frobnicate',
+      problem('there is no command /frobnicate; /help lists the commands; to post it as text, begin with //'),
+    ],
     ['/query bob', { type: 'switch', room: '@bob' }],
     ['/query @bob', { type: 'switch', room: '@bob' }],
     ['/query', problem('/msg needs NICK[,NICK…] [TEXT]')],
@@ -76,7 +79,7 @@ describe('a line typed in #lobby', () => {
     ['/kick', problem('/kick needs NICK [WHY]')],
     ['/mute @bob', command({ type: 'silence', room: 'lobby', who: 'bob', on: true })],
     ['/unmute bob', command({ type: 'silence', room: 'lobby', who: 'bob', on: false })],
-    ['/mute bob offensive', problem('/mute takes a reason only after everywhere: /mute NICK everywhere WHY')],
+    ['/mute bob offensive', problem('/mute takes a reason only for muting in all rooms: /mute NICK everywhere WHY')],
     ['/mute bob everywhere offensive', command({ type: 'mute', who: 'bob', on: true, text: 'offensive' })],
     ['/mute bob everywhere off', command({ type: 'mute', who: 'bob', on: false, text: '' })],
     ['/unmute bob everywhere sorry', command({ type: 'mute', who: 'bob', on: false, text: 'sorry' })],
@@ -110,14 +113,17 @@ describe('a line typed in #lobby', () => {
     ['/kick @bob', command({ type: 'kick', room: 'lobby', who: 'bob', text: '' })],
     ['/whois @bob', { type: 'query', query: { type: 'query', what: 'whois', name: 'bob' } }],
     ['/audit', { type: 'query', query: { type: 'history', room: '!audit', before: 0, limit: 50 } }],
-    ['/audit 501', problem('/audit takes 1 to 500')],
-    ['/frobnicate', problem('there is no command /frobnicate; /help lists all, and a second / in front posts it')],
-    ['/', problem('there is no command /; /help lists all, and a second / in front posts it')],
+    ['/audit 501', problem('/audit takes a number of entries from 1 to 500')],
+    [
+      '/frobnicate',
+      problem('there is no command /frobnicate; /help lists the commands; to post it as text, begin with //'),
+    ],
+    ['/', problem('there is no command /; /help lists the commands; to post it as text, begin with //')],
     ['/ join dev', command({ type: 'join', room: 'dev' })],
     ['/topic', { type: 'query', query: { type: 'query', what: 'rooms', name: 'lobby' } }],
-    ['/op bob x', problem('/op takes a NICK, and off to take it back')],
+    ['/op bob x', problem('/op takes NICK, or NICK off to undo it')],
     ['/deop', problem('/deop needs NICK')],
-    ['/rooms x', problem('/rooms takes archived, or nothing')],
+    ['/rooms x', problem('/rooms takes no argument, or the word archived')],
     ['/leave lobby bye', problem('/leave takes [ROOM] and nothing more')],
     ['/retain 30d', retain({ ageMs: 30 * 86_400_000 })],
     ['/retain 12 h', retain({ ageMs: 12 * 3_600_000 })],
@@ -164,14 +170,14 @@ test.each([
 ])('%s in a conversation', (line, what) => {
   expect(parseInput(line, '@bob', 'window')).toEqual({
     type: 'problem',
-    message: `a conversation has no ${what}`,
+    message: `a direct message has no ${what}`,
   });
 });
 
 test('a conversation has no topic', () => {
   expect(parseInput('/topic tea', '@bob', 'window')).toEqual({
     type: 'problem',
-    message: 'a conversation has no topic',
+    message: 'a direct message has no topic',
   });
 });
 
@@ -347,7 +353,7 @@ describe('a JSON line', () => {
       '',
       'unknown field toString; allowed: type, id, text, room, action, notice, target',
     ],
-    [{ type: 'post', text: 'hi', id: {} }, '', 'id is neither a text nor a number'],
+    [{ type: 'post', text: 'hi', id: {} }, '', 'id has to be a string or a number'],
     [{ type: 'post', text: 'hi', id: 'x'.repeat(MAX_ID_UNITS + 1) }, '', `id has more than ${MAX_ID_UNITS} characters`],
     [{ type: 'join' }, '', 'room is missing'],
   ])('%j', (value, id, message) => {

@@ -93,12 +93,9 @@ describe('a refused line', () => {
   test.each([
     ['x'.repeat(501), 'line 2: the text has 501 bytes, at most 500 are allowed'],
     ['/me', 'line 2: /me needs TEXT'],
-    ['/parley', 'line 2: there is no command /parley; /help lists all, and a second / in front posts it'],
-    [
-      '/theme dark',
-      'line 2: there is no /set here: lines have no colours; config.json has nick, room, history, ignored and notify',
-    ],
-    ['/RETRY all', 'line 2: there is no /retry here: post again what an error names'],
+    ['/parley', 'line 2: there is no command /parley; /help lists the commands; to post it as text, begin with //'],
+    ['/theme dark', 'line 2: there is no /set here: set nick, room, history, ignored and notify in config.json'],
+    ['/RETRY all', 'line 2: there is no /retry here: send the failed message again yourself'],
     ['/leave attic', 'line 2: you are not in attic; /join it first'],
   ])('%.20s gives an error with its number, and the status 1', async (line, expected) => {
     const model = new ModelTransport();
@@ -271,7 +268,7 @@ describe('no server reachable', () => {
   });
 
   test.each([
-    [0, 69, 'no server reachable: the balancer at tcp://127.0.0.1:7300 found none in 0.3 s'],
+    [0, 69, 'no server reachable: the balancer at tcp://127.0.0.1:7300 found no available server in 0.3 s'],
     [1, 75, '1 post was not confirmed in 0.6 s'],
   ])('a balancer with %i of 3 servers', async (connected, expected, complaint) => {
     const wait = { type: 'wait', reason: 'starting', connected, needed: 3 } as const;

@@ -37,7 +37,7 @@ test.each<[string, ClientEvent, string]>([
   [
     'another nick',
     { type: 'welcome', session: '', server: 1, person: 1, nick: 'al', position: 0, rooms: [] },
-    '-- your nick here is al\n',
+    '-- your username here is al\n',
   ],
   ['an entry into a room that one is in', roomEvent({ event: 'join', again: true }), ''],
   ['somebody who is here', roomEvent({ room: '', event: 'online' }), ''],
@@ -195,15 +195,12 @@ describe('an ignored person', () => {
         'alice',
       ).split('\n');
     expect(found([rubbish, sense, rubbish])).toEqual([
-      '-- 1 message in #lobby for x; 2 messages of ignored nicks',
+      '-- 1 result in #lobby for x; 2 hidden from people you ignore',
       '--   1: 2026-11-23 09:10 #lobby <zoe> «x»',
       '',
     ]);
-    expect(found([rubbish], 7)).toEqual([
-      '-- no message in #lobby for x, and maybe earlier ones; 1 message of ignored nicks',
-      '',
-    ]);
-    expect(found([sense])[0]).toBe('-- 1 message in #lobby for x');
+    expect(found([rubbish], 7)).toEqual(['-- No results in #lobby for x so far; 1 hidden from people you ignore', '']);
+    expect(found([sense])[0]).toBe('-- 1 result in #lobby for x');
   });
 
   test('is still listed in /audit', () => {
@@ -222,7 +219,7 @@ describe('an ignored person', () => {
     expect(sendQuery('/ignore bob')).toBe('-- ignored: bob\n');
     expect(format.show(message({}), 'alice')).toBe('');
     expect(sendQuery('/ignore @BOB')).toBe('-- BOB is ignored already\n');
-    expect(sendQuery('/ignore Alice')).toBe('-- that is you\n');
+    expect(sendQuery('/ignore Alice')).toBe('-- you cannot ignore yourself\n');
     expect(sendQuery('/unignore zoe')).toBe('-- zoe is not ignored\n');
     expect(sendQuery('/unignore Bob')).toBe('-- nobody is ignored\n');
     expect(format.show(message({}), 'alice')).not.toBe('');

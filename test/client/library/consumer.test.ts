@@ -128,10 +128,10 @@ test('the answers of a handler that throws, or that is stopped, do not count', a
   expect([stopped.handled, log.position, log.answers]).toEqual([['!b'], 1, []]);
 });
 
-test('an answer after the loop has gone on is an error', async () => {
+test('an answer after has moved on to the next event is an error', async () => {
   const log = new Log();
   log.say('a');
   const kept = await new Promise<Answers>((resolve) => log.copy(resolve));
   await pass(1);
-  expect(() => kept.reply('late')).toThrow('the loop has gone on');
+  expect(() => kept.reply('late')).toThrow('has moved on to the next event');
 });

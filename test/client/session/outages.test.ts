@@ -30,9 +30,7 @@ test('an outage lasts from the last sign of the failed server until all is read 
   script.page({ after: 4, through: 6, live: true, events: [own(5, 4, 1), own(6, 5, 2)] });
   const [outage] = eventsIn(script.look(), 'outage');
   expect(outage).toMatchObject({ reason: 'lost', from: 1, to: 3, afterMs: 420, lost: 0, resent: 2, doubled: 0 });
-  expect(outage && outageText(outage)).toBe(
-    'server 1 failed, now on server 3 after 0.42 s; nothing lost, 2 sent again',
-  );
+  expect(outage && outageText(outage)).toBe('reconnected after 0.42 s (server 1 failed); nothing lost, 2 sent again');
 });
 
 test('a payload to this client after the last beat to the balancer is a sign, too', () => {
@@ -57,12 +55,12 @@ describe('only a server that failed is called lost', () => {
   const NOTHING = 'nothing lost';
 
   test.each([
-    ['left', 0, 2, 'server 1 was stopped, now on server 2 after 0.00 s'],
-    ['differed', 0, 2, 'server 1 had a different history than the others, now on server 2 after 0.00 s'],
-    ['cannot-serve', 2100, 2, 'server 1 could not serve, now on server 2 after 2.10 s'],
-    ['lagged', 0, 1, 'this client read too slowly, back on server 1 after 0.10 s'],
-    ['moved', 0, 2, 'moved away from server 1, now on server 2 after 0.00 s'],
-    ['balancer-restarted', 0, 1, 'the connection to the balancer broke, back on server 1 after 0.00 s'],
+    ['left', 0, 2, 'reconnected after 0.00 s (server 1 was stopped)'],
+    ['differed', 0, 2, 'reconnected after 0.00 s (server 1 had a different history than the others)'],
+    ['cannot-serve', 2100, 2, 'reconnected after 2.10 s (server 1 was unavailable)'],
+    ['lagged', 0, 1, 'reconnected after 0.10 s (this client fell behind)'],
+    ['moved', 0, 2, 'reconnected after 0.00 s (moved away from server 1)'],
+    ['balancer-restarted', 0, 1, 'reconnected after 0.00 s (the connection was lost)'],
   ] as const)('%s', (why, unservedMs, to, expected) => {
     expect(outageAfter(why, unservedMs, to)).toBe(`${expected}; ${NOTHING}`);
   });

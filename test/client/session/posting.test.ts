@@ -241,7 +241,9 @@ describe('posting', () => {
     for (const id of ['a', 'b']) {
       const told = script.cancel(id).look();
       expect(eventsIn(told, 'cancelled')).toEqual([]);
-      expect(eventsIn(told, 'error')).toEqual([{ type: 'error', code: 'was-sent', message: 'it was sent already' }]);
+      expect(eventsIn(told, 'error')).toEqual([
+        { type: 'error', code: 'was-sent', message: 'the message has already been sent, so it cannot be cancelled' },
+      ]);
     }
     expect(eventsIn(script.acks(1, 1, 1).look(), 'ack')).toMatchObject([{ id: 'a' }]);
   });

@@ -212,7 +212,7 @@ describe('the next process', () => {
     const next = reopened(lastSaved(script.flush()));
     const told = eventsIn(next.assigned(1).refused('other-log').look(), 'error');
     expect(told.map(({ id, message }) => [id, message])).toEqual([
-      ['restored 1', expect.stringMatching(/^not done, as it was written for .*: topic lobby x{68}…$/)],
+      ['restored 1', expect.stringMatching(/^not sent, because the cluster has been restored .*: topic lobby x{68}…$/)],
       ['restored 4', expect.stringMatching(/: mute bob true$/)],
       [undefined, expect.any(String)],
     ]);

@@ -94,7 +94,11 @@ describe('finding a server', () => {
     script.look();
     const told = script.frame({ type: 'throttled', framesPerSec: 9 }).look();
     expect(eventsIn(told, 'error')).toEqual([
-      { type: 'error', code: 'too-fast', message: 'more than 9 frames a second: some of them were dropped' },
+      {
+        type: 'error',
+        code: 'too-fast',
+        message: 'more than 9 requests a second were sent, so some were dropped; send more slowly',
+      },
     ]);
   });
 
@@ -274,7 +278,7 @@ describe('resuming', () => {
     script.deliver(ownJoin(1, 0), message(2, 1));
     script.look();
     expect(eventsIn(script.assigned(1, 'lagged').look(), 'status')).toMatchObject([
-      { state: 'rerouted', reason: expect.stringContaining('fast enough') },
+      { state: 'rerouted', reason: expect.stringContaining('fell behind') },
     ]);
     script.welcome();
     const page = script.page({ after: 2, through: 9, live: true, events: [message(3, 2), message(9, 3)] }).look();

@@ -2,7 +2,7 @@
 import type { MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, roomEvent, Story } from './window-model';
+import { message, OWN, roomEvent, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
@@ -62,7 +62,7 @@ test.each(['/delete', '/edit better', 's/teh/the/'])(
   (typed) => {
     const story = withMessages().enter('teh next').enter(typed);
     expect(sent(story).map(({ type }) => type)).toEqual(['say']);
-    expect(rows(story).join(' ')).toContain('not confirmed yet');
+    expect(rows(story).join(' ')).toContain('still being sent');
   },
 );
 
@@ -71,16 +71,14 @@ test('no copy of a deleted message stays: not in a quotation, a search, a thread
   const chatMessage: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
   const reply = message({ index: 3, text: 'oh', target: 2 });
   story.hear(chatMessage, reply, { type: 'thread', room: 'lobby', messages: [chatMessage, reply], more: false });
-  story
-    .enter('/search teh')
-    .hear({
-      type: 'found',
-      id: 'search 0 teh',
-      room: '',
-      text: 'teh',
-      messages: [{ ...chatMessage, matches: [] }],
-      before: 0,
-    });
+  story.enter('/search teh').hear({
+    type: 'found',
+    id: 'search 0 teh',
+    room: '',
+    text: 'teh',
+    messages: [{ ...chatMessage, matches: [] }],
+    before: 0,
+  });
   story.press('escape');
   expect(sent(story.press('M-x', 'return')).at(-1)).toEqual({ type: 'delete', room: 'lobby', index: 2 });
   story.press('f3').hear(change('delete', 2));
@@ -88,7 +86,12 @@ test('no copy of a deleted message stays: not in a quotation, a search, a thread
     typeof value === 'object' && value !== null && Symbol.iterator in value;
   expect(JSON.stringify(story.state, (_, value) => (isCollection(value) ? [...value] : value))).not.toContain('secret');
   story.press('escape').hear({ type: 'erased', position: 100, erased: 3, servers: 3 });
-  expect(rows(story).at(-1)).toContain('what you deleted is erased on 3 of 3 servers');
+  expect(rows(story).join('\n')).not.toMatch(/servers|Message deleted/);
+});
+
+test('a deletion from this window is confirmed', () => {
+  const story = withMessages().hear({ ...change('delete', 2), session: OWN });
+  expect(rows(story).at(-1)).toMatch(/-- Message deleted$/);
 });
 
 test('all messages of somebody who is erased go', () => {

@@ -233,7 +233,7 @@ test('/devices lists devices, adds and removes them', () => {
     server: 0,
     reason: '',
   });
-  expect(rows(waiting.enter('/devices add')).at(-1)).toBe('09:10 -- /devices waits until you are connected');
+  expect(rows(waiting.enter('/devices add')).at(-1)).toBe('09:10 -- /devices will run when you are reconnected');
 });
 
 describe('a window that was not told which room to open', () => {

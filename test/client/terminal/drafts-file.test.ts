@@ -55,14 +55,14 @@ describe('the file', () => {
     writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), content);
     const { found, warnings } = open();
     expect(found).toBeUndefined();
-    expect(warnings.join()).toContain(`unfinished text cannot be read (${why}`);
+    expect(warnings.join()).toContain(`your saved drafts cannot be read (${why}`);
     expect(readdirSync(folder).join()).toMatch(/\.damaged$/);
   });
 
   test('stays where it is if a later version wrote it', () => {
     open().save(DRAFTS);
     writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), '{"version":5,"other":true}');
-    expect(open().warnings.join()).toContain('a later synod wrote it');
+    expect(open().warnings.join()).toContain('written by a newer version of synod');
     expect(readdirSync(folder).join()).toMatch(/\.json$/);
   });
 

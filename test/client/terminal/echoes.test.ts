@@ -32,7 +32,7 @@ test('a failed post is kept even after its message was dropped', () => {
   for (let index = 2; index < MAX_ENTRIES + 100; index += 1) story.hear(message({ index }));
   story.effects();
   expect(story.enter('/retry').effects()).toMatchObject([{ type: 'post', command: { text: 'precious' } }]);
-  expect(lastNotice(story.enter('/retry'))).toBe('/retry: nothing has failed here');
+  expect(lastNotice(story.enter('/retry'))).toBe('/retry: no message in this room has failed to send');
 });
 
 describe('/retry', () => {
@@ -53,8 +53,8 @@ describe('/retry', () => {
   });
 
   test.each([
-    ['/retry', '/retry: nothing has failed here'],
-    ['/retry 2', '/retry: nothing has failed here'],
+    ['/retry', '/retry: no message in this room has failed to send'],
+    ['/retry 2', '/retry: no message in this room has failed to send'],
   ])('says so when there is nothing to post: %s', (line, said) => {
     expect(lastNotice(Story.online().enter(line))).toBe(said);
   });
@@ -86,7 +86,9 @@ describe('/cancel', () => {
     const story = Story.online();
     expect(lastNotice(story.enter('/cancel'))).toBe('/cancel: nothing is waiting to be sent here');
     story.enter('a').hear({ type: 'sent', posts: [{ id: '1', again: 0 }] });
-    expect(lastNotice(story.enter('/cancel'))).toBe('/cancel: it was sent already');
+    expect(lastNotice(story.enter('/cancel'))).toBe(
+      '/cancel: the message has already been sent, so it cannot be cancelled',
+    );
   });
 });
 
@@ -103,7 +105,7 @@ describe('a window that continues an earlier one', () => {
       ],
     });
     expect(echoes(kept.enter('new'))).toEqual(['a sent', 'b queued', 'new queued']);
-    expect(lastNotice(kept)).toContain('sending 2 unconfirmed posts from last time');
+    expect(lastNotice(kept)).toContain('sending 2 unsent messages from last time');
     expect(echoes(story)).toEqual(['new queued']);
   });
 

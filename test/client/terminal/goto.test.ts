@@ -284,7 +284,9 @@ describe('/goto', () => {
   test('says when a place does not exist or cannot be read', () => {
     const story = Story.online().enter('/goto 09:00');
     expect(rows(place(story, 0)).at(-1)).toBe('09:10 -- #lobby has no messages since then');
-    expect(rows(story.enter('/goto nowhere')).join(' ')).toMatch(/nowhere is not a valid place: use a[ ┊]+position/);
+    expect(rows(story.enter('/goto nowhere')).join(' ')).toMatch(
+      /nowhere is not a message or a time to go to: use a[ ┊]+position/,
+    );
     story.enter('/goto #7').hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'goto #7 lobby' });
     expect(rows(story).slice(-2).join(' ')).toMatch(/-- #lobby has no message #7 yet: the last[ ┊]+one is #1$/);
     story.enter('/goto 5').hear({ type: 'error', code: 'x', message: 'not now', id: 'goto 5 lobby' });
@@ -292,10 +294,10 @@ describe('/goto', () => {
   });
 
   test.each([
-    ['0', /0 is not a valid place: use a position/],
-    ['-5', /-5 is not a valid place/],
-    ['1e99', /1e99 is not a valid place/],
-    ['9'.repeat(400), /^9{60}… is not a valid place/],
+    ['0', /0 is not a message or a time to go to: use a position/],
+    ['-5', /-5 is not a message or a time to go to/],
+    ['1e99', /1e99 is not a message or a time to go to/],
+    ['9'.repeat(400), /^9{60}… is not a message or a time to go to/],
     ['synod://', /synod:\/\/ is not a valid link: links look like synod:\/\/lobby\/1042/],
     ['synod://nosuch room/x', /synod:\/\/nosuch room\/x is not a valid link/],
     ['synod://lobby/0', /is not a valid link: .* from 1 on$/],
@@ -319,9 +321,9 @@ describe('/goto', () => {
   test('shows the message before a position that is not in the room, and says so', () => {
     const story = Story.online().hear(...messages(2, 90));
     story.enter('/goto 99999').hear(found(99_999, 90));
-    expect(told(story)).toBe('position 99999 is not in #lobby: this is the message before it, at 90');
+    expect(told(story)).toBe('position 99999 is not in #lobby: showing the previous message, at position 90');
     story.enter('/goto 30').hear(found(30, 30));
-    expect(told(story)).toBe('position 99999 is not in #lobby: this is the message before it, at 90');
+    expect(told(story)).toBe('position 99999 is not in #lobby: showing the previous message, at position 90');
     story.enter('/goto 31').hear(found(31, 30));
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 30');
     expect(rows(story).join('\n')).toMatch(/-- position 31 is not in #lobby/);
@@ -440,7 +442,7 @@ describe('/goto', () => {
       expect(story.current).toBe('@bob');
       expect(story.effects()).toContainEqual(expect.objectContaining({ id: 'goto 7 @bob' }));
     }
-    expect(told(Story.online().enter('/goto synod://bob+eve/7'))).toMatch(/of other people/);
+    expect(told(Story.online().enter('/goto synod://bob+eve/7'))).toMatch(/between other people/);
   });
 
   test('closes a first room that cannot be joined', () => {
@@ -467,7 +469,7 @@ test('somebody who switched to another room meanwhile stays there', () => {
     .type('secr');
   story.hear({ type: 'history', room: 'lobby', messages: messages(260, 359), more: true, id: 'goto #300 lobby' });
   expect(story.current).toBe('dev');
-  expect(rows(story).slice(-2).join('')).toMatch(/#lobby now shows the place that you[ ┊]+asked for$/);
+  expect(rows(story).slice(-2).join('')).toMatch(/#lobby has jumped to the message that[ ┊]+you asked for$/);
   expect(rows(story.press('M-1'))[0]).toBe('09:10 ▸ bob: line 300');
 });
 

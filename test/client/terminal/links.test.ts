@@ -47,7 +47,9 @@ describe('/open', () => {
   test('says how many links there are', () => {
     const done = story().enter('/open 4');
     expect(done.effects().some(({ type }) => type === 'open-link')).toBe(false);
-    expect(done.rooms[0]?.entries.at(-1)).toMatchObject({ text: 'links here: 3' });
+    expect(done.rooms[0]?.entries.at(-1)).toMatchObject({
+      text: 'there is no such link: the loaded messages of this room have 3 links',
+    });
   });
 
   test('a link to a message goes there', () => {

@@ -187,8 +187,8 @@ test('files of other clusters and people are left alone', () => {
 test.each([
   ['{"version":', 'it is not JSON'],
   ['[]', 'it has no version'],
-  [KEPT_TEXT.replace('"version":4', '"version":1'), 'an earlier synod wrote it'],
-  [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers do not fit'],
+  [KEPT_TEXT.replace('"version":4', '"version":1'), 'written by an older version of synod'],
+  [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers are inconsistent'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, logId: 'x'.repeat(16) }), 'logId: not a log ID'],
   [KEPT_TEXT.replace('[0,"lobby"', '[99,"lobby"'), 'commands: unknown kind'],
   [KEPT_TEXT.replace('"bob",1', '"bob",9'), 'role: unknown kind'],
@@ -207,7 +207,7 @@ test.each([
 
 test('a file of a later version stays where it is', () => {
   const file = abandoned(KEPT_TEXT.replace('"version":4', '"version":5'));
-  expect(open(NAME).warnings[0]).toContain('a later synod wrote it');
+  expect(open(NAME).warnings[0]).toContain('written by a newer version of synod');
   expect(files()).toContain(path.basename(file));
 });
 
@@ -215,7 +215,7 @@ test('a folder that cannot be made gives a warning', () => {
   writeFileSync(folder, '');
   const outbox = open(NAME);
   const { warnings } = outbox;
-  expect(warnings).toEqual([`unsent posts cannot be saved for the next time: ${folder} (EEXIST)`]);
+  expect(warnings).toEqual([`unsent messages cannot be saved to disk: ${folder} (EEXIST)`]);
   expect(outbox.save(KEPT)).toContain('ENOTDIR');
 });
 

@@ -63,6 +63,15 @@ test('candidates of a completion are shown over the help', () => {
   expect(conversation(story).at(-1)).toMatch(/^ \/re\w+ {2}/);
 });
 
+test('the first screen of the help has the 15 most common tasks, under headings', () => {
+  const story = Story.online({ columns: 80, rows: 24 }).press('f1');
+  const rows = conversation(story).slice(1);
+  const isTask = (row: string) => /\S {2,}\S/.test(row);
+  expect(rows.filter(isTask)).toHaveLength(15);
+  expect(rows.filter((row) => row !== '' && !isTask(row))).toEqual(['Write', 'Read', 'Get around']);
+  expect(conversation(story.press('pagedown'))).toContain('Rooms and messages');
+});
+
 test('the help scrolls, but not beyond its end', () => {
   const story = Story.online().press('f1', 'pageup');
   expect(conversation(story)[0]).toMatch(/ Help 1-20 of \d+: Esc or F1 closes/);
@@ -81,15 +90,15 @@ test('leaving, redrawing and suspending work while the help is open', () => {
 
 test('in a narrow window each explanation is below its command or key', () => {
   const narrow = Story.online({ columns: 20, rows: 24 }).press('f1');
-  expect(conversation(narrow).slice(1, 4)).toEqual(['/join ROOM', '  join a room and', '  switch to it; also']);
-  const wide = conversation(Story.online({ columns: 80, rows: 24 }).press('f1'));
+  expect(conversation(narrow).slice(1, 4)).toEqual(['Write', 'Enter, Alt-Enter', '  send the message;']);
+  const wide = conversation(Story.online({ columns: 80, rows: 300 }).press('f1'));
   const [at, next] = [
     wide.findIndex((row) => row.startsWith('/create')),
     wide.findIndex((row) => row.startsWith('/leave')),
   ];
   expect(wide.slice(at, next)).toEqual([
-    expect.stringMatching(/^\/create ROOM +make a new room/),
-    expect.stringMatching(/^ {37}\S.*\/private on$/),
+    expect.stringMatching(/^\/create ROOM +create a room/),
+    expect.stringMatching(/^ {37}\/private on$/),
   ]);
 });
 

@@ -40,7 +40,7 @@ test('94 × 24', async () => {
       { length: 12 },
       () => '                │                                                            │',
     ),
-    ' alice | #lobby | server 2 | up to date | 1 not confirmed'.padEnd(87).concat('F1 help'),
+    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(87).concat('F1 help'),
     '> draft 漢',
   ]);
   expect(shown.screen.terminal.buffer.active).toMatchObject({ cursorX: 10, cursorY: 23, type: 'alternate' });
@@ -162,7 +162,7 @@ test('120 × 40', async () => {
     `                │09:10 ✓ alice: two${' '.repeat(68)}│`,
   ]);
   expect(lines.slice(38)).toEqual([
-    ' alice | #lobby | server 2 | up to date | 1 not confirmed'.padEnd(113).concat('F1 help'),
+    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(113).concat('F1 help'),
     '> draft 漢',
   ]);
 });
@@ -179,7 +179,7 @@ test('40 × 12 has only the conversation', async () => {
     '09:10 ✓ alice: two',
     '        ┊ linés',
     '      ◦ alice: on its way',
-    ' alice | #lobby [2!] | server 2 | 1 not…',
+    ' alice | #lobby [2!] | 1 not confirmed',
     '> draft 漢',
   ]);
 });
@@ -205,7 +205,7 @@ test('without colours an alarm is in reverse', async () => {
   const colourless = /. -1 -1 \d+ \d+ \d+$/;
   expect((await cells(coloured)).flat().every((cell) => colourless.test(cell))).toBe(false);
   for (const cell of (await cells(plain)).flat()) expect(cell).toMatch(colourless);
-  expect((await plain.screen.cells(1))[1]).toMatch(/^N -1 -1 [1-9]\d* [1-9]/);
+  expect((await plain.screen.cells(1))[1]).toMatch(/^R -1 -1 [1-9]\d* [1-9]/);
   // Somebody is mentioned in this room: what is bold and red is bold.
   expect((await plain.screen.cells(3))[2]).toMatch(/^@ -1 -1 [1-9]\d* 0 0$/);
 });
@@ -231,9 +231,9 @@ test('a lost majority is loud, and comes first', async () => {
   story.hear({ type: 'status', state: 'no-majority', server: 2, reason: '1 of 3 servers answers' });
   const shown = new Shown(story);
   const lines = await shown.lines();
-  expect(lines[1]).toBe(' NO MAJORITY for 0 s: 1 of 3 servers an…');
-  expect(lines[10]).toBe(' alice | #lobby [2!] | server 2 | 1 not…');
-  expect((await shown.screen.cells(1))[1]).toBe('N 7 1 134217728 0 0');
+  expect(lines[1]).toBe(' Reconnecting. Your messages will be se…');
+  expect(lines[10]).toBe(' alice | #lobby [2!] | 1 not confirmed');
+  expect((await shown.screen.cells(1))[1]).toBe('R 7 1 134217728 0 0');
 });
 
 test('after any resize the screen is the same as if the terminal always had that size', async () => {

@@ -74,7 +74,7 @@ describe('alarms are white on red', () => {
   const LOUD = new Set(['7 1 134217728 0 0']);
 
   test.each([
-    ['a banner', 'no majority', 'NO MAJORITY'],
+    ['a banner', 'no majority', 'Reconnecting'],
     ['missing messages', 'messages that were not delivered', 'MESSAGES MISSING'],
     ['an outage behind which something is missing', 'a server lost, and a message lost with it', 'server 2 failed'],
     ['that a second Ctrl-C leaves', 'Ctrl-C pressed once', 'Ctrl-C again leaves'],

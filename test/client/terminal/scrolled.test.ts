@@ -127,7 +127,7 @@ describe('a notice while the pane is scrolled up', () => {
 
   test.each([
     ['an own post that was refused', 'hello: not posted: too long'],
-    ['a server that was lost', 'server 1 failed, now on server 3'],
+    ['a server that was lost', 'reconnected after'],
   ])('shows %s, too', (what, expected) => {
     const story = scrolledUp().enter('hello').press('pageup');
     const before = rows(story);

@@ -32,7 +32,7 @@ test('results have room, date and the match marked; Enter goes there, and /searc
   expect(rows(story).slice(1)).toEqual([
     '  2026-11-22 #dev bob: …far before green tea',
     '> 2026-11-22 #dev bob: …far before green tea',
-    '  2 messages for tea',
+    '  2 results for tea',
   ]);
   expect(styled(story)[1]).toContain(`${SGR.reverse}tea`);
   expect(queries(story.press('return'))).toMatchObject([{ type: 'place', room: 'dev', position: 30 }]);

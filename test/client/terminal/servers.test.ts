@@ -66,12 +66,17 @@ describe('when posting has stopped', () => {
   const LOST = { type: 'status', state: 'no-majority', server: 2, reason: 'too few servers are connected' } as const;
   const paneOf = (story: Story) => bare(shown(story).conversation).slice(1);
 
-  test('F2 says since when, with the latest report', () => {
+  test('F2 says for how long, with the latest report', () => {
     const [leader, own, silent] = CLUSTER.servers;
     if (!leader || !own || !silent) throw new Error('there are three');
     const story = open().hear(LOST);
     story.hear({ ...CLUSTER, leader: 0, ballot: '', servers: [{ ...leader, state: 'silent' }, own, silent] });
-    expect(paneOf(story)[0]).toBe('posting has stopped: 1 of 3 servers is up, 2 are needed, since 09:10:00');
+    expect(paneOf(story).slice(0, 4)).toEqual([
+      'no majority for 0 s: too few servers are connected',
+      '',
+      'the latest report:',
+      'posting has stopped: 1 of 3 servers is up, 2 are needed',
+    ]);
   });
 
   test('without a server F2 says what the balancer reports, above the latest report', () => {
@@ -79,7 +84,7 @@ describe('when posting has stopped', () => {
     const story = open().hear(CLUSTER, { ...LOST, server: 0, reason });
     story.happen({ type: 'tick', time: TIME + 12_000, nextTryMs: undefined });
     const text = paneOf(story).join(' ').replace(/ +/g, ' ');
-    expect(text).toContain(`no server serves you for 12 s: ${reason}`);
+    expect(text).toContain(`no majority for 12 s: ${reason}`);
     expect(text).toMatch(/the latest report: .*2 of 3 servers are up/);
     expect(shown(open().hear({ ...LOST, server: 0, reason })).conversation.join(' ')).not.toContain('requesting');
     // Also when the pane was closed meanwhile.

@@ -101,9 +101,9 @@ describe('the terminal is restored after', () => {
 
   test.each([
     ['0', 0, ''],
-    ['1', 75, '1 of your posts was not confirmed'],
-    ['2', 75, '2 of your posts were not confirmed'],
-    ['2 kept', 75, '2 of your posts were not confirmed. The next window sends them from outbox.json'],
+    ['1', 75, '1 of your messages was not confirmed'],
+    ['2', 75, '2 of your messages were not confirmed'],
+    ['2 kept', 75, '2 of your messages were not confirmed. The next window sends them from outbox.json'],
   ])('leaving with %s unconfirmed posts, which are reported', async (posts, expected, complaint) => {
     const [shell] = await started(`never-ends ${posts}`);
     shell.write('/quit\r');
@@ -112,7 +112,7 @@ describe('the terminal is restored after', () => {
     expect(await restored(shell)).toBe(expected);
     // The terminal wraps long lines.
     expect(shell.text.replaceAll('\n', ' ')).toContain(complaint);
-    expect(shell.text.includes('of your posts')).toBe(posts !== '0');
+    expect(shell.text.includes('of your messages')).toBe(posts !== '0');
   });
 });
 

@@ -54,11 +54,11 @@ test('a text that is too long stays in the draft, and the window says how much t
 
 test('a command that needs a connection says that it waits; posts and commands of the window do not', () => {
   const story = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' });
-  expect(lastNotice(story.enter('/topic new'))).toBe('/topic waits until you are connected');
-  expect(lastNotice(story.enter('/whois bob'))).toBe('/whois waits until you are connected');
+  expect(lastNotice(story.enter('/topic new'))).toBe('/topic will run when you are reconnected');
+  expect(lastNotice(story.enter('/whois bob'))).toBe('/whois will run when you are reconnected');
   story.hear({ type: 'status', state: 'no-majority', server: 2, reason: '' });
-  expect(lastNotice(story.enter('/topic new'))).toBe('/topic waits until a majority of the servers is up');
-  expect(lastNotice(story.enter('/status').enter('/whois bob'))).toMatch(/^\/topic waits/);
+  expect(lastNotice(story.enter('/topic new'))).toBe('/topic will run when you are reconnected');
+  expect(lastNotice(story.enter('/status').enter('/whois bob'))).toMatch(/^\/topic will run/);
   story.hear({ type: 'status', state: 'slowed', server: 2, reason: '' });
   const notices = () => [...story.chat.current.entries].filter(({ type }) => type === 'notice').length;
   const before = notices();

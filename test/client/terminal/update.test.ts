@@ -178,7 +178,7 @@ describe('an own post', () => {
       .enter('/msg BOB psst');
     expect(names(story)).toEqual(['lobby', '@Bob']);
     expect(story.current).toBe('lobby');
-    expect(notices(story)).toEqual(['for BOB only: /msg BOB opens the conversation']);
+    expect(notices(story)).toEqual(['your message goes to BOB: /msg BOB opens the direct message']);
     story.hear(message({ room: '@Bob', session: OWN, text: 'psst', index: 2 }));
     expect(room(story, '@Bob').echoes).toEqual([]);
     story.enter('/msg bob again').hear({ type: 'error', code: 'x', message: 'nobody is called bob', id: '2' });
@@ -301,7 +301,7 @@ describe('people', () => {
       rooms: [],
     });
     expect(story.chat.nick).toBe('alice-2');
-    expect(notices(story)).toEqual(['your nick here is alice-2']);
+    expect(notices(story)).toEqual(['your username here is alice-2']);
   });
 
   test('the own nick changes when the log says so', () => {
@@ -377,7 +377,7 @@ describe('rooms', () => {
   test('a conversation with an unconfirmed post cannot be closed', () => {
     const story = Story.online().enter('/query bob').enter('my confession').enter('/leave');
     expect(names(story)).toContain('@bob');
-    expect(notices(story).at(-1)).toContain('your last message to bob is not confirmed yet');
+    expect(notices(story).at(-1)).toContain('your last message to bob is still being sent');
     story.hear({ type: 'error', code: 'not-found', id: '1', message: 'nobody is called bob' });
     expect(names(story.enter('/leave'))).toEqual(['lobby']);
   });
@@ -404,9 +404,9 @@ describe('rooms', () => {
     const story = two().enter('/notice lobby done').enter('/notice attic done').enter('/notice @bob psst');
     expect(names(story)).toEqual(['lobby', 'dev', '@bob']);
     expect(notices(story).slice(-3)).toEqual([
-      'for #lobby: /join lobby shows it',
+      'your message goes to #lobby: /join lobby opens that room',
       'you are not in attic; /join attic',
-      'for bob only: /msg bob opens the conversation',
+      'your message goes to bob: /msg bob opens the direct message',
     ]);
   });
 
@@ -614,7 +614,9 @@ describe('other keys', () => {
 
   test('a wrong command is explained, and is in the history', () => {
     const story = Story.online().enter('/jion dev');
-    expect(notices(story)).toEqual(['there is no command /jion; /help lists all, and a second / in front posts it']);
+    expect(notices(story)).toEqual([
+      'there is no command /jion; /help lists the commands; to post it as text, begin with //',
+    ]);
     expect(typed(story.press('up'))).toBe('/jion dev|');
   });
 });

@@ -152,21 +152,19 @@ describe('the input', () => {
 });
 
 describe('the status line', () => {
-  test('says who, where, which server, and that the window is up to date', () => {
+  test('says who, where, and that the window is up to date', () => {
     const story = Story.online().hear(message({ index: 2, position: 42 }));
-    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(
-      /^ alice \| #lobby \| server 2 \| up to date +F1 help$/,
-    );
+    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby \| up to date +F1 help$/);
     story.enter('hi');
     expect(bare(shownOf(story.state).status)).toContain('| 1 not confirmed');
   });
 
   test('is shortened only when it does not fit', () => {
-    const whole = ' alice | #lobby | server 2 | up to date';
+    const whole = ' alice | #lobby | up to date';
     const story = Story.online({ columns: whole.length, rows: 24 });
     expect(bare(shownOf(story.state).status)).toBe(whole);
     story.resize(whole.length - 1, 24);
-    expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby | server 2     F1 help');
+    expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby     F1 help');
   });
 
   test('has the numbers of unlisted rooms with unread messages, those with mentions first', () => {
@@ -192,7 +190,7 @@ describe('the status line', () => {
       rooms: ['lobby'],
     } as const;
     story.hear(welcome, { type: 'status', state: 'online', server: 2, reason: '' });
-    expect(bare(shownOf(story.state).status)).toContain('| server 2 | up to date');
+    expect(bare(shownOf(story.state).status)).toContain('| up to date');
   });
 
   test('says that the person is away', () => {
@@ -207,29 +205,35 @@ describe('the status line', () => {
     story.hear({ type: 'status', state: 'no-majority', server: 0, reason: 'for many reasons '.repeat(9) });
     const { status, banner } = shownOf(story.state);
     expect(banner).toEqual([]);
-    expect(bare(status)).toMatch(/^ NO MAJORITY \(1 not confirmed\) for 0 s: for many/);
+    expect(bare(status)).toMatch(/^ Reconnecting \(1 not confirmed\)\. Your messages will be/);
     expect(status.startsWith(RED)).toBe(true);
   });
 });
 
 describe('the banner', () => {
   const bannerOf = (story: Story) => shownOf(story.state).banner.map((row) => bare(row).trimEnd());
+  /** The first row of the cluster pane (F2), to which the banner refers. */
+  const detailsOf = ({ state }: Story) => {
+    const { conversation } = shownOf({ ...state, overlay: { type: 'cluster', isRequested: false, top: 0 } });
+    return bare(conversation[1] ?? '').trimEnd();
+  };
+  const RECONNECTING = ' Reconnecting. Your messages will be sent. F2 shows details.';
 
   test('is absent when all is well', () => {
     expect(bannerOf(Story.online())).toEqual([]);
   });
 
   test.each([
-    ['connecting', ' NOT CONNECTED for 0 s: 2 of 3 servers connected'],
-    ['waiting', ' NO SERVER for 0 s: 2 of 3 servers connected'],
-    ['rerouted', ' CHANGING SERVER for 0 s: 2 of 3 servers connected'],
-    ['no-majority', ' NO MAJORITY for 0 s: 2 of 3 servers connected'],
-    ['slowed', ' SLOWED DOWN for 0 s: 2 of 3 servers connected'],
+    ['connecting', RECONNECTING],
+    ['waiting', RECONNECTING],
+    ['rerouted', RECONNECTING],
+    ['no-majority', RECONNECTING],
+    ['slowed', ' Sending too fast. Your messages will be sent.'],
   ] as const)('says what is wrong when the connection is %s', (state, expected) => {
     const story = Story.online().hear({ type: 'status', state, server: 0, reason: '2 of 3 servers connected' });
     expect(bannerOf(story)).toEqual([expected]);
     expect(shownOf(story.state).banner[0]?.startsWith(RED)).toBe(true);
-    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby \| no server +F1 help$/);
+    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby +F1 help$/);
   });
 
   test('is calm during the first connection, and becomes an alarm when that takes too long', () => {
@@ -241,7 +245,7 @@ describe('the banner', () => {
         .map((row) => row.trimEnd()),
     ).toEqual([' connecting']);
     expect(shownOf(at(TIME + 4999)).banner[0]).not.toContain(RED);
-    expect(shownOf(at(TIME + 5000)).banner[0]).toContain(`${RED} NOT CONNECTED for 5 s`);
+    expect(shownOf(at(TIME + 5000)).banner[0]).toContain(`${RED} Cannot connect: looking for the cluster`);
   });
 
   test('says that the cluster is starting; later trouble is an alarm', () => {
@@ -250,26 +254,26 @@ describe('the banner', () => {
     story.state = openWindow(how, { columns: 80, rows: 24 }, TIME).model;
     expect(bannerOf(story)).toEqual([' starting the cluster']);
     const waiting = { type: 'status', state: 'waiting', server: 0, reason: '2 of 3 servers connected' } as const;
-    expect(bannerOf(story.hear(waiting))).toEqual([' starting the cluster: 2 of 3 servers connected']);
+    expect(bannerOf(story.hear(waiting))).toEqual([' starting the cluster']);
     expect(shownOf(story.state).banner[0]).not.toContain(RED);
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' }, waiting);
-    expect(shownOf(story.state).banner[0]).toContain(`${RED} NO SERVER`);
+    expect(shownOf(story.state).banner[0]).toContain(`${RED} Reconnecting`);
   });
 
-  test('says for how long, also after the reason changed, and when the next try is', () => {
+  test('has details that say for how long, also after the reason changed, and when the next try is', () => {
     const story = Story.online().hear({ type: 'status', state: 'connecting', server: 0, reason: 'lost' });
     story.happen({ type: 'tick', time: TIME + 75_400, nextTryMs: 4100 });
-    expect(bannerOf(story)).toEqual([' NOT CONNECTED for 75 s, next try in 4 s: lost']);
+    expect(detailsOf(story)).toBe('not connected for 75 s, next try in 4 s: lost');
     story.happen({
       type: 'client',
       event: { type: 'status', state: 'waiting', server: 0, reason: 'x' },
       time: TIME + 80_000,
     });
-    expect(bannerOf(story)).toEqual([' NO SERVER for 80 s: x']);
+    expect(detailsOf(story)).toBe('no server available for 80 s: x');
     story.happen({ type: 'tick', time: TIME + 3_600_000, nextTryMs: undefined });
-    expect(bannerOf(story)).toEqual([' NO SERVER for 60 min: x']);
+    expect(detailsOf(story)).toBe('no server available for 60 min: x');
     story.happen({ type: 'tick', time: TIME + 90_000_000, nextTryMs: undefined });
-    expect(bannerOf(story)).toEqual([' NO SERVER for 25 h: x']);
+    expect(detailsOf(story)).toBe('no server available for 25 h: x');
   });
 
   test('counts the time of each trouble from its own start', () => {
@@ -277,7 +281,7 @@ describe('the banner', () => {
     story.hear({ type: 'status', state: 'online', server: 3, reason: '' });
     const event = { type: 'status', state: 'connecting', server: 0, reason: 'y' } as const;
     story.happen({ type: 'client', event, time: TIME + 60_000 });
-    expect(bannerOf(story)).toEqual([' NOT CONNECTED for 0 s: y']);
+    expect(detailsOf(story)).toBe('not connected for 0 s: y');
   });
 
   test.each([
@@ -288,7 +292,7 @@ describe('the banner', () => {
   ])('formats %d s for people', (seconds, expected) => {
     const story = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: 'x' });
     story.happen({ type: 'tick', time: TIME + seconds * 1000, nextTryMs: undefined });
-    expect(bannerOf(story)).toEqual([` NO SERVER for ${expected}: x`]);
+    expect(detailsOf(story)).toBe(`no server available for ${expected}: x`);
   });
 
   test('shows trouble with the connection before trouble with the history', () => {
@@ -302,8 +306,9 @@ describe('the banner', () => {
     const [alarm = ''] = bannerOf(story);
     expect(alarm).toMatch(/^ MESSAGES MISSING \(Esc hides this\): \P{C}+$/u);
     story.hear({ type: 'status', state: 'waiting', server: 0, reason: 'a\u202e\nb' });
-    expect(bannerOf(story)).toEqual([' NO SERVER for 0 s: a ⏎ b']);
-    expect(bannerOf(story.press('escape'))).toEqual([' NO SERVER for 0 s: a ⏎ b']);
+    expect(bannerOf(story)).toEqual([RECONNECTING]);
+    expect(bannerOf(story.press('escape'))).toEqual([RECONNECTING]);
+    expect(detailsOf(story)).toBe('no server available for 0 s: a ⏎ b');
     story.hear({ type: 'status', state: 'online', server: 2, reason: '' });
     expect(bannerOf(story)).toEqual([alarm]);
     expect(bannerOf(story.press('escape'))).toEqual([]);
@@ -318,7 +323,7 @@ describe('the banner', () => {
     });
     expect(bannerOf(story)).toHaveLength(1);
     expect(bannerOf(story.resize(80, 7))).toEqual([]);
-    expect(bare(shownOf(story.state).status)).toMatch(/^ NO SERVER/);
+    expect(bare(shownOf(story.state).status)).toMatch(/^ Reconnecting/);
   });
 
   test('takes one row from the panes, and typing continues', () => {

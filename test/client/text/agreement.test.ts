@@ -147,7 +147,7 @@ describe('how a message was agreed on, in words', () => {
       "position 1042 was agreed on in round 31, at 09:10:00 by the log's clock",
       'ballot 3.2, led by server 2',
       'link: synod://lobby/1042',
-      'only the client that posted it knows whether it was sent again',
+      'retries are known only to the client that posted it',
     ]);
   });
 
@@ -155,7 +155,7 @@ describe('how a message was agreed on, in words', () => {
     expect(whyLines({ ...WHY, ballot: '', leader: 0 })).toEqual([
       "position 1042 was agreed on in round 31, at 09:10:00 by the log's clock",
       'link: synod://lobby/1042',
-      'only the client that posted it knows whether it was sent again',
+      'retries are known only to the client that posted it',
     ]);
   });
 

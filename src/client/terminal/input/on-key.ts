@@ -276,7 +276,7 @@ function takeInvitation(chat: ChatModel): Updated {
     .sort((a, b) => b.position - a.position);
   const picked = all.find(({ room, index }) => fold(room) === chat.current.key && index === chat.current.highlighted);
   const taken = picked ?? all.find(({ invitation = '' }) => !findRoom(chat, invitation));
-  if (taken?.invitation === undefined) return noEffects(notice(chat, 'no invitation waits for you'));
+  if (taken?.invitation === undefined) return noEffects(notice(chat, 'you have no pending invitation'));
   const read = changeRoom(chat, taken.room, (room) =>
     room.unread === 1 && taken.index > (room.readThrough ?? 0) ? markAllRead(room) : room,
   );

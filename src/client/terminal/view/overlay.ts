@@ -2,19 +2,19 @@
 
 import { roomLabel } from '../../../chat/names';
 import { counted, formatDuration } from '../../../lib/format';
-import { type HelpRow, helpOn } from '../../commands/input';
 import { inboxItems, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
 import { shownNick } from '../../model/messages';
 import { foundItems, openFound, searchOn } from '../../model/search';
-import type { ClusterEvent } from '../../session/events';
+import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, dateOf, isSameDay } from '../../text/dates';
 import { botMark, formatFound, foundParts, quotation } from '../../text/events';
-import { KEYS, type Key } from '../input/keys';
+import type { Key } from '../input/keys';
 import type { WindowState, WindowUpdated } from '../state';
 import { withChat } from '../to-model';
 import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
+import { helpRows } from './help';
 import { type Layout, layoutOf } from './layout';
 import { SGR } from './style';
 
@@ -49,8 +49,17 @@ const NAME_CELLS = 16;
 const CLOSES = {
   help: 'Esc or F1 closes',
   cluster: 'Esc or F2 closes',
-  inbox: 'Up and Down choose, Enter goes there, Esc closes',
-  found: 'Enter goes there, /search comes back',
+  inbox: 'Up and Down select, Enter opens, Esc closes',
+  found: 'Enter jumps to the message, /search returns here',
+};
+
+const TROUBLES: Readonly<Record<StatusEvent['state'], string>> = {
+  online: '',
+  connecting: 'not connected',
+  waiting: 'no server available',
+  rerouted: 'changing server',
+  'no-majority': 'no majority',
+  slowed: 'rate-limited',
 };
 
 const CLOSING_KEYS = new Set(['escape', 'f1', 'f2', 'f4']);
@@ -197,7 +206,7 @@ function inboxRows({ chat }: WindowState, chosen: number, width: number): readon
     const row = `${at === chosen ? '>' : ' '} ${item.unread ? 'new' : '   '} ${padTo(printableLine(roomLabel(item.room)), NAME_CELLS)} ${printableLine(what)}`;
     return `${item.unread ? SGR.bold : ''}${truncate(row, width)}${SGR.reset}`;
   });
-  return rows.length > 0 ? rows : [truncate(' no mentions, and no unread conversations', width)];
+  return rows.length > 0 ? rows : [truncate(' no mentions or unread direct messages', width)];
 }
 
 /** Renders one row for each search result, with its matches highlighted, and the number of results below them. */
@@ -226,27 +235,12 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
 
 /** The lines of the F2 pane: any connection problem, followed by the latest cluster report. */
 function serverLines(
-  { chat: { connection, troubleSince, time }, servers }: WindowState,
+  { chat: { connection, troubleSince, nextTry, time }, servers }: WindowState,
   width: number,
 ): readonly string[] {
-  const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
-  const trouble = connection.server === 0 ? [`no server serves you${since}: ${printableLine(connection.reason)}`] : [];
-  const lines = servers ? clusterLines(servers.event, width) : connection.server === 0 ? [] : ['asking the servers'];
-  if (trouble.length > 0) return [...trouble, ...(servers ? ['', 'the latest report:'] : []), ...lines];
-  if (connection.state !== 'no-majority' || troubleSince === undefined) return lines;
-  const [margin = '', ...rest] = lines;
-  return [`${margin}, since ${clockOf(troubleSince, 'seconds')}`, ...rest];
-}
-
-function helpRows(admins: boolean, width: number): readonly string[] {
-  const { rows, last } = helpOn(admins, 'window');
-  const keys = admins ? [] : ['', ...inColumns(KEYS, width)];
-  return [...inColumns(rows, width), ...wrap(last, width, MARGIN), ...keys];
-}
-
-/** Each key or command beside its explanation. In a narrow pane, the explanation comes below. */
-function inColumns(rows: readonly HelpRow[], width: number): readonly string[] {
-  const left = Math.max(...rows.map(([what]) => what.length)) + 2;
-  if (left < width / 2) return rows.flatMap(([what, does]) => wrap(what.padEnd(left) + does, width, ' '.repeat(left)));
-  return rows.flatMap(([what, does]) => [...wrap(what, width, '  '), ...wrap(`  ${does}`, width, '  ')]);
+  const report = servers ? clusterLines(servers.event, width) : [];
+  if (troubleSince === undefined) return servers ? report : ['asking the servers'];
+  const next = nextTry === undefined ? '' : `, next try in ${formatDuration(nextTry - time)}`;
+  const trouble = `${TROUBLES[connection.state]} for ${formatDuration(time - troubleSince)}${next}: ${printableLine(connection.reason)}`;
+  return servers ? [trouble, '', 'the latest report:', ...report] : [trouble];
 }

@@ -1,6 +1,6 @@
 /** Renders the banner and the status line, which report connection problems and missing messages, or that all is up to date. Pure. */
 
-import { counted, formatDuration } from '../../../lib/format';
+import { counted } from '../../../lib/format';
 import { formatTyping } from '../../model/attention';
 import type { List } from '../../model/list';
 import { isLoggedEntry, messagesBefore, type RoomEntry } from '../../model/messages';
@@ -12,15 +12,6 @@ import { missingText } from '../../text/events';
 import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { SGR } from './style';
-
-const HEADLINES: Readonly<Record<ChatModel['connection']['state'], string>> = {
-  online: '',
-  connecting: 'NOT CONNECTED',
-  waiting: 'NO SERVER',
-  rerouted: 'CHANGING SERVER',
-  'no-majority': 'NO MAJORITY',
-  slowed: 'SLOWED DOWN',
-};
 
 const HINT = 'F1 help';
 
@@ -53,18 +44,16 @@ export function bannerRow({ chat, size }: WindowState): string {
 
 /** Describes the problem, most important part first, as it may be truncated. @param posts e.g. "2 not confirmed", or '' */
 function troubleText(chat: ChatModel, posts: string): string {
-  const { connection, troubleSince, nextTry, time, alarm, connecting } = chat;
+  const { connection, alarm, connecting } = chat;
   const waiting = posts === '' ? '' : ` (${posts})`;
-  if (connecting && isConnecting(chat)) {
-    const progress = connection.state === 'connecting' ? '' : `: ${printableLine(connection.reason)}`;
-    return `${connecting.what}${waiting}${progress}`;
-  }
+  if (connecting && isConnecting(chat)) return `${connecting.what}${waiting}`;
   if (connection.state === 'online' && alarm) {
     return `MESSAGES MISSING${waiting} (Esc hides this): ${printableLine(missingText(alarm))}`;
   }
-  const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
-  const next = nextTry === undefined ? '' : `, next try in ${formatDuration(nextTry - time)}`;
-  return `${HEADLINES[connection.state]}${waiting}${since}${next}: ${printableLine(connection.reason)}`;
+  if (connection.state === 'slowed') return `Sending too fast${waiting}. Your messages will be sent.`;
+  // If the client has never been online, the cause may be a wrong address or key, which waiting does not fix.
+  if (connecting) return `Cannot connect${waiting}: ${printableLine(connection.reason)}`;
+  return `Reconnecting${waiting}. Your messages will be sent. F2 shows details.`;
 }
 
 /**
@@ -73,7 +62,6 @@ function troubleText(chat: ChatModel, posts: string): string {
  */
 export function statusRow({ chat, size, quitWarned }: WindowState, where: string, hasBanner: boolean): string {
   const { columns } = size;
-  const { server } = chat.connection;
   const unconfirmed = roomsOf(chat).reduce(
     (sum, { echoes }) => sum + echoes.filter(({ state }) => state !== 'committed').length,
     0,
@@ -84,10 +72,9 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   if (chat.quitting) return row(SGR.reverse, ` leaving${after} | Ctrl-C leaves at once`);
   if (quitWarned) return row(SGR.loud, ' Ctrl-C again leaves; your drafts are kept');
   if (!hasBanner && isTroubled(chat)) return row(troubleStyle(chat), ` ${troubleText(chat, posts)} | ${where}`);
-  const served = server === 0 ? 'no server' : `server ${server}`;
   const completeness = completenessOf(chat);
-  const line = ` ${where} | ${served}${completeness === '' ? '' : ` | ${completeness}`}${after}`;
-  const shown = cellsOf(line) > columns ? ` ${where} | ${served}${after}` : line;
+  const line = ` ${where}${completeness === '' ? '' : ` | ${completeness}`}${after}`;
+  const shown = cellsOf(line) > columns ? ` ${where}${after}` : line;
   const [upload] = chat.uploads;
   const sending =
     upload && truncate(printableLine(`sending ${formatUpload(upload)} (/cancel)`), Math.floor(0.6 * columns));

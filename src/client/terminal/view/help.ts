@@ -1,0 +1,139 @@
+/** The contents of the help pane (F1): the most common tasks, followed by all commands and keys under headings. Pure. */
+
+import { DEVICES } from '../../commands/devices';
+import type { CommandEntry } from '../../commands/entry';
+import { type HelpRow, helpOn, withUsage } from '../../commands/input';
+import { PROGRAMS } from '../../commands/programs';
+import { LOOK_UPS } from '../../commands/queries';
+import { ROOM_OPTIONS } from '../../commands/room-options';
+import { COMMANDS, helpOf, MESSAGE_COMMANDS } from '../../commands/table';
+import { OWN_POSTS, TALK } from '../../commands/talk';
+import { wrap } from './cells';
+import { SGR } from './style';
+
+/** Rows of help by heading. */
+type Sections = Readonly<Record<string, readonly HelpRow[]>>;
+
+/** With their headings, these fill the first screen of an 80x24 window exactly. */
+const COMMON_TASKS: Sections = {
+  Write: [
+    ['Enter, Alt-Enter', 'send the message; insert a line break'],
+    ['Tab', 'complete a username, room, command or :emoji:'],
+    ['Up', 'edit your last message'],
+    ['/reply TEXT', 'reply to the last message; Shift-Up selects another'],
+    ['/react EMOJI', 'react to the last or selected message'],
+    ['/upload PATH', 'upload a file'],
+  ],
+  Read: [
+    ['PgUp PgDn', 'scroll; Alt-End jumps to the latest message'],
+    ['Alt-A', 'go to the next room with unread messages'],
+    ['F4', 'show your mentions and unread direct messages'],
+    ['/search TEXT', 'search messages'],
+  ],
+  'Get around': [
+    ['Ctrl-N Ctrl-P', 'go to the next or previous room'],
+    ['/rooms', 'list all rooms'],
+    ['/join ROOM', 'join a room'],
+    ['/msg NICK', 'open a direct message'],
+    ['/quit', 'quit'],
+  ],
+};
+
+const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
+  'Rooms and messages': [...TALK, ...OWN_POSTS],
+  'Search and look up': LOOK_UPS,
+  'Manage a room': ROOM_OPTIONS,
+  'Devices, bots and locks': [...DEVICES, ...PROGRAMS],
+};
+
+const KEYS: Sections = {
+  'Keys: panes': [
+    ['F1', 'this help'],
+    ['F2', 'the state of your connection and of the servers'],
+    ['F3', 'plain view of the messages, to select and copy text'],
+    ['F4', 'your inbox: mentions and unread direct messages'],
+    ['mouse', 'after /set mouse on: scroll, open a room or link; Shift selects text'],
+  ],
+  'Keys: messages': [
+    ['PgUp PgDn', 'scroll, loading earlier messages as needed'],
+    ['Alt-Home Alt-End', 'jump to the first loaded message; to the latest'],
+    ['Shift-Up Shift-Down', 'select a message (also with Ctrl); Esc deselects'],
+    ...MESSAGE_COMMANDS.map(
+      ({ key, title, of }): HelpRow => [
+        `Alt-${key.toUpperCase()}`,
+        `${title.toLowerCase()}: the selected message, or ${of === 'own' ? 'your' : 'the'} last one`,
+      ],
+    ),
+    ['Alt-T', 'switch timestamps: time, seconds, log position'],
+    ['Enter', 'on an empty line: load the missing messages of a gap'],
+  ],
+  'Keys: rooms': [
+    ['Alt-1…9 Ctrl-N Ctrl-P', 'room 1 to 9, next, previous; Alt-J 12 is room 12'],
+    ['Alt-G', 'join the room that you were invited to'],
+    ['Alt-/', 'return to the room you were in before'],
+    ['Alt-A, Alt-N', 'the next room with unread messages; the first unread message'],
+  ],
+  'Keys: editing': [
+    ['Tab Shift-Tab', 'complete a command, username, room or :emoji:'],
+    ['Up Down', 'edit your last message; move by a row, or through your input history'],
+    ['Ctrl-R Ctrl-S', 'search your input history: older, newer'],
+    ['Alt-Enter', 'insert a line break; so does Enter after ```'],
+    ['Ctrl-X Ctrl-E', 'edit the draft in $VISUAL or $EDITOR'],
+    ['Ctrl-A Ctrl-E, Alt-< Alt->', 'go to the start, end of the line; of the draft'],
+    ['Ctrl-B Ctrl-F, Alt-B Alt-F', 'go back, forward by a character; by a word'],
+    ['Ctrl-H Ctrl-D', 'delete the character before, after the cursor'],
+    ['Ctrl-W Alt-D Ctrl-U Ctrl-K', 'cut the word before, after; to the line start, end'],
+    ['Ctrl-Y Alt-Y', 'insert what was cut last; what was cut before it'],
+    ['Ctrl-_ Alt-_', 'undo, redo; Ctrl-X Ctrl-U undoes, too'],
+    ['Ctrl-T, Alt-U Alt-L Alt-C', 'swap characters; make a word UPPER, lower, Capital'],
+  ],
+  'Keys: window': [
+    ['Ctrl-L', 'redraw the screen'],
+    ['Ctrl-Z', 'suspend; fg in the shell resumes'],
+    ['Ctrl-C twice', 'quit; so does Ctrl-D on an empty line'],
+  ],
+};
+
+/** @param admins whether to list the commands that are reserved for admins instead */
+export function helpRows(admins: boolean, width: number): readonly string[] {
+  const { rows, last } = helpOn(admins, 'window');
+  const remark = wrap(last, width, '    ');
+  if (admins) return [...inColumns(rows, width), ...remark];
+  const [tasks, commands, keys] = [COMMON_TASKS, commandSections(), KEYS].map((all) => withHeadings(all, width));
+  return [tasks, commands, remark, keys].flatMap((part = []) => ['', ...part]).slice(1);
+}
+
+/** The commands that members may use. Those in none of `COMMAND_GROUPS` come last. */
+function commandSections(): Sections {
+  const grouped = Object.values(COMMAND_GROUPS).flat();
+  const groups = { ...COMMAND_GROUPS, 'Settings and more': COMMANDS.filter((entry) => !grouped.includes(entry)) };
+  return Object.fromEntries(
+    Object.entries(groups).map(([heading, entries]) => [
+      heading,
+      entries.filter(({ admins }) => !admins).map((entry): HelpRow => [withUsage(entry), helpOf(entry)]),
+    ]),
+  );
+}
+
+/** Renders sections with an empty row between them. Their explanations all start in the same column. */
+function withHeadings(sections: Sections, width: number): readonly string[] {
+  const left = columnOf(Object.values(sections).flat());
+  return Object.entries(sections)
+    .flatMap(([heading, rows]) => [
+      '',
+      ...wrap(heading, width, '').map((row) => `${SGR.bold}${row}${SGR.reset}`),
+      ...inColumns(rows, width, left),
+    ])
+    .slice(1);
+}
+
+/** The column in which the explanations start. */
+function columnOf(rows: readonly HelpRow[]): number {
+  return Math.max(...rows.map(([what]) => what.length)) + 2;
+}
+
+/** Each key or command beside its explanation. In a narrow pane, the explanation comes below. */
+function inColumns(rows: readonly HelpRow[], width: number, left = columnOf(rows)): readonly string[] {
+  if (left < width / 2) return rows.flatMap(([what, does]) => wrap(what.padEnd(left) + does, width, ' '.repeat(left)));
+  return rows.flatMap(([what, does]) => [...wrap(what, width, '  '), ...wrap(`  ${does}`, width, '  ')]);
+}
