@@ -8,7 +8,6 @@ import { formatDay, isSameDay } from '../text/dates';
 import {
   answerLines,
   auditLines,
-  erasedText,
   foundLines,
   inboxLines,
   invitationLines,
@@ -126,8 +125,6 @@ function linesOf(
       return remarks(threadLines(event, ignored));
     case 'inbox':
       return remarks(inboxLines(event, ignored));
-    case 'erased':
-      return remarks([erasedText(event)]);
     case 'answer':
       return remarks(answerLines(event));
     case 'why':
@@ -137,6 +134,7 @@ function linesOf(
     case 'welcome':
       return event.nick === nick ? [] : remarks([`your username here is ${sanitizeLine(event.nick)}`]);
     case 'error': // Printed on standard error.
+    case 'erased': // The deletion itself was printed already.
     case 'ack':
     case 'sent':
     case 'cancelled':

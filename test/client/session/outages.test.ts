@@ -222,7 +222,7 @@ describe('messages are missing in a page', () => {
     const [alarm] = eventsIn(script.look(), 'discontinuity');
     expect(alarm).toEqual({ type: 'discontinuity', room: 'lobby', after: 3, before: 5, missing: 1 });
     expect(alarm && missingText(alarm)).toBe(
-      '1 message of #lobby is missing between messages 3 and 5, though the log has it',
+      '1 message of #lobby is missing between messages 3 and 5: the servers have it, but did not deliver it',
     );
     answer(1, [message(6, 6), message(7, 7)]);
     const effects = script.look();

@@ -61,7 +61,11 @@ const PLACES: Readonly<Record<string, TextSite>> = {
   },
   'a reason': {
     own: (row) => row === 1,
-    tell: (story, reason) => story.hear({ type: 'status', state: 'waiting', server: 0, reason }),
+    // The banner shows the reason only while the first connection fails.
+    tell: (story, reason) => {
+      story.change({ connecting: { what: 'connecting', until: 0 } });
+      story.hear({ type: 'status', state: 'waiting', server: 0, reason });
+    },
   },
   'an error': { isSaid: true, tell: (story, text) => story.hear({ type: 'error', code: 'x', message: text }) },
   'an answer': {
