@@ -14,6 +14,7 @@ import {
   type Entry,
   type Group,
   GroupCommand,
+  needsLookup,
   type PlainCommand,
   type Touch,
   type Unassign,
@@ -168,8 +169,8 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
 }
 
 /**
- * Whether the group has an edit whose target was looked up before the last erasure. The target may have been erased since, which
- * the state no longer records, and the edit would bring its text back.
+ * Whether the group has a command whose message was looked up before the last erasure. The message may have been erased since,
+ * which the state no longer records. An edit would then bring its text back.
  */
 function isStale(
   { lastErasure, sessions }: ChatState,
@@ -178,9 +179,9 @@ function isStale(
   const isNew =
     group.firstSeq + countOfAll(group.commands) - 1 >
     (sessions.get(group.session)?.lastSeq ?? Number.POSITIVE_INFINITY);
-  return (
-    erasedAt !== lastErasure.round && isNew && group.commands.flatMap(carriedBy).some(({ type }) => type === 'edit')
-  );
+  // Deleting a message a second time is harmless.
+  const needsMessage = (one: { readonly type: string }) => needsLookup(one) && one.type !== 'delete';
+  return erasedAt !== lastErasure.round && isNew && group.commands.flatMap(carriedBy).some(needsMessage);
 }
 
 function skipStale({ state, stale }: Application, { session }: Group): void {

@@ -1,7 +1,8 @@
 /** Preconditions shared by many commands: whether a person is in a room, may enter or create it, and may post there. */
 
-import type { Application } from './application';
+import type { Application, Request } from './application';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeShare, totalOf } from './budgets';
+import type { CheckedMessage } from './events';
 import type { QueryContext } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
 import { refuseInSlowMode } from './legacy-slow-mode';
@@ -34,6 +35,23 @@ export function messageIn(room: Room, name: string, index: number): number | Ref
   if (found === 0 || found > room.messages) return noSuchMessage(room, name, found || 1);
   if (found > room.floor.index) return found;
   return { code: 'no-such-message', message: `message ${found} of ${excerpt(name)} was deleted` };
+}
+
+/** The message that a command names, as the session's server looked it up before proposing the command. */
+export function checkedMessage(
+  { state, checked }: Request,
+  room: Room,
+  name: string,
+  index: number,
+): CheckedMessage | Refusal {
+  if (index === 0) return { code: 'no-such-message', message: 'name the message by its index, from 1 on' };
+  const kept = messageIn(room, name, index);
+  if (typeof kept !== 'number') return kept;
+  const found = checked.find((one) => one.room === room.key && one.index === index);
+  const which = `message ${index} of ${excerpt(name)}`;
+  if (!found) return { code: 'no-such-message', message: `${which} cannot be read now; try again` };
+  const isGone = found.isDeleted || state.unerased.hasMessage(room.key, index);
+  return isGone ? { code: 'no-such-message', message: `${which} was deleted` } : found;
 }
 
 export function noSuchMessage({ messages }: Pick<Room, 'messages'>, name: string, index: number): Refusal {

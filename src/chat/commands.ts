@@ -153,9 +153,14 @@ const ABOUT_MESSAGE = new Set<string>(
   GroupCommand.members.flatMap((one) => ('isAboutMessage' in one ? [one.type] : [])),
 );
 
+/** Whether the server looks up the message that such a command names. The command then needs a real index, not 0. */
+export function needsLookup({ type }: { readonly type: string }): boolean {
+  return ABOUT_MESSAGE.has(type);
+}
+
 /** The messages whose authors the server must look up in the history before it proposes this group. */
 export function messagesNeededBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {
-  return commands.flatMap(carriedBy).flatMap((one) => (ABOUT_MESSAGE.has(one.type) && 'index' in one ? [one] : []));
+  return commands.flatMap(carriedBy).flatMap((one) => (needsLookup(one) && 'index' in one ? [one] : []));
 }
 
 const SINCE = new Map<string, number | undefined>(

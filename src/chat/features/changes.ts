@@ -3,15 +3,14 @@
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
-import { messageIn, notInRoom, refuseInRoom, requireOwner, roomOrConversation } from '../checks';
+import { checkedMessage, notInRoom, refuseInRoom, requireOwner, roomOrConversation } from '../checks';
 import type { CheckedMessage } from '../events';
 import { aboutMessage, command, event, feature, type Happened, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
 import type { Refusal } from '../refusals';
-import type { Room } from '../rooms';
-import { excerpt, refuseText } from '../text';
+import { refuseText } from '../text';
 import { mayRead } from '../visibility';
 
 /** A message tracks at most this many replies, the newest ones. */
@@ -72,23 +71,6 @@ function hasRoomToDelete({ application, state, person }: Request): boolean {
     totalOf(accountsOf(state, person.key), usedBy) < MAX_UNERASED_OF_ONE &&
     !refuseTreeShare(application, person.key, table)
   );
-}
-
-/** The message that a command names, as the session's server looked it up before proposing the command. */
-function checkedMessage(
-  { state, checked }: Request,
-  room: Room,
-  name: string,
-  index: number,
-): CheckedMessage | Refusal {
-  if (index === 0) return { code: 'no-such-message', message: 'name the message by its index, from 1 on' };
-  const kept = messageIn(room, name, index);
-  if (typeof kept !== 'number') return kept;
-  const found = checked.find((one) => one.room === room.key && one.index === index);
-  const which = `message ${index} of ${excerpt(name)}`;
-  if (!found) return { code: 'no-such-message', message: `${which} cannot be read now; try again` };
-  const isGone = found.isDeleted || state.unerased.hasMessage(room.key, index);
-  return isGone ? { code: 'no-such-message', message: `${which} was deleted` } : found;
 }
 
 function notYours({ index }: CheckedMessage, what: string): Refusal {

@@ -1,7 +1,9 @@
 /** Resolves the target of a command that does not name a message, using the messages that the client has displayed. */
+import { needsLookup } from '../../chat/commands';
 import type { MessageEvent } from '../session/events';
 import { correctionIn, isCorrection } from '../text/correction';
 import { type Action, post, problem, sendQuery } from './actions';
+import { findCommand } from './table';
 
 export const NO_MESSAGE = 'there is no message here yet';
 export const UNCONFIRMED = 'your last message is not confirmed yet; try again when it is';
@@ -33,9 +35,11 @@ export function withMessageMeant(action: Action, typed: string, messagesIn: (roo
   }
   if (action.type !== 'command') return action;
   const { command } = action;
-  if ((command.type === 'edit' || command.type === 'delete') && command.index === 0) {
+  if (needsLookup(command) && 'index' in command && command.index === 0) {
     const { picked, isPosting, lastOwn } = messagesIn(command.room);
     if (isPosting && !picked) return problem(UNCONFIRMED);
+    const isOfOwn = findCommand(command.type)?.onMessage?.of === 'own';
+    if (!isOfOwn) return anyIn(command.room, (index) => post({ ...command, index }));
     const index = picked ?? lastOwn()?.index;
     return index
       ? post({ ...command, index })
