@@ -37,9 +37,23 @@ export interface Table<Row = unknown> {
   onRoomDeleted?(room: string): void;
   /** The room is no longer in the state, and another room may get its key. */
   onRoomRemoved?(room: string): void;
+  /** An import added an event about a message. No command runs in an import, so a table that follows such events updates itself here. */
+  onEventImported?(event: ImportedEvent, message: ImportedMessage): void;
   /** Whether the leader should propose a sweep for this table. @param steady now, on the log's monotonic clock */
   isSweepDue?(monotonicTime: number): boolean;
   onSweep?(monotonicTime: number): void;
+}
+
+/** `room`: the room's key. `author`: a person's number, or 0 for an author without an account. */
+export interface ImportedEvent {
+  readonly kind: string;
+  readonly room: string;
+  readonly author: number;
+}
+
+export interface ImportedMessage {
+  readonly index: number;
+  readonly author: number;
 }
 
 /** How a table is stored in a snapshot. */

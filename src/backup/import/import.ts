@@ -6,6 +6,7 @@
 import { rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { EVENT_BYTES } from '../../chat/retention';
+import type { ImportedMessage } from '../../chat/table';
 import { counted } from '../../lib/format';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
 import { History } from '../../store/history/history';
@@ -44,8 +45,10 @@ export async function importFiles(place: string, backup: Backup, options: Import
       const name = nameOfMessage(record, record.type === 'message' ? record.id : undefined);
       const target = record.target === undefined ? undefined : targets.get(nameOfMessage(record, record.target));
       const runs =
-        record.type === 'message' ? chat.addMessage(record, key, target) : chat.addEvent(record, key, target);
-      if (record.type === 'message' && targets.has(name)) targets.set(name, runs[0]?.index);
+        record.type === 'message' ? chat.addMessage(record, key, target?.index) : chat.addEvent(record, key, target);
+      const [first] = runs;
+      if (record.type === 'message' && targets.has(name))
+        targets.set(name, first && { index: first.index, author: first.author });
       else if (record.type === 'event' && runs.length === 0) strays += 1;
       return runs;
     };
@@ -67,8 +70,8 @@ export async function importFiles(place: string, backup: Backup, options: Import
 
 /** A record that goes into the history: a message, an event or a chunk of a file. */
 type RoomRecord = RecordOf<'message' | 'event' | 'chunk'>;
-/** Maps each message that an event or reply targets, by room and record ID, to its new index. Undefined until it is imported. */
-type Targets = Map<string, number | undefined>;
+/** Maps each message that an event or reply targets, by room and record ID, to its new index and author. Undefined until it is imported. */
+type Targets = Map<string, ImportedMessage | undefined>;
 
 /** The key in `Targets` of the message with this ID in the record's room. */
 function nameOfMessage(record: RecordOf<'message' | 'event'>, id: number | undefined): string {

@@ -20,6 +20,7 @@ import { findPerson } from '../../chat/nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../../chat/people';
 import { KEEP_ALL } from '../../chat/retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type RoomOption } from '../../chat/rooms';
+import type { ImportedMessage } from '../../chat/table';
 import { isLongerThan, shorten, withReason } from '../../chat/text';
 import { splitLine } from '../../gateway/irc/text';
 import { hexOf } from '../../lib/format';
@@ -135,16 +136,23 @@ export class NewChat {
     return application.runs;
   }
 
-  /** @param target the new index of the event's target message. If undefined, the event is left out */
-  addEvent(record: RecordOf<'event'>, monotonicTime: number, target: number | undefined): readonly EventRun[] {
+  /** @param target the message that the event refers to. If undefined, the event is left out */
+  addEvent(record: RecordOf<'event'>, monotonicTime: number, target: ImportedMessage | undefined): readonly EventRun[] {
     if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
     const { state } = this;
     const { room, time, nick, kind, text = '', details } = record;
     const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
     const author = { session: NO_SESSION, seq: 0, ...this.authorOf(nick) };
     const cleaned = JSON.stringify(details ?? {}, (_, value) => (typeof value === 'string' ? clean(value) : value));
-    const happening = { ...JSON.parse(cleaned), kind, target, text: shorten(clean(text), state.limits.textBytes) };
-    application.addEvent(this.roomOf(room), author, happening);
+    const happening = {
+      ...JSON.parse(cleaned),
+      kind,
+      target: target.index,
+      text: shorten(clean(text), state.limits.textBytes),
+    };
+    const place = this.roomOf(room);
+    application.addEvent(place, author, happening);
+    for (const table of state.tables) table.onEventImported?.({ kind, room: place.key, author: author.number }, target);
     return application.runs;
   }
 
