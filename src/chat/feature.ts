@@ -175,8 +175,18 @@ export interface QueryDescription<What extends string, Row extends Fields> {
   answer(context: QueryContext): readonly ValuesOf<Row>[] | string;
   /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */
   scans?(context: QueryContext): number;
-  /** Formats the result as human-readable lines of text. */
+  /** Set if the query names a room, and each row has the `index` of a message there. Clients then fetch and show those messages. */
+  readonly messageList?: MessageList;
+  /** Formats the result as human-readable lines of text. The messages of a `messageList` follow these lines. */
   format(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
+}
+
+export interface MessageList {
+  readonly title: string;
+  /** What an empty list says. */
+  readonly hint: string;
+  /** The kinds of events after which an open list is queried again. */
+  readonly changedBy: readonly string[];
 }
 
 export function query<const What extends string, const Row extends Fields>(

@@ -10,7 +10,7 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
-import { type DateOf, numbered, type QueryContext, type QueryDescription } from './feature';
+import { type DateOf, type MessageList, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
 
 type Described = (typeof FEATURES)[number]['queries'][number];
@@ -32,6 +32,11 @@ export const QueryKind = textLike(
 
 export function isQueryKind(what: unknown): what is QueryKind {
   return QUERIES.has(what as QueryKind);
+}
+
+/** How the messages of a query are listed; undefined if its rows name no messages. */
+export function messageListOf(what: QueryKind): MessageList | undefined {
+  return QUERIES.get(what)?.messageList;
 }
 
 const tables = Array.from(BY_NUMBER, ([number, { what, row }]) => {

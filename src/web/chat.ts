@@ -34,6 +34,7 @@ import { systemClock } from '../lib/machine';
 import type { Dialog } from './dialogs/dialog';
 import { toSend } from './files';
 import { isPutOut, LastSeenStore } from './last-seen-store';
+import { MessageLists } from './message-lists';
 import { Navigation } from './navigation';
 import { sentence } from './sentence';
 import type { Greeting } from './socket';
@@ -89,6 +90,7 @@ export class Chat {
     () => this.redraw(),
   );
   readonly threads = new Threads(this);
+  readonly messageLists = new MessageLists(this);
   readonly writing = new Writing(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(() => this.client, 'dialog ');
@@ -161,6 +163,7 @@ export class Chat {
 
   private onOtherRoom({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
     this.threads.shown = undefined;
+    this.messageLists.shown = undefined;
     const wasOnlyAssumed = connecting && cause;
     this.navigation.leave(wasOnlyAssumed || !findRoom(this.model, current.name) ? undefined : current.name);
     const { name } = this.model.current;
@@ -356,9 +359,11 @@ export class Chat {
         this.missingRoom = event;
         return model;
       }
-      return event.type === 'thread' ? model : onEvent(model, event);
+      const hasPanel = event.type === 'thread' || (event.type === 'answer' && event.messages);
+      return hasPanel ? model : onEvent(model, event);
     }, event);
     this.threads.onEvent(event);
+    this.messageLists.onEvent(event);
     this.writing.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);

@@ -8,7 +8,7 @@ import type { Dialog } from './dialogs/dialog';
 import { screenSize } from './screen';
 
 /** A panel appears beside the room on a wide screen, and replaces it on smaller ones. At most one is open. */
-export type Panel = { readonly type: 'thread' | 'search' | 'inbox' | 'members' };
+export type Panel = { readonly type: 'thread' | 'search' | 'inbox' | 'members' | 'message-list' };
 
 /** An overlay covers everything else, and only the topmost one is shown. `near` is the rectangle of the element that opened it. */
 export type Overlay =
@@ -26,7 +26,7 @@ export type Layer = Panel | Overlay;
 type Left = { readonly type: 'left'; readonly room: string };
 type Step = Layer | Left;
 
-const PANELS = ['thread', 'search', 'inbox', 'members'];
+const PANELS = ['thread', 'search', 'inbox', 'members', 'message-list'];
 /** Stays below the 50 history entries that browsers keep. */
 const MAX_STEPS = 40;
 
@@ -70,6 +70,11 @@ export class Navigation {
     return this.layers.some((layer) => layer.type === 'sidebar' || (isPanel(layer) && screenSize() !== 'wide'));
   }
 
+  /** Whether such a layer is open, or hidden until Back returns to it. */
+  has(type: Layer['type']): boolean {
+    return this.steps.some((step) => step.type === type);
+  }
+
   /** Opens a layer. An overlay goes on top, and a panel replaces all open layers. */
   open(layer: Layer): void {
     this.change(isPanel(layer) ? [layer] : [...this.layers, layer]);
@@ -100,7 +105,9 @@ export class Navigation {
     if (this.isSteppingBack) return;
     const { earlier } = this;
     const isNoted = room === undefined || (earlier.at(-1) as Left | undefined)?.room === room;
-    const kept = this.layers.filter((layer) => layer.type !== 'thread' && !('message' in layer));
+    const kept = this.layers.filter(
+      (layer) => layer.type !== 'thread' && layer.type !== 'message-list' && !('message' in layer),
+    );
     this.change(kept, isNoted ? earlier : [...earlier, { type: 'left', room }]);
   }
 

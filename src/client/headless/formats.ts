@@ -129,7 +129,7 @@ function linesOf(
     case 'erased':
       return remarks([erasedText(event)]);
     case 'answer':
-      return remarks(answerLines(event));
+      return remarks(answerLines(event, ignored));
     case 'why':
       return remarks(whyLines(event));
     case 'cluster':

@@ -1,14 +1,15 @@
 /** Updates messages after edits and deletions, and loads the messages that replies quote. No copy of deleted text may stay. Pure. */
 import { fold } from '../../chat/names';
-import type { HistoryEvent, MessageEvent, RoomEvent, ThreadEvent } from '../session/events';
+import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
-import { threadLines } from '../text/events';
+import { answerLines, threadLines } from '../text/events';
 import { isInSameRoom } from '../text/recent';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { List } from './list';
 import {
   appendNotice,
   findMessage,
+  type Listing,
   lastLoggedEntry,
   type NoticeEntry,
   type RoomEntry,
@@ -70,14 +71,15 @@ function withEntries(room: RoomModel, change: (entry: RoomEntry) => RoomEntry): 
 
 // ---- Lists of messages --------------------------------------------------------------------------------------------
 
-/** Shows a thread. */
-export function showListing(model: ChatModel, listing: ThreadEvent): ChatModel {
+/** Prints a list of messages, which then follows their edits and deletions. */
+export function showListing(model: ChatModel, listing: Listing): ChatModel {
   const entry = listingEntry(listing, model, model.time);
   return changeCurrent(model, (room) => ({ ...appendNotice(room, entry, entry.text), hasListing: true }));
 }
 
-function listingEntry(listing: ThreadEvent, { preferences }: ChatModel, time: number): NoticeEntry {
-  const rows = threadLines(listing, preferences.ignored);
+function listingEntry(listing: Listing, { preferences }: ChatModel, time: number): NoticeEntry {
+  const { ignored } = preferences;
+  const rows = listing.type === 'thread' ? threadLines(listing, ignored) : answerLines(listing, ignored);
   return { type: 'notice', text: rows.join('\n'), time, listing };
 }
 

@@ -59,7 +59,7 @@ export interface RoomModel {
   readonly highlighted: number | undefined;
   /** Cache of the parents of replies that are not in the timeline, by index. `asked`: being fetched. `gone`: unavailable. */
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
-  /** Whether the timeline has ever held a reply, and a thread listing. If not, scans for these are skipped. */
+  /** Whether the timeline has ever held a reply, and a list of messages. If not, scans for these are skipped. */
   readonly hasReplies: boolean;
   readonly hasListing: boolean;
   /** undefined if the end of the room is shown. */

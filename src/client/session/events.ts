@@ -300,6 +300,8 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<QueryResul
   readonly type: 'answer';
   /** The room or person that was queried; '' for all. */
   readonly name: string;
+  /** For a query that lists messages: those that its rows name, as they are now. */
+  readonly messages?: readonly MessageEvent[];
   /** Set if the server pushed this answer without a query, because the result changed. */
   readonly isNews?: true;
   /** The ID of the query. */

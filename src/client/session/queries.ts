@@ -189,6 +189,40 @@ export class Queries {
     queryAt(indexes.next().value as number);
   }
 
+  /** Sends a query whose rows name messages, and then fetches these one at a time. Messages that are gone by then are left out. */
+  listMessages(
+    query: Extract<Query, { readonly type: 'query' }>,
+    options: Pick<QueryOptions, 'after' | 'origin'>,
+  ): void {
+    const onRows = (answer: QueryReply) => {
+      if (answer.type !== 'answer') return;
+      const messages: MessageEvent[] = [];
+      const rows = (answer.rows as readonly { readonly index: number }[]).values();
+      const fetchNext = (): void => {
+        const { done, value: row } = rows.next();
+        if (done)
+          return this.out.emit({
+            ...query,
+            type: 'answer',
+            rows: answer.rows,
+            messages,
+            ...idOf(options.origin),
+          } as AnswerEvent);
+        const onAnswer = (page: QueryReply) => {
+          const message = page.type === 'history' ? lastMessageIn(page) : undefined;
+          if (message?.index === row.index && !message.deleted) messages.push(message);
+          fetchNext();
+        };
+        this.sendQuery(
+          { type: 'history', room: query.name, before: row.index + 1, limit: 1 },
+          { origin: options.origin ?? NO_ORIGIN, onAnswer },
+        );
+      };
+      fetchNext();
+    };
+    this.sendQuery(query, { ...options, onAnswer: onRows });
+  }
+
   /** Sends a query for a file transfer or push notifications. @param then receives the answer or error; no event is emitted */
   queryQuietly(query: QuietQuery, then: (answer: QueryReply | ErrorEvent) => void): void {
     const onError = (code: string, message: string) => then({ type: 'error', code, message });

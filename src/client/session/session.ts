@@ -14,6 +14,7 @@
 import { type Command, toGroupCommands } from '../../chat/commands';
 import { changesTarget } from '../../chat/kinds';
 import { MAX_WATCHED } from '../../chat/limits';
+import { messageListOf } from '../../chat/queries';
 import { type ClientLimits, MAX_NAME_UNITS } from '../../config/client-limits';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
@@ -322,6 +323,7 @@ export class ClientSession {
     const options = { after: Math.max(this.posts.lastChange, markers), origin };
     if (query.type === 'search') search(this.queries, this.out, query, options);
     else if (query.type === 'thread') this.queries.thread(query, options);
+    else if (query.type === 'query' && messageListOf(query.what)) this.queries.listMessages(query, options);
     else if (query.type === 'inbox') this.mentions.inbox(this.nick, options);
     else this.queries.sendQuery(query, options);
     return this.out.take();

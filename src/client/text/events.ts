@@ -133,11 +133,17 @@ function shortened(message: MessageEvent): MessageEvent {
 export function threadLines({ room, messages, more }: ThreadEvent, ignored: readonly string[]): readonly string[] {
   const head = `a thread in ${roomLabel(room)}: ${counted(messages.length, 'message')}${more ? ', and more' : ''}`;
   const rows = withoutIgnored(ignored, messages).map((message) => {
-    const { index, time, nick, nickNow = nick, target } = message;
-    const isOfFirst = target === undefined || target === messages[0]?.index;
-    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${sanitizeLine(`<${nickNow}${botMark(message)}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(shortened(message))}`)}`;
+    const { target } = message;
+    return listedLine(message, target === undefined || target === messages[0]?.index ? '' : `[re #${target}] `);
   });
   return [sanitizeLine(head), ...rows];
+}
+
+/** Formats a message of a list, with its index and date. @param note precedes the text */
+function listedLine(message: MessageEvent, note = ''): string {
+  const { index, time, nick, nickNow = nick } = message;
+  const said = `<${nickNow}${botMark(message)}> ${note}${shownText(shortened(message))}`;
+  return `  #${index} ${dateOf(time)} ${clockOf(time)} ${sanitizeLine(said)}`;
 }
 
 /** Formats a room event, such as a join, as a sentence. */
@@ -246,10 +252,11 @@ export function datedLine(message: MessageEvent): string {
 }
 
 /** The answer to a query, such as `/names`. */
-export function answerLines(answer: AnswerEvent): readonly string[] {
+export function answerLines(answer: AnswerEvent, ignored: readonly string[] = []): readonly string[] {
   const formatTime = (time: number, withClock = false) =>
     withClock ? `${dateOf(time)} ${clockOf(time)}` : dateOf(time);
-  return formatQueryResult(answer, answer.name, formatTime).map(sanitizeLine);
+  const messages = withoutIgnored(ignored, answer.messages ?? []).map((message) => listedLine(message));
+  return [...formatQueryResult(answer, answer.name, formatTime).map(sanitizeLine), ...messages];
 }
 
 /** Formats the inbox: unread direct conversations, then mentions. */

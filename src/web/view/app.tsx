@@ -19,6 +19,7 @@ import { afterDraw, focusRoom } from './focus';
 import { Header } from './header';
 import { Inbox } from './inbox';
 import { Members } from './members';
+import { MessageListView } from './message-list';
 import { Overlays } from './overlays';
 import { closePanel } from './panel';
 import { Search } from './search';
@@ -133,6 +134,8 @@ function panelOf(chat: Chat) {
       return <Search chat={chat} />;
     case 'inbox':
       return <Inbox chat={chat} />;
+    case 'message-list':
+      return chat.messageLists.shown && <MessageListView chat={chat} list={chat.messageLists.shown} />;
     case 'members':
       return <Members chat={chat} />;
     case undefined:

@@ -66,7 +66,7 @@ interface CardProps {
   readonly onOpen: () => void;
 }
 
-/** A message in the search results or the inbox. A click shows it in its room. */
+/** A message in a list, such as the search results. A click shows it in its room. */
 export function MessageCard({ chat, message, onOpen }: CardProps) {
   const { model, navigation } = chat;
   const [nick, room] = [shownNick(message), findRoom(model, message.room)];

@@ -29,7 +29,7 @@ import { remember } from '../../remember';
 import type { Caller } from './callers';
 import { type JsonSchema, objectOf } from './json-schema';
 import { detailsOf, type Problem } from './responses';
-import { PROBLEM, RESULTS } from './results';
+import { MESSAGES, PROBLEM, RESULTS } from './results';
 
 type Values = Readonly<Record<string, unknown>>;
 type Outcome = AckEvent | ErrorEvent;
@@ -309,7 +309,7 @@ const SESSION_QUERIES = [
   queryOperation('cluster', 'the state of the servers'),
 ];
 
-const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row }): Operation => {
+const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList }): Operation => {
   // Every query takes the parameter `name`. Where `--json` has a more specific one, such as `room` or `nick`, that works too.
   const [subject = 'name'] = Object.keys(JSON_FORMS.find(({ type }) => type === what)?.fields ?? {});
   const names = subject === 'name' ? subject : `${subject} (or name)`;
@@ -318,7 +318,7 @@ const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row }): Operation
     name: what,
     summary: `the query ${what} of the chat; ${names} says what is asked about`,
     fields: { [subject]: optional(text), name: optional(text) },
-    result: objectOf({ rows: listOf(record(row)) }),
+    result: objectOf({ rows: listOf(record(row)), ...(messageList && { messages: MESSAGES }) }),
     async run({ caller }, values) {
       const answer = await caller.session.sendQuery({
         type: 'query',
@@ -327,7 +327,8 @@ const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row }): Operation
       });
       if (answer.type === 'error') return answer;
       // Read markers arrive in a separate event type, which has `markers` instead of `rows`.
-      return { result: { rows: answer.rows ?? (answer as { markers?: unknown }).markers } };
+      const { rows = (answer as { markers?: unknown }).markers, messages } = answer;
+      return { result: { rows, messages } };
     },
   };
 });

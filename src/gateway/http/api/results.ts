@@ -86,7 +86,7 @@ export const NAMED_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
 
 export const PROBLEM = record({ title: text, status: count, detail: text, code: text });
 
-const MESSAGES = arrayOf(ref('Message'));
+export const MESSAGES = arrayOf(ref('Message'));
 
 /** The result schemas of the queries that the session answers with an event. */
 export const RESULTS = {

@@ -1,0 +1,58 @@
+/** The state of the panel that shows the result of a query that lists messages of the current room. */
+
+import { fold } from '../chat/names';
+import { messageListOf, type QueryKind } from '../chat/queries';
+import { changeList } from '../client/model/changes';
+import type { ClientEvent, MessageEvent } from '../client/session/events';
+import { changesText } from '../client/session/rooms';
+import type { Chat } from './chat';
+
+export interface ShownList {
+  readonly what: QueryKind;
+  /** Undefined until the first response. */
+  messages: readonly MessageEvent[] | undefined;
+  /** Why the last query failed. */
+  error?: string | undefined;
+  isLoading?: boolean;
+  /** Whether the room has changed since the pending query was sent. Its response is then dropped, and the query repeated. */
+  isStale?: boolean;
+}
+
+export class MessageLists {
+  /** Cleared when another room is shown. */
+  shown: ShownList | undefined;
+
+  constructor(private readonly chat: Chat) {}
+
+  /** Opens the panel. @param messages shown until the servers respond */
+  open(what: QueryKind, messages?: readonly MessageEvent[]): void {
+    this.shown = { what, messages };
+    this.chat.navigation.open({ type: 'message-list' });
+    void this.load(this.shown);
+  }
+
+  onEvent(event: ClientEvent): void {
+    const { shown, chat } = this;
+    // The answer to a typed command.
+    if (event.type === 'answer' && event.messages && fold(event.name) === chat.model.current.key)
+      return this.open(event.what, event.messages);
+    if (event.type !== 'room-event' || !shown) return;
+    shown.messages &&= changeList(shown.messages, event).filter(({ deleted }) => !deleted);
+    if (fold(event.room) !== chat.model.current.key) return;
+    const isChanged = messageListOf(shown.what)?.changedBy.includes(event.event);
+    if (shown.isLoading) shown.isStale ||= isChanged || changesText(event);
+    else if (isChanged && chat.navigation.has('message-list')) void this.load(shown);
+  }
+
+  private async load(list: ShownList): Promise<void> {
+    const { chat } = this;
+    Object.assign(list, { isLoading: true, isStale: false });
+    const answer = await chat.requests.sendQuery({ type: 'query', what: list.what, name: chat.model.current.name });
+    if (list !== this.shown) return;
+    if (list.isStale) return this.load(list);
+    list.isLoading = false;
+    list.error = answer.type === 'error' ? answer.message : undefined;
+    if (answer.type === 'answer') list.messages = answer.messages;
+    chat.redraw();
+  }
+}
