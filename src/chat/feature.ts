@@ -129,8 +129,10 @@ export interface Badge {
   readonly title: string;
   /** Whether the reader contributed to the badge, for example by adding this reaction. */
   readonly isOwn: boolean;
-  /** The command that a click sends, minus the message's `room` and `index`. If missing, a click opens the message's thread. */
+  /** The command that a click sends, minus the message's `room` and `index`. */
   readonly command?: { readonly type: string; readonly [field: string]: unknown };
+  /** Whether a click opens the message's thread. A badge with neither this nor a command is only a label. */
+  readonly opensThread?: true;
 }
 
 /** Declares a kind of room event that is not a message, such as a join or a topic change. */

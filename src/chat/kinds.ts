@@ -127,7 +127,9 @@ export function amended<Message extends Happened & MessageMarks>(
 
 /** The badges shown below a message, such as reactions and the reply count. */
 export function badgesOf(message: MessageMarks, reader: BadgeReader): readonly Badge[] {
-  return WITH_BADGES.flatMap((one) => one.badges?.(message, reader) ?? []);
+  return WITH_BADGES.flatMap((one) =>
+    message.deleted && !one.outlivesTarget ? [] : (one.badges?.(message, reader) ?? []),
+  );
 }
 
 const WITH_BADGES = [...KINDS.values()].filter(({ badges }) => badges);

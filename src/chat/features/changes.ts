@@ -115,7 +115,7 @@ export const changes = feature({
       }),
       badges: ({ replies = [] }: Answered) => {
         const label = replies.length === 1 ? '1 reply' : `${replies.length} replies`;
-        return replies.length === 0 ? [] : [{ label, title: label, isOwn: false }];
+        return replies.length === 0 ? [] : [{ label, title: label, isOwn: false, opensThread: true }];
       },
       outlivesTarget: true,
     }),

@@ -35,6 +35,8 @@ export interface MessageAction {
   readonly key: string;
   /** Returns the text with which to prefill the draft. If undefined, the command needs no input and runs immediately. */
   readonly start?: (message: MessageEvent) => string;
+  /** The label in the web app's menu, where a click runs what `start` returns. Omitted if the web app has controls of its own. */
+  readonly menuLabel?: (message: MessageEvent) => string;
   /** With `own`, the action defaults to the user's own last message if none is selected. */
   readonly of?: 'own';
 }

@@ -38,8 +38,8 @@ export const COMMANDS: readonly CommandEntry[] = [
 ];
 
 /** The commands that the interactive clients offer as actions on a message. */
-export const MESSAGE_COMMANDS = COMMANDS.flatMap(({ onMessage, action }) =>
-  onMessage ? [{ ...onMessage, action }] : [],
+export const MESSAGE_COMMANDS = COMMANDS.flatMap(({ name, onMessage, action }) =>
+  onMessage ? [{ ...onMessage, name, action }] : [],
 );
 export type MessageCommand = (typeof MESSAGE_COMMANDS)[number];
 

@@ -38,16 +38,24 @@ export function Below({ chat, message, isUnfolded }: Props & { isUnfolded: boole
   );
 }
 
-/** A message's reactions and reply count. */
+/** A message's labels, reactions and reply count. */
 export function Badges({ chat, message, isInThread }: Props & { isInThread: boolean }) {
   const { preferences, person } = chat.model;
-  const badges = badgesFor(message, preferences.ignored, person).filter(({ command }) => command || !isInThread);
+  const badges = badgesFor(message, preferences.ignored, person).filter(
+    ({ opensThread }) => !(opensThread && isInThread),
+  );
   if (badges.length === 0) return null;
   const send = (command: object) =>
     chat.act((model) => run(model, post({ ...command, room: model.current.name, index: message.index } as Command)));
-  const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ command }) => !command)];
+  const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ opensThread }) => opensThread)];
+  const labels = badges.filter(({ command, opensThread }) => !command && !opensThread);
   return (
     <div class="badges">
+      {labels.map(({ label, title }) => (
+        <small key={label} class="tag" title={sanitizeLine(title)}>
+          {sanitizeLine(label)}
+        </small>
+      ))}
       {reactions.map(({ label, title, isOwn, command }, at) => (
         <button
           key={at}

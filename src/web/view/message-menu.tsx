@@ -1,7 +1,9 @@
 /** The actions on a message: the common ones in a hover toolbar, and all of them in a menu. */
 
 import { post } from '../../client/commands/actions';
+import { parseInput } from '../../client/commands/input';
 import { linkTo } from '../../client/commands/place';
+import { MESSAGE_COMMANDS } from '../../client/commands/table';
 import { answeredBy } from '../../client/model/changes';
 import { shownNick } from '../../client/model/messages';
 import { run } from '../../client/model/run-command';
@@ -13,7 +15,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { isTouch } from '../screen';
 import { focusInput, focusSoon } from './focus';
-import { IconButton } from './icon';
+import { IconButton, isIconName } from './icon';
 import { type Choice, Menu, placeOf } from './menu';
 import { Modal } from './modal';
 
@@ -130,6 +132,7 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
       act: () => showThread(chat, message),
     },
     isThere && isOwn && { icon: 'edit', label: 'Edit', act: () => beginEdit(chat, message) },
+    ...(isThere ? commandChoices(chat, message) : []),
     isThere && { icon: 'copy', label: 'Copy text', act: () => chat.copy(message.text) },
     copied !== message.text && { icon: 'code', label: 'Copy code', act: () => chat.copy(copied) },
     { icon: 'link', label: 'Copy link', act: () => chat.copy(link) },
@@ -143,6 +146,15 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
       },
   ];
   return all.filter((choice) => choice !== false);
+}
+
+/** The slash commands that ask for an entry in the menu. Each gets the icon of its name, if there is one. */
+function commandChoices(chat: Chat, message: MessageEvent): readonly Choice[] {
+  return MESSAGE_COMMANDS.flatMap(({ name, start, menuLabel }) => {
+    if (!start || !menuLabel) return [];
+    const act = () => chat.act((model) => run(model, parseInput(start(message), model.current.name, 'window')));
+    return [{ icon: isIconName(name) ? name : 'next', label: menuLabel(message), act }];
+  });
 }
 
 export function DeleteMessage({ chat, message }: Props) {
