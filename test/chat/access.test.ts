@@ -38,6 +38,8 @@ const COMMANDS = `
   cancel-upload      yes     yes    yes      yes      yes   yes  yes    .      .        .      .       .
   cancel-upload:other .       .      .        .        .     .    .     .      .        .      .       .
   react              R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
+  pin                R..     RPC    RP.      R..      ...   .P.  ...   ...    ...      ...    ...     ...
+  unpin              R..     RPC    RP.      R..      ...   .P.  ...   ...    ...      ...    ...     ...
   edit               R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   edit:other         ...     ...    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   delete             R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
@@ -108,6 +110,7 @@ const QUERIES = `
   chunk:other         .       .      .        .        .     .    .     .      .        .      .       .
   why                R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   place              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
+  pins               R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   names              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   options            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   invited            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -305,6 +308,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'share', room, file: idOfSecret(secretOf('whole')), name: 'a', text },
     { type: 'cancel-upload', file: idOfSecret(secretOf('whole')) },
     { type: 'react', room, index: 1, emoji: 'x', on },
+    ...(['pin', 'unpin'] as const).map((type) => ({ type, room, index: 1 })),
     { type: 'edit', room, index: 1, text },
     { type: 'delete', room, index: 1 },
     { type: 'erase-person', who, confirmed: true },
@@ -447,7 +451,7 @@ function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarn
     const file = upload('dora', name);
     server.request(numberOf('dora'), { type: 'chunk', id: 1, file, index: 1, bytes: Buffer.from(name) });
     server.pass(20);
-    stage.does('dora', { type: 'share', room, file, name: 'file', text: '' });
+    stage.does('dora', { type: 'share', room, file, name: 'file', text: '' }, { type: 'pin', room, index: 1 });
   }
   return server;
 }
@@ -531,6 +535,10 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'absent':
     case 'settings':
       return query(room).length > 0;
+    case 'pins':
+      return runQuery({ type: 'query', id: 1, what: 'pins', name: room }).some(
+        (one) => one.type === 'answer' && one.rows.length > 0,
+      );
     case 'rooms':
     case 'room-directory':
     case 'markers':

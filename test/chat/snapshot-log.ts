@@ -16,6 +16,7 @@ import {
 import type { Applied } from '../../src/chat/events';
 import { UsedKeys } from '../../src/chat/exactly-once';
 import { Locks } from '../../src/chat/features/locks';
+import { Pins } from '../../src/chat/features/pins';
 import { Pushes } from '../../src/chat/features/push';
 import { ReadMarkers } from '../../src/chat/features/read-markers';
 import type { SessionId } from '../../src/chat/ids';
@@ -67,6 +68,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 4, arbitrary: fc.record({ type: fc.constant('join' as const), room }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('edit' as const), room, index: fc.nat(3), text }) },
   { weight: 2, arbitrary: fc.record({ type: fc.constant('delete' as const), room, index: fc.nat(3) }) },
+  { weight: 3, arbitrary: fc.record({ type: fc.constantFrom('pin', 'pin', 'unpin'), room, index: fc.nat(2) }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('erase-person' as const), who, confirmed: fc.boolean() }) },
   {
     weight: 3,
@@ -316,6 +318,7 @@ export function everything(state: ChatMachine) {
     locks: state.table(Locks).rows(),
     usedKeys: state.table(UsedKeys).rows(),
     ownBudgets: state.table(OwnBudgets).rows(),
+    pins: state.table(Pins).rows(),
     pushes: [state.table(Pushes).sender, state.table(Pushes).size, ...state.table(Pushes).byPerson.values()],
     ...lookedUp(state),
   };

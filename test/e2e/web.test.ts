@@ -461,6 +461,17 @@ testPage('code, emphasis and long messages are drawn; levels, the inbox and conv
   await press(page, 'Copy code');
   await sees(page, /copied/i, '.toast');
   expect(await page.evaluate('navigator.clipboard.readText()')).toBe(trace);
+  await press(page, 'Pinned messages');
+  await sees(page, 'choose Pin in its menu', '.message-list');
+  await openMenu(message(page, 'a plan'));
+  await press(page.locator('.menu'), 'Pin');
+  await message(page, 'a plan').getByTitle('pinned by bob').waitFor();
+  await press(page.locator('.message-list'), /a plan for @bob/);
+  await page.locator('.message-list [aria-current=true]').waitFor();
+  await inspect(page, 'pins');
+  await openMenu(message(page, 'a plan'));
+  await press(page, 'Unpin');
+  await sees(page, 'choose Pin in its menu', '.message-list');
   await press(page, 'Which messages notify you');
   await press(page, 'Mute');
   await page.locator('nav').getByLabel('muted').waitFor();

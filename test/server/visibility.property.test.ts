@@ -257,6 +257,7 @@ class Scene {
       { type: 'share', room: room.name, file: room.file, name: this.newSecret(room), text: '' },
       say(`bea mal ivy needle ${this.newSecret(room)}`, room.name),
       { type: 'topic', room: room.name, text: this.newSecret(room) },
+      { type: 'pin', room: room.name, index: 1 },
     ];
     for (const command of commands) expect(this.does('ann', command)).toBe(true);
   }

@@ -13,6 +13,7 @@ import { messages } from './messages';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
 import { people } from './people';
+import { pins } from './pins';
 import { push } from './push';
 import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
@@ -44,4 +45,5 @@ export const FEATURES = [
   consumers,
   locks,
   push,
+  pins,
 ] as const;

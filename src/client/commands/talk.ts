@@ -108,6 +108,33 @@ export const TALK: readonly CommandEntry[] = [
     onMessage: { title: 'Delete', key: 'x', of: 'own', start: ({ index }) => `/delete #${index}` },
   },
   {
+    name: 'pin',
+    usage: '[#INDEX]',
+    help: 'pin the message that you picked, or the last one, for everybody here',
+    action: (reference, _, room) =>
+      ofMessage('pin', reference, room, (name, index) => post({ type: 'pin', room: name, index })),
+    onMessage: {
+      title: 'Pin or unpin',
+      key: 'p',
+      start: ({ index, pinnedBy }) => `/${pinnedBy ? 'unpin' : 'pin'} #${index}`,
+      menuLabel: ({ pinnedBy }) => (pinnedBy ? 'Unpin' : 'Pin'),
+    },
+  },
+  {
+    name: 'unpin',
+    usage: '[#INDEX]',
+    help: 'unpin the message that you picked, or the last one',
+    action: (reference, _, room) =>
+      ofMessage('unpin', reference, room, (name, index) => post({ type: 'unpin', room: name, index })),
+  },
+  {
+    name: 'pins',
+    usage: '[ROOM]',
+    help: 'list the pinned messages of this room, or of another one',
+    action: (other, _, room) => inRoom(other || room, (name) => sendQuery({ type: 'query', what: 'pins', name })),
+    json: jsonForm('pins', { room: optional(text) }, (_, name) => sendQuery({ type: 'query', what: 'pins', name })),
+  },
+  {
     name: 'copy',
     usage: '[#INDEX]',
     ...onlyInWindow('synod history --json has the exact text'),

@@ -12,6 +12,7 @@ import { focusSoon } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
 import { withLinks } from './markdown';
 import { Menu, placeOf } from './menu';
+import { showMessageList } from './message-list';
 import { findPerson, presenceOf } from './people';
 import { RoomName } from './room-name';
 import { showSearch } from './search';
@@ -70,6 +71,9 @@ export function Header({ chat }: { chat: Chat }) {
           <Icon name="people" label="Members" />
           <small>{people.length}</small>
         </button>
+      )}
+      {name !== NO_ROOM && (
+        <IconButton icon="pin" label="Pinned messages" onClick={() => showMessageList(chat, 'pins')} />
       )}
       {name !== NO_ROOM && (
         <IconButton

@@ -6,6 +6,7 @@ import { Catalogue, JSON_LINES } from '../../../src/backup/import/catalogue';
 import { linesOf, Sorter } from '../../../src/backup/import/files';
 import { importFiles } from '../../../src/backup/import/import';
 import { NewChat } from '../../../src/backup/import/new-chat';
+import { Pins } from '../../../src/chat/features/pins';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { nickName, roomName, skeletonOf } from '../../../src/chat/names';
 import { refuseText } from '../../../src/chat/text';
@@ -70,6 +71,24 @@ describe('JSON Lines', () => {
     const later = Object.assign(new World(), { state: chat, timeMs: chat.monotonicTime });
     expect([later.knock(id(3), 'mallory'), later.knock(id(4), 'mallory')]).toEqual(['removed', 'nick-in-use']);
     expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'snapshots']);
+  });
+
+  test('pins come back, except those that were removed', async () => {
+    const world = World.withTwo().governedBy(ALICE);
+    for (const index of [1, 2]) {
+      const { position = 0 } = world.say(BOB, 'lobby', 'text').events[0] ?? {};
+      const messages = [{ room: 'lobby', index, position, author: 2, isText: true, isDeleted: false }];
+      world.apply({
+        type: 'checked',
+        group: world.group(ALICE, { type: 'pin', room: 'lobby', index }),
+        messages,
+        erasedAt: 0,
+      });
+    }
+    world.does(BOB, { type: 'unpin', room: 'lobby', index: 1 });
+    const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+    const [by, author] = [ALICE, BOB].map((session) => chat.people.get(keyFor(session))?.number);
+    expect(chat.table(Pins).rows()).toEqual([{ room: 'lobby', index: 2, author, by }]);
   });
 
   test('bots and webhooks come back as such, with their owner, their token and the mark on their messages', async () => {

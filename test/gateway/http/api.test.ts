@@ -386,6 +386,20 @@ describe('the API', () => {
       await until('the stream ends', () => second.read.hasEnded);
     }));
 
+  test('the list of pins has the messages as they are now', () =>
+    withPrograms(async ({ call, room }) => {
+      for (const text of ['one', 'two', 'three']) {
+        const { index } = await call('post', { room, text });
+        expect(await call('pin', { room, index })).toMatchObject({ status: 200 });
+      }
+      await call('edit', { room, index: 1, text: 'first' });
+      await call('unpin', { room, index: 2 });
+      expect(await call(`pins?room=${room}`)).toMatchObject({
+        rows: [{ index: 3 }, { index: 1 }],
+        messages: [{ text: 'three' }, { text: 'first', pinnedBy: expect.any(String) }],
+      });
+    }));
+
   test('a comment has no empty line after it, which httpx-sse would report as an event', () =>
     withPrograms(async ({ gateway, stream }) => {
       const { read } = await stream();

@@ -106,6 +106,8 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   react: 'react to a message; index 0 is the last one, and on: false removes the reaction',
   edit: 'replace the text of your own message',
   delete: 'delete a message, and erase it from all servers',
+  pin: 'pin a message in its room',
+  unpin: 'unpin a message, whoever pinned it',
   level: 'choose which messages of a room notify you',
   retain: 'set how much of a room is kept, such as "30d, 10MB"; older messages are deleted at once',
   invite: 'invite somebody into a room',

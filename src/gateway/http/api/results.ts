@@ -48,6 +48,7 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][num
   file: optional(record({ ...fieldsOf(Attachment), url: optional(text) })),
   replies: optional(listOf(count)),
   reactions: optional(listOf(record({ emoji: text, by: listOf(record({ nick: text, author: optional(count) })) }))),
+  pinnedBy: optional(text),
   matches: optional(listOf(listOf(count))),
   unread: optional(flag),
 };

@@ -1,0 +1,244 @@
+/**
+ * Pinned messages. Any member or bot who may post in a room may pin and unpin there, and whoever may read the room may list its pins.
+ *
+ * The table names messages by index and holds no text. The mark on a message comes from the events `pin` and `unpin` instead, so
+ * that it arrives with the history.
+ */
+
+import { counted } from '../../lib/format';
+import { count, type Of, record, SchemaError, text } from '../../lib/schema';
+import type { Request } from '../application';
+import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
+import {
+  budgetName,
+  checkedMessage,
+  messageIn,
+  noSuchRoom,
+  notInRoom,
+  readableRoom,
+  refuseInRoom,
+  roomOrConversation,
+} from '../checks';
+import { aboutMessage, command, event, feature, query, type Result, since } from '../feature';
+import type { PersonKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
+import { isConversation, roomLabel } from '../names';
+import type { Refusal } from '../refusals';
+import type { Mark } from '../retention';
+import { maxRoomKeyUnits, type Room } from '../rooms';
+import type { ChatState } from '../state';
+import type { ImportedEvent, ImportedMessage, Table, TableFormat } from '../table';
+
+/** The maximum number of pins in one room, of one person with their bots, and in the cluster. */
+export const MAX_PINS_IN_ROOM = 50;
+export const MAX_PINS_OF_ONE = 1000;
+const MAX_PINS = 100_000;
+
+/** `room`: the room's key. `author` and `by`: the numbers of the people who wrote and pinned the message; 0 for no account. */
+const Pin = record({ room: text, index: count, author: count, by: count });
+type Pin = Of<typeof Pin>;
+
+export class Pins implements Table<Pin> {
+  static readonly format: TableFormat<Pin> = {
+    name: 'pins',
+    row: Pin,
+    since: BUDGETS_VERSION,
+    check({ room, index }, snapshot) {
+      snapshot.once('pin', `${index} ${room}`);
+      if (index === 0 || index > snapshot.messagesOf(room)) throw new SchemaError('a pin names no message');
+    },
+    bounds: (limits) => ({ 'pins.room': maxRoomKeyUnits(limits) }),
+  };
+
+  /** The pins of each room, in the order in which they were made. */
+  private readonly byRoom = new Map<string, readonly Pin[]>();
+  private readonly countsByPinner = new Map<number, number>();
+  size = 0;
+
+  constructor(private readonly state: ChatState) {}
+
+  rows(): readonly Pin[] {
+    return [...this.byRoom.values()].flat();
+  }
+
+  restore(rows: readonly Pin[]): void {
+    for (const pin of rows) this.put(pin);
+  }
+
+  of(room: string): readonly Pin[] {
+    return this.byRoom.get(room) ?? [];
+  }
+
+  has(room: string, index: number): boolean {
+    return this.of(room).some((pin) => pin.index === index);
+  }
+
+  /** How many of the pins a person made. @param by the person's number */
+  countOf(by: number): number {
+    return this.countsByPinner.get(by) ?? 0;
+  }
+
+  add(pin: Pin): void {
+    this.put(pin);
+    this.state.note(`pin ${pin.room} ${pin.index} ${pin.author} ${pin.by}`);
+  }
+
+  remove(room: string, index: number): void {
+    this.removeWhere(room, (pin) => pin.index === index);
+  }
+
+  onMessageDeleted(room: string, index: number): void {
+    this.remove(room, index);
+  }
+
+  /** Erasing a person also erases their `pin` events, so the pins that they made go too. */
+  onPersonErased(person: number): void {
+    for (const room of this.byRoom.keys())
+      this.removeWhere(room, ({ author, by }) => author === person || by === person);
+  }
+
+  /** This also covers a deleted room, whose floor moves to its end. */
+  onFloorMoved(room: string, floor: Mark): void {
+    this.removeWhere(room, ({ index }) => index <= floor.index);
+  }
+
+  onRoomRemoved(room: string): void {
+    this.removeWhere(room, () => true);
+  }
+
+  onEventImported({ kind, room, author: by }: ImportedEvent, { index, author }: ImportedMessage): void {
+    const fits = this.of(room).length < MAX_PINS_IN_ROOM && this.size < MAX_PINS;
+    if (kind === 'pin' && fits && !this.has(room, index)) this.add({ room, index, author, by });
+    if (kind === 'unpin') this.remove(room, index);
+  }
+
+  private put(pin: Pin): void {
+    this.byRoom.set(pin.room, [...this.of(pin.room), pin]);
+    this.addToCounts(pin, 1);
+  }
+
+  private removeWhere(room: string, isRemoved: (pin: Pin) => boolean): void {
+    for (const pin of this.of(room).filter(isRemoved)) {
+      this.byRoom.set(
+        room,
+        this.of(room).filter((other) => other !== pin),
+      );
+      this.addToCounts(pin, -1);
+      this.state.note(`no pin ${room} ${pin.index}`);
+    }
+    if (this.of(room).length === 0) this.byRoom.delete(room);
+  }
+
+  private addToCounts({ by }: Pin, change: number): void {
+    this.size += change;
+    this.countsByPinner.set(by, this.countOf(by) + change);
+    if (this.countOf(by) === 0) this.countsByPinner.delete(by);
+  }
+}
+
+/** Pins the message at `index`. It has no effect if the message is pinned already. */
+const pin = command('pin', { room: text, index: count }, (request, { room: name, index }): Result => {
+  const { state, person } = request;
+  const room = roomToPinIn(request, name);
+  if ('code' in room) return room;
+  const message = checkedMessage(request, room, name, index);
+  if ('code' in message) return message;
+  if (message.position <= state.unerased.erasedThrough(message.author))
+    return { code: 'no-such-message', message: `message ${index} was deleted` };
+  if (state.table(Pins).has(room.key, index)) return undefined;
+  const refusal = refuseOneMore(request, room);
+  if (refusal) return refusal;
+  state.table(Pins).add({ room: room.key, index, author: message.author, by: person.number });
+  return request.emit(room, { kind: 'pin', target: index });
+});
+
+/**
+ * Unpins the message at `index`, whoever pinned it. The event is emitted even if the table has no such pin: erasing a person also
+ * erases their `unpin` events, which can leave a message marked as pinned.
+ */
+const unpin = command('unpin', { room: text, index: count }, (request, { room: name, index }): Result => {
+  const room = roomToPinIn(request, name);
+  if ('code' in room) return room;
+  const target = messageIn(room, name, index);
+  if (typeof target !== 'number') return target;
+  request.state.table(Pins).remove(room.key, target);
+  return request.emit(room, { kind: 'unpin', target });
+});
+
+/** The room that a command names, if the sender may change its pins. Anonymous users may not: each new one would get a new budget. */
+function roomToPinIn({ application, state, person }: Request, name: string): Room | Refusal {
+  const room = roomOrConversation(state, person, name);
+  if (!room) return notInRoom(name);
+  if (person.role === 'anonymous')
+    return { code: 'not-allowed', message: 'anonymous users cannot pin or unpin messages' };
+  return refuseInRoom(application, person.key, state.editRoom(room.key)) ?? room;
+}
+
+/** Refuses another pin if the room, the sender's budget or the cluster has too many. */
+function refuseOneMore({ application, state, person }: Request, room: Room): Refusal | undefined {
+  const table = state.table(Pins);
+  const full = (who: string, max: number): Refusal => ({
+    code: 'list-full',
+    message: `${who} ${max} pinned messages, the most allowed; unpin one first`,
+  });
+  if (table.of(room.key).length >= MAX_PINS_IN_ROOM)
+    return full(isConversation(room.key) ? 'this conversation has' : `#${room.name} has`, MAX_PINS_IN_ROOM);
+  const usedBy = (account: PersonKey) => table.countOf(state.people.get(account)?.number ?? 0);
+  if (totalOf(accountsOf(state, person.key), usedBy) >= MAX_PINS_OF_ONE && !isExempt(state, person.key))
+    return full(`${budgetName(state, person.key)} have`, MAX_PINS_OF_ONE);
+  if (table.size >= MAX_PINS) return full('this chat has', MAX_PINS);
+  return refuseTreeShare(application, person.key, {
+    name: 'pins',
+    code: 'list-full',
+    capacity: MAX_PINS,
+    used: table.size,
+    usedBy,
+  });
+}
+
+/** The nick that the person had when they pinned the message. */
+type Pinned = { readonly pinnedBy?: string | undefined };
+
+const pinned = event('pin', {
+  format: ({ nick, target }) => `${nick} pinned message ${target}`,
+  onTarget: (_: Pinned, { nick }): Pinned => ({ pinnedBy: nick }),
+  badges: ({ pinnedBy }: Pinned) =>
+    pinnedBy ? [{ label: 'pinned', title: `pinned by ${pinnedBy}`, isOwn: false }] : [],
+});
+
+const unpinned = event('unpin', {
+  format: ({ nick, target }) => `${nick} unpinned message ${target}`,
+  onTarget: (_: Pinned): Pinned => ({ pinnedBy: undefined }),
+});
+
+/** Lists the pinned messages of a room, the latest pin first. */
+const list = query(
+  'pins',
+  { index: count },
+  {
+    answer: (context) => {
+      const { state, name } = context;
+      const room = readableRoom(context);
+      // A conversation does not exist before its first message.
+      if (!room) return isConversation(name) ? [] : noSuchRoom(name);
+      return state
+        .table(Pins)
+        .of(room.key)
+        .map(({ index }) => ({ index }))
+        .reverse();
+    },
+    messageList: {
+      title: 'Pinned messages',
+      hint: 'To keep a message here, choose Pin in its menu.',
+      changedBy: ['pin', 'unpin'],
+    },
+    format: ({ length }, name) => [`${roomLabel(name)} has ${counted(length, 'pinned message')}`],
+  },
+);
+
+export const pins = feature({
+  commands: [since(BUDGETS_VERSION, aboutMessage(pin)), since(BUDGETS_VERSION, unpin)],
+  events: [pinned, unpinned],
+  queries: [list],
+  tables: [Pins],
+});

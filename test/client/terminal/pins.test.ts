@@ -1,0 +1,33 @@
+import type { RoomEvent } from '../../../src/client/session/events';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { message, roomEvent, Story } from './window-model';
+
+const screen = (story: Story) =>
+  view(story.state, UNICODE_GLYPHS)
+    .conversation.join('\n')
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
+    .replace(/\u001b\[[\d;]*m/g, '');
+const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
+const about = (event: string, target: number) => roomEvent({ event, position: 100, index: 3, target } as RoomEvent);
+const [second, third] = [message({ index: 2, text: 'the plan' }), message({ index: 3, text: 'other' })];
+
+test('the key pins the picked message, or unpins it; without one, /pin means the last message', () => {
+  const story = Story.online().hear(second, third).press('C-up', 'C-up', 'M-p').enter('').hear(about('pin', 2));
+  expect(screen(story)).toMatch(/the plan *\n.*pinned/);
+  story.press('C-up', 'C-up', 'M-p').enter('').enter('/pin').hear(about('unpin', 2));
+  expect(screen(story)).not.toContain('pinned');
+  expect(sent(story)).toEqual([
+    { type: 'pin', room: 'lobby', index: 2 },
+    { type: 'unpin', room: 'lobby', index: 2 },
+    { type: 'pin', room: 'lobby', index: 3 },
+  ]);
+});
+
+test('/pins lists the messages, and a deleted one leaves neither its text nor its mark', () => {
+  const story = Story.online().hear(second, third, about('pin', 2)).enter('/pins');
+  expect(story.effects()).toMatchObject([{ query: { what: 'pins', name: 'lobby' } }]);
+  story.hear({ type: 'answer', what: 'pins', name: 'lobby', rows: [{ index: 2 }], messages: [second] });
+  expect(screen(story)).toMatch(/#lobby has 1 pinned message *\n.*#2 .*<bob> the plan/);
+  expect(screen(story.hear(about('delete', 2)))).not.toMatch(/the plan|┊ pinned/);
+});
