@@ -129,8 +129,10 @@ export interface Badge {
   readonly title: string;
   /** Whether the reader contributed to the badge, for example by adding this reaction. */
   readonly isOwn: boolean;
-  /** The command that a click sends, minus the message's `room` and `index`. If missing, a click opens the message's thread. */
+  /** The command that a click sends, minus the message's `room` and `index`. */
   readonly command?: { readonly type: string; readonly [field: string]: unknown };
+  /** Whether a click opens the message's thread. A badge with neither this nor a command is only a label. */
+  readonly opensThread?: true;
 }
 
 /** Declares a kind of room event that is not a message, such as a join or a topic change. */
@@ -175,8 +177,18 @@ export interface QueryDescription<What extends string, Row extends Fields> {
   answer(context: QueryContext): readonly ValuesOf<Row>[] | string;
   /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */
   scans?(context: QueryContext): number;
-  /** Formats the result as human-readable lines of text. */
+  /** Set if the query names a room, and each row has the `index` of a message there. Clients then fetch and show those messages. */
+  readonly messageList?: MessageList;
+  /** Formats the result as human-readable lines of text. The messages of a `messageList` follow these lines. */
   format(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
+}
+
+export interface MessageList {
+  readonly title: string;
+  /** What an empty list says. */
+  readonly hint: string;
+  /** The kinds of events after which an open list is queried again. */
+  readonly changedBy: readonly string[];
 }
 
 export function query<const What extends string, const Row extends Fields>(

@@ -3,15 +3,14 @@
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
-import { messageIn, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../checks';
+import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../checks';
 import type { CheckedMessage } from '../events';
 import { aboutMessage, command, event, feature, type Happened, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
 import type { Refusal } from '../refusals';
-import type { Room } from '../rooms';
-import { excerpt, refuseText } from '../text';
+import { refuseText } from '../text';
 import { mayRead } from '../visibility';
 
 /** A message tracks at most this many replies, the newest ones. */
@@ -74,23 +73,6 @@ function hasCapacityToDelete({ application, state, person }: Request): boolean {
   );
 }
 
-/** The message that a command names, as the session's server looked it up before proposing the command. */
-function checkedMessage(
-  { state, checked }: Request,
-  room: Room,
-  name: string,
-  index: number,
-): CheckedMessage | Refusal {
-  if (index === 0) return { code: 'no-such-message', message: 'give the number of the message, which is 1 or higher' };
-  const kept = messageIn(room, name, index);
-  if (typeof kept !== 'number') return kept;
-  const found = checked.find((one) => one.room === room.key && one.index === index);
-  const which = `message ${index} of ${excerpt(name)}`;
-  if (!found) return { code: 'no-such-message', message: `${which} cannot be read now; try again` };
-  const isGone = found.isDeleted || state.unerased.hasMessage(room.key, index);
-  return isGone ? { code: 'no-such-message', message: `${which} was deleted` } : found;
-}
-
 function notYours({ index }: CheckedMessage, what: string): Refusal {
   return { code: 'not-author', message: `you can only ${what} your own messages, and message ${index} is not yours` };
 }
@@ -133,7 +115,7 @@ export const changes = feature({
       }),
       badges: ({ replies = [] }: Answered) => {
         const label = replies.length === 1 ? '1 reply' : `${replies.length} replies`;
-        return replies.length === 0 ? [] : [{ label, title: label, isOwn: false }];
+        return replies.length === 0 ? [] : [{ label, title: label, isOwn: false, opensThread: true }];
       },
       outlivesTarget: true,
     }),

@@ -126,7 +126,7 @@ function linesOf(
     case 'inbox':
       return remarks(inboxLines(event, ignored));
     case 'answer':
-      return remarks(answerLines(event));
+      return remarks(answerLines(event, ignored));
     case 'why':
       return remarks(whyLines(event));
     case 'cluster':

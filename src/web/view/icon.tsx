@@ -36,6 +36,7 @@ const PATHS = {
   next: 'M9.5 5l7 7-7 7',
   people: `${circle(9, 8, 3.5)}M2.5 20a6.5 6 0 0 1 13 0M16 4.8a3.5 3.5 0 0 1 0 6.4M18.5 15q3 1.5 3 5`,
   person: `${circle(12, 8, 4)}M5 20.5a7 6 0 0 1 14 0`,
+  pin: 'M8 3.5h8M9.5 3.5v6L6 13v2h12v-2l-3.5-3.5v-6M12 15v6',
   plus: 'M12 5v14M5 12h14',
   reply: 'M9 6l-5 5 5 5M4.5 11H14q6 0 6 7',
   search: `${circle(10.5, 10.5, 6.5)}M15.5 15.5l5 5`,
@@ -48,6 +49,10 @@ const PATHS = {
 };
 
 export type IconName = keyof typeof PATHS;
+
+export function isIconName(name: string): name is IconName {
+  return Object.hasOwn(PATHS, name);
+}
 
 /** @param label the accessible name; omit it if adjacent text says the same */
 export function Icon({ name, label }: { name: IconName; label?: string }) {

@@ -48,6 +48,7 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][num
   file: optional(record({ ...fieldsOf(Attachment), url: optional(text) })),
   replies: optional(listOf(count)),
   reactions: optional(listOf(record({ emoji: text, by: listOf(record({ nick: text, author: optional(count) })) }))),
+  pinnedBy: optional(text),
   matches: optional(listOf(listOf(count))),
   unread: optional(flag),
 };
@@ -86,7 +87,7 @@ export const NAMED_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
 
 export const PROBLEM = record({ title: text, status: count, detail: text, code: text });
 
-const MESSAGES = arrayOf(ref('Message'));
+export const MESSAGES = arrayOf(ref('Message'));
 
 /** The result schemas of the queries that the session answers with an event. */
 export const RESULTS = {
