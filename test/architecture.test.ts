@@ -1,4 +1,4 @@
-/** Keeps the layout of docs/ARCHITECTURE.md true: who may import whom, and where time, chance and node may come in. */
+/** Keeps the layout of docs/explanation/architecture.md true: who may import whom, and where time, chance and node may come in. */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** What src/lib/schema.ts describes, in words: for docs/PROTOCOL.md. */
+/** What src/lib/schema.ts describes, in words: for docs/reference/protocol.md. */
 
 import { KINDS, numberOfKind } from '../src/chat/kinds';
 import { STORED_DETAIL_KEYS } from '../src/lib/legacy-names';

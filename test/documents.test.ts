@@ -1,12 +1,11 @@
-/** What other programs rely on is in the documents: every JSON object that goes in or comes out, and every exit status. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+/** The documents agree with the code: generated tables are current, hand-written ones are complete, and all links resolve. */
+import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
 import { ChatRecord, readRecords } from '../src/backup/export/records';
 import { Entry, GroupCommand } from '../src/chat/commands';
 import { QueryResult } from '../src/chat/queries';
 import { parseJsonInput } from '../src/client/commands/input';
-import { LIMIT_SETTINGS, TIMEOUT_SETTINGS } from '../src/config/limits';
 import { clusterSchema } from '../src/config/schema';
 import { EXIT } from '../src/lib/exit';
 import { ClientRequest, ServerMessage } from '../src/protocol/wire/client';
@@ -20,34 +19,71 @@ import {
 } from '../src/protocol/wire/frames';
 import { PeerMessage } from '../src/protocol/wire/peer';
 import { FORMAT } from '../src/store/journal/folder';
+import { LAYERS } from './architecture';
 import { tableOf, tableOfKinds } from './described';
+import * as references from './references';
 
-const root = path.join(__dirname, '..');
-const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
-const bots = read('docs/BOTS.md');
+const { filesIn, read, root } = references;
+const DOCUMENTS = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...filesIn('docs', '.md')];
+
+/** The page, the name in the comment before the table, and a function from the page's present table to the right one. */
+const GENERATED: readonly (readonly [string, string, (present: string) => string])[] = [
+  ['reference/commands', 'slash commands', references.slashCommands],
+  ['reference/commands', 'keys', references.keys],
+  ['reference/command-line', 'command line', references.commandLineCommands],
+  ['reference/command-line', 'shared options', references.sharedOptions],
+  ['reference/settings', 'numeric settings', references.numericSettings],
+  ['reference/limits', 'limits', references.limits],
+  ['reference/http-api', 'operations', references.operations],
+  ['reference/json', 'JSON types', references.jsonTypes],
+  ['adr/README', 'decisions', references.decisions],
+  ['reference/protocol', 'routing frames from a client', () => tableOf(FromClient)],
+  ['reference/protocol', 'routing frames to a client', () => tableOf(ToClient)],
+  ['reference/protocol', 'routing frames from a server', () => tableOf(FromServer)],
+  ['reference/protocol', 'routing frames to a server', () => tableOf(ToServer)],
+  ['reference/protocol', 'requests', () => tableOf(ClientRequest)],
+  ['reference/protocol', 'messages to a client', () => tableOf(ServerMessage)],
+  ['reference/protocol', 'answers to queries', () => tableOf(QueryResult)],
+  ['reference/protocol', 'kinds of events', () => tableOfKinds()],
+  ['reference/protocol', 'messages between servers', () => tableOf(PeerMessage)],
+  ['reference/protocol', 'entries of the log', () => tableOf(Entry)],
+  ['reference/protocol', 'commands', () => tableOf(GroupCommand)],
+];
+
+test.each(GENERATED)('docs/%s.md has the current table of %s; SYNOD_REWRITE=1 writes it', (name, table, generate) => {
+  const file = `docs/${name}.md`;
+  const marker = `<!-- generated: ${table} -->`;
+  const [before, after] = read(file).split(marker);
+  if (after === undefined) throw new Error(`${file} lacks ${marker}`);
+  const present = /^\n(\n\|.*)+/.exec(after)?.[0] ?? '';
+  const right = generate(present.trim()).trim();
+  if (process.env.SYNOD_REWRITE)
+    writeFileSync(path.join(root, file), `${before}${marker}\n\n${right}${after.slice(present.length)}`);
+  else expect(present.trim()).toBe(right);
+});
 
 /** Steps of a post, which only the window is told. */
 const NOT_PRINTED = ['typing', 'upload', 'sent', 'restored', 'cancelled'];
 
-test('docs/BOTS.md has each type of JSON input', () => {
+test('docs/reference/json.md has each type of JSON input', () => {
   const { action } = parseJsonInput('{"type":"?"}', 'lobby');
   const allowed = 'message' in action ? action.message.split('allowed: ')[1]?.split(', ') : undefined;
   expect(allowed?.length).toBeGreaterThan(10);
-  const part = bots.slice(bots.indexOf('## What you can send'), bots.indexOf('## What you get'));
+  const part = read('docs/reference/json.md').split('\n## ')[1];
   for (const type of allowed ?? []) expect(part).toContain(`\`${type}\``);
 });
 
-test('docs/BOTS.md has each type of event', () => {
+test('docs/reference/json.md has each type of event', () => {
   const types = [...read('src/client/session/events.ts').matchAll(/^ {2}readonly type: '([a-z-]+)'/gm)].map(
     ([, type]) => type as string,
   );
   expect(types.length).toBeGreaterThan(15);
-  const part = bots.slice(bots.indexOf('## What you get'));
+  const part = read('docs/reference/json.md').split('## Events')[1];
   for (const type of types) if (!NOT_PRINTED.includes(type)) expect(part).toContain(`\`${type}\``);
 });
 
-test('docs/EXPORT.md has each field of each record, and an example that can be read', () => {
-  const lines = read('docs/EXPORT.md').split('\n');
+test('docs/reference/export.md has each field of each record, and an example that can be read', () => {
+  const lines = read('docs/reference/export.md').split('\n');
   for (const { type, ...fields } of ChatRecord.options.map(({ shape }) => shape)) {
     const row = lines.find((line) => line.startsWith(`| \`${type.value}\``));
     for (const field of Object.keys(fields)) expect(row).toContain(`\`${field}\``);
@@ -56,9 +92,7 @@ test('docs/EXPORT.md has each field of each record, and an example that can be r
   expect([...readRecords('the example', example)]).toHaveLength(3);
 });
 
-describe('the table in docs/CONFIGURATION.md', () => {
-  const table = read('docs/CONFIGURATION.md').split('\n## ')[1] ?? '';
-
+describe('docs/reference/settings.md', () => {
   interface Described {
     readonly properties?: Readonly<Record<string, Described>>;
     readonly items?: Described;
@@ -72,70 +106,66 @@ describe('the table in docs/CONFIGURATION.md', () => {
   }
 
   test('has each key of a configuration, and no other', () => {
-    const listed = (table.match(/^\| `[^|]*/gm) ?? []).flatMap((cell) => cell.match(/[\w.[\]]+/g) ?? []);
+    const tables = read('docs/reference/settings.md').split('## Environment variables')[0] ?? '';
+    const listed = (tables.match(/^\| `[^|]*/gm) ?? []).flatMap((cell) => cell.match(/[\w.[\]]+/g) ?? []);
     expect(listed.sort()).toEqual(keysOf(z.toJSONSchema(clusterSchema, { io: 'input' }) as Described).toSorted());
-  });
-
-  test('has the default and the range of each timeout and limit', () => {
-    for (const [section, settings] of Object.entries({ timeouts: TIMEOUT_SETTINGS, limits: LIMIT_SETTINGS })) {
-      for (const [name, numbers] of Object.entries<readonly number[]>(settings)) {
-        const [min, max, fallback] = numbers.map((number) => number.toLocaleString('en'));
-        expect(table).toContain(`| \`${section}.${name}\` | ${fallback} | ${min} to ${max} |`);
-      }
-    }
   });
 });
 
-test('docs/OPERATIONS.md has each exit status', () => {
-  const part = read('docs/OPERATIONS.md').split('## Exit statuses')[1];
+test('docs/reference/command-line.md has each exit status', () => {
+  const part = read('docs/reference/command-line.md').split('## Exit statuses')[1];
   for (const status of Object.values(EXIT)) expect(part).toContain(`| ${status} |`);
 });
 
-const TABLES: readonly (readonly [string, string])[] = [
-  ['routing frames from a client', tableOf(FromClient)],
-  ['routing frames to a client', tableOf(ToClient)],
-  ['routing frames from a server', tableOf(FromServer)],
-  ['routing frames to a server', tableOf(ToServer)],
-  ['requests', tableOf(ClientRequest)],
-  ['messages to a client', tableOf(ServerMessage)],
-  ['answers to queries', tableOf(QueryResult)],
-  ['kinds of events', tableOfKinds()],
-  ['messages between servers', tableOf(PeerMessage)],
-  ['entries of the log', tableOf(Entry)],
-  ['commands', tableOf(GroupCommand)],
-];
-
-test.each(TABLES)('docs/PROTOCOL.md has all %s as they travel; SYNOD_REWRITE=1 writes them there', (_, table) => {
-  const page = read('docs/PROTOCOL.md');
-  // A table is known by its head and the name in its first row.
-  const start = page.indexOf(table.slice(0, table.indexOf('` |') + 3));
-  if (process.env.SYNOD_REWRITE && start >= 0 && !page.includes(table)) {
-    const rest = page.slice(start).replace(/^(\|.*\n)+/, '');
-    writeFileSync(path.join(root, 'docs/PROTOCOL.md'), `${page.slice(0, start)}${table}\n${rest}`);
-  }
-  expect(read('docs/PROTOCOL.md')).toContain(table);
-});
-
 test('the documents have the versions of the protocol and of the data', () => {
-  const operations = read('docs/OPERATIONS.md');
-  expect(operations).toContain(`protocol (now ${PROTOCOL_VERSION})`);
-  expect(operations).toContain(`data format (now ${FORMAT})`);
-  expect(read('docs/PROTOCOL.md')).toContain(`\`version\` ${OLDEST_VERSION}`);
+  const upgrade = read('docs/how-to/upgrade.md');
+  expect(upgrade).toContain(`protocol (now ${PROTOCOL_VERSION})`);
+  expect(upgrade).toContain(`data format (now ${FORMAT})`);
+  expect(read('docs/reference/protocol.md')).toContain(`\`version\` ${OLDEST_VERSION}`);
   expect(read('CHANGELOG.md')).toContain(`Protocol version ${PROTOCOL_VERSION}, data format ${FORMAT}.`);
 });
 
 test('the documents name files that there are', () => {
   const folders = ['.', 'src', 'test', 'src/client'];
-  for (const document of [
-    'README.md',
-    'CONTRIBUTING.md',
-    'docs/ARCHITECTURE.md',
-    'docs/TESTING.md',
-    'docs/LIBRARY.md',
-    'docs/PROTOCOL.md',
-  ]) {
+  // The changelog and the decision records also name files of the past.
+  for (const document of DOCUMENTS.filter((file) => !/^CHANGELOG|\/adr\//.test(file))) {
     const named = [...read(document).matchAll(/`([\w./-]+\/[\w.-]+\.[jt]s)`/g)].map(([, file]) => file as string);
     const missing = named.filter((file) => !folders.some((folder) => existsSync(path.join(root, folder, file))));
     expect({ document, missing }).toEqual({ document, missing: [] });
   }
+});
+
+test('the architecture lists the folders in the order of their layers', () => {
+  const listed = read('docs/explanation/architecture.md').match(/(?<=^\| `src\/)\w+/gm);
+  expect([...(listed ?? []), 'main.ts']).toEqual(LAYERS);
+});
+
+test('every relative link leads to a file, and to a heading if it has an anchor', () => {
+  const withoutBlocks = (file: string) => read(file).replace(/^ *```[\s\S]*?^ *```/gm, '');
+  const anchorsOf = (file: string) =>
+    (withoutBlocks(file).match(/(?<=^#+ ).*/gm) ?? []).map((heading) =>
+      heading
+        .toLowerCase()
+        .replace(/[^\w -]/g, '')
+        .replaceAll(' ', '-'),
+    );
+  const broken = DOCUMENTS.flatMap((document) =>
+    (withoutBlocks(document).match(/(?<=\]\(|src=")[^)"\s]+/g) ?? [])
+      .filter((link) => {
+        if (/^\w+:/.test(link)) return false;
+        const [target, anchor] = link.split('#');
+        const file = target ? path.join(path.dirname(document), target) : document;
+        return !existsSync(path.join(root, file)) || (anchor !== undefined && !anchorsOf(file).includes(anchor));
+      })
+      .map((link) => `${document}: ${link}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test('the code names only documents that exist', () => {
+  const files = ['src', 'scripts', 'bench', 'ops'].flatMap((folder) =>
+    ['.ts', '.js', '.conf'].flatMap((suffix) => filesIn(folder, suffix)),
+  );
+  const named = files.flatMap((file) => read(file).match(/docs\/[\w/-]+\.md/g) ?? []);
+  expect(named.filter((file) => !existsSync(path.join(root, file)))).toEqual([]);
 });

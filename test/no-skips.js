@@ -9,7 +9,7 @@ module.exports = class {
     );
     if (skipped.length === 0) return;
     const names = skipped.map(({ fullName }) => `  ${fullName}\n`).join('');
-    process.stderr.write(`With CI=true no test may be skipped. docs/TESTING.md says what these need:\n${names}`);
+    process.stderr.write(`With CI=true no test may be skipped. docs/how-to/test.md says what these need:\n${names}`);
     this.error = new Error('tests were skipped');
   }
 

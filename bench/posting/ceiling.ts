@@ -1,6 +1,6 @@
 /**
  * What it costs at least: the bare sockets of this topology, with posts of the same size, the same encryption and syncs, and
- * nothing else. Measured beside the product, in the same run on the same machine. (docs/PERFORMANCE.md says what the product
+ * nothing else. Measured beside the product, in the same run on the same machine. (docs/explanation/performance.md says what the product
  * does beyond it.)
  */
 import { type ChildProcess, fork } from 'node:child_process';

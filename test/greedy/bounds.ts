@@ -1,7 +1,7 @@
 /**
  * How long each text and list of the replicated state may get. The fields come from the description of a snapshot, so a new one
  * fails here until it has a bound. The tables of features declare theirs (`TableFormat.bounds`).
- * docs/SECURITY.md says whose share each is, and what frees it.
+ * docs/reference/limits.md says whose share each is, and what frees it.
  */
 
 import { Locks, MAX_CLAIMS } from '../../src/chat/features/locks';

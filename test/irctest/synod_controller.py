@@ -1,4 +1,4 @@
-"""Runs irctest, the test suite that IRC servers share, on the gateway of Synod (`synod gateway`). docs/TESTING.md has the commands.
+"""Runs irctest, the test suite that IRC servers share, on the gateway of Synod (`synod gateway`). docs/how-to/test.md has the commands.
 
 Each test gets a cluster with an empty log, because nicks belong to people: in an old log the `foo` of the test before would refuse the
 next one. The cluster is started while the test before runs (GATEWAY_SPARE=0: not). It has GATEWAY_SERVERS servers (1), which keep their data

@@ -1,4 +1,4 @@
-/** The records of an export, one per line of JSON (docs/EXPORT.md). A Slack export is converted to the same records. */
+/** The records of an export, one per line of JSON (docs/reference/export.md). A Slack export is converted to the same records. */
 
 import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/kinds';
@@ -124,7 +124,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     })
     .refine(({ kind, details = {} }) => decodeDetails(kind, JSON.stringify(details)), {
       path: ['details'],
-      error: 'expected those of its kind; see docs/EXPORT.md',
+      error: 'expected those of its kind; see docs/reference/export.md',
     }),
   z.strictObject({ type: z.literal('end') }),
 ]);

@@ -36,7 +36,7 @@ export async function importFiles(place: string, backup: Backup, options: Import
     const targets: Targets = new Map();
     collect(place, records, catalogue, sorter, targets);
     for (const line of omissions.lines()) options.tell(line);
-    if (catalogue.isEmpty) throw badInput(place, 'found nothing to import; see docs/EXPORT.md');
+    if (catalogue.isEmpty) throw badInput(place, 'found nothing to import; see docs/reference/export.md');
     const chat = new NewChat(catalogue, options);
     const history = new History([], 0);
     let [bytes, strays] = [0, 0];

@@ -1,4 +1,4 @@
-/** The entry point of the `synod` package: a client library for programs. See `docs/LIBRARY.md` for a guide. */
+/** The entry point of the `synod` package: a client library for programs. See `docs/how-to/library.md` for a guide. */
 export type { Attachment } from '../../chat/attachments';
 export type {
   Answers,

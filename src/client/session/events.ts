@@ -1,6 +1,6 @@
 /**
  * The events that a client emits. `--json` prints them unchanged, so their fields are a public contract, documented in
- * docs/BOTS.md. Times are milliseconds since the epoch.
+ * docs/reference/json.md. Times are milliseconds since the epoch.
  */
 
 import type { Attachment } from '../../chat/attachments';

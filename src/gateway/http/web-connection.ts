@@ -1,6 +1,6 @@
 /**
  * The connection of the web app (src/web), which is a full client, so the gateway only relays its frames. Because that uses the
- * gateway's cluster key, only registered or invited devices are admitted. docs/PROTOCOL.md describes the protocol.
+ * gateway's cluster key, only registered or invited devices are admitted. docs/reference/protocol.md describes the protocol.
  */
 
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';

@@ -1,4 +1,4 @@
-/** The operations of the API against `--json`, whose types docs/BOTS.md lists. test/e2e/openapi.test.ts checks real responses. */
+/** The operations of the API against `--json`, whose types docs/reference/json.md lists. test/e2e/openapi.test.ts checks real responses. */
 import { JSON_FORMS } from '../../../src/client/commands/input';
 import { OPERATIONS } from '../../../src/gateway/http/api/operations';
 

@@ -1,4 +1,4 @@
-/** A client that knows only docs/PROTOCOL.md: it uses none of our codecs, and sends each example of that page to a cluster. */
+/** A client that knows only docs/reference/protocol.md: it uses none of our codecs, and sends each example of that page to a cluster. */
 
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -20,7 +20,7 @@ import { memoryStorage } from '../../../src/store/journal/server-storage';
 import { memoryIndex } from '../../store/search/in-memory';
 import { createTestTransport } from '../transport/limits';
 
-const page = readFileSync(path.join(__dirname, '../../../docs/PROTOCOL.md'), 'utf8');
+const page = readFileSync(path.join(__dirname, '../../../docs/reference/protocol.md'), 'utf8');
 /** Code that begins with a byte or with an array of values. */
 const examples = [...page.matchAll(/`(\\x\w\w[^`]+|\[\d[^`]+)`/g)].map(([, code]) => code as string);
 
@@ -68,7 +68,7 @@ async function startCluster() {
   return JSON.parse(readFileSync(path.join(out, 'keys/client.key'), 'utf8'));
 }
 
-test('the examples of docs/PROTOCOL.md open a session and post', async () => {
+test('the examples of docs/reference/protocol.md open a session and post', async () => {
   const [read, hello, greet, group, ...unsent] = examples;
   expect(unsent).toEqual([]);
   const file = await startCluster();

@@ -55,7 +55,7 @@ export function openApiDocument(): object {
   };
   return {
     openapi: '3.1.0',
-    info: { title: 'Synod', version: VERSION, description: 'docs/BOTS.md of the package explains it.' },
+    info: { title: 'Synod', version: VERSION, description: 'docs/reference/http-api.md of the package explains it.' },
     // Relative to this document, so that it is right below any path of a proxy.
     servers: [{ url: '..' }],
     security: [{ token: [] }],
