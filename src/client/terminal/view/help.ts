@@ -46,7 +46,7 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   'Devices, bots and locks': [...DEVICES, ...PROGRAMS],
 };
 
-const KEYS: Sections = {
+export const KEYS: Sections = {
   'Keys: panes': [
     ['F1', 'this help'],
     ['F2', 'the state of your connection and of the servers'],
