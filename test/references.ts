@@ -43,7 +43,9 @@ export function slashCommands(): string {
 export function keys(): string {
   return table(
     ['keys', 'what they do'],
-    Object.values(KEYS).flat().map((row) => row.map(prose)),
+    Object.values(KEYS)
+      .flat()
+      .map((row) => row.map(prose)),
   );
 }
 

@@ -43,9 +43,19 @@ const RETIRED: readonly Retired[] = [
   { words: 'least', use: 'min', except: /^least(Occupied|Useful)|\bat least\b/i },
   { words: 'operators?', use: 'admin or moderator', except: /^(RPL|ERR)_/, only: isIdentifier },
   // `hook` is also a method of commander.
-  { words: 'hooks?', use: 'webhook', except: /^(SessionHooks|hooks)$/, only: (_, file) => file !== 'src/cli/program.ts' },
+  {
+    words: 'hooks?',
+    use: 'webhook',
+    except: /^(SessionHooks|hooks)$/,
+    only: (_, file) => file !== 'src/cli/program.ts',
+  },
   { words: 'in words$', use: 'format…', only: isIdentifier },
-  { words: '^(answer|place)$', use: 'a name that says what the type is', except: /^[a-z#]|^[A-Z]+$/, only: isIdentifier },
+  {
+    words: '^(answer|place)$',
+    use: 'a name that says what the type is',
+    except: /^[a-z#]|^[A-Z]+$/,
+    only: isIdentifier,
+  },
   { words: '^on link$|link state', use: 'connection', only: isIdentifier },
   {
     words: 'lines?',

@@ -2,7 +2,7 @@
 import type { BenchCluster } from '../lib/cluster';
 import { figure } from '../lib/figures';
 import { Load } from '../lib/load';
-import { type Sustained, measureSustained } from '../lib/sustained';
+import { measureSustained, type Sustained } from '../lib/sustained';
 import { verified } from '../lib/verify';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import { halfLoad } from './half-load';

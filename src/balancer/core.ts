@@ -12,8 +12,8 @@ import {
   type BalancerLimits,
   DROPPED_BYTES,
   DROPS_BEFORE_PAUSE,
-  MAX_PAUSE_MS,
   LONGEST_SLEEP_MS,
+  MAX_PAUSE_MS,
   PAUSE_MS,
   TICK_MS,
 } from '../config/balancer-limits';

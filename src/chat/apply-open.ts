@@ -17,7 +17,7 @@ import {
   NOT_INVITED,
   otherPerson,
 } from './credentials';
-import { isReader, syntheticKey, type PersonKey, withoutCommand } from './ids';
+import { isReader, type PersonKey, syntheticKey, withoutCommand } from './ids';
 import { nickName } from './names';
 import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';

@@ -161,7 +161,12 @@ function moderatorsOf({ people }: ChatState, { moderators }: Room): readonly Per
 }
 
 /** Requires a moderator or an admin, for drastic actions. Unlike the usual check, a room without moderators requires an admin. */
-export function requireStrictModerator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
+export function requireStrictModerator(
+  state: ChatState,
+  room: Room,
+  key: PersonKey,
+  what: string,
+): Refusal | undefined {
   const isOrphan = moderatorsOf(state, room).length === 0;
   return isOrphan
     ? requireAdmin(state, key, `${what}, because #${room.name} has no moderator`)
@@ -170,7 +175,9 @@ export function requireStrictModerator(state: ChatState, room: Room, key: Person
 
 /** Checks the right to rename, archive or delete a room: moderators and admins have it, but only admins for an auto-join room. */
 export function requireLifecycleRight(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
-  return room.options.includes('auto-join') ? requireAdmin(state, key, what) : requireStrictModerator(state, room, key, what);
+  return room.options.includes('auto-join')
+    ? requireAdmin(state, key, what)
+    : requireStrictModerator(state, room, key, what);
 }
 
 /** Requires a moderator or an admin, unless the room has no moderators. @param what the action, which completes the refusal's `… may` */

@@ -1,7 +1,7 @@
 /** Turns the expected errors of all parts into an exit status and one line of text. */
 import { ConfigError } from '../config/problems';
 import { EXIT, ExitError } from '../lib/exit';
-import { fileProblem, isDiskError, formatSystemError } from '../lib/system-errors';
+import { fileProblem, formatSystemError, isDiskError } from '../lib/system-errors';
 import { TransportError } from '../protocol/transport/transport';
 import { HistoryError } from '../store/history/bytes';
 import { StorageError, type StorageErrorCode } from '../store/journal/storage';

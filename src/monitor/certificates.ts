@@ -42,7 +42,11 @@ export class Certificates {
 
   figures(): GatewayFigures['certificates'] {
     const nowMs = this.machine.clock.wallMs();
-    return Array.from(this.known, ([of, known]) => ({ of, untilMs: known.untilMs, isExpiring: isExpiring(known, nowMs) }));
+    return Array.from(this.known, ([of, known]) => ({
+      of,
+      untilMs: known.untilMs,
+      isExpiring: isExpiring(known, nowMs),
+    }));
   }
 
   private async look(): Promise<void> {

@@ -7,8 +7,8 @@ import type {
   CrashVector,
   PaxosReply,
   PaxosRequest,
-  VoteSummary,
   VoterStanding,
+  VoteSummary,
 } from './messages';
 
 /** What must survive a crash, besides the accepted values. */

@@ -18,7 +18,7 @@ import {
 import type { DurableWrite, HardState, StoredState } from './effects';
 import { PaxosError } from './error';
 import { Log } from './log';
-import type { AcceptedValue, CrashVector, VoteSummary, VoterStanding } from './messages';
+import type { AcceptedValue, CrashVector, VoterStanding, VoteSummary } from './messages';
 
 const NO_VOTES: VoteSummary = { ballot: NO_BALLOT, votes: 0 };
 

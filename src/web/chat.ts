@@ -414,7 +414,10 @@ export class Chat {
   }
 
   private speak(text: string): void {
-    this.announcements = [...this.announcements.slice(1 - MAX_ANNOUNCEMENTS), [(this.announcements.at(-1)?.[0] ?? 0) + 1, text]];
+    this.announcements = [
+      ...this.announcements.slice(1 - MAX_ANNOUNCEMENTS),
+      [(this.announcements.at(-1)?.[0] ?? 0) + 1, text],
+    ];
   }
 
   private execute(effect: Effect, cause?: ClientEvent): void {

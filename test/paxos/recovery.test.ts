@@ -348,12 +348,15 @@ describe('a server that is asked by one without memory', () => {
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ vector: [0, 0, 0] }]);
   });
 
-  test.each<VoterStanding>(['new', 'recovering'])('answers while %s, and tells nothing that it accepted', (standing) => {
-    const held = [accepted(0, ballot(1, 2), 'a')];
-    const bench = new Bench({ state: { standing, promised: ballot(1, 2) }, accepted: held });
-    bench.sendRequest(3, recover(2));
-    expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ standing, accepted: [], vector: [1, 1, 2] }]);
-  });
+  test.each<VoterStanding>(['new', 'recovering'])(
+    'answers while %s, and tells nothing that it accepted',
+    (standing) => {
+      const held = [accepted(0, ballot(1, 2), 'a')];
+      const bench = new Bench({ state: { standing, promised: ballot(1, 2) }, accepted: held });
+      bench.sendRequest(3, recover(2));
+      expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ standing, accepted: [], vector: [1, 1, 2] }]);
+    },
+  );
 
   test('asks back at once if it waits for that server, but not so often that both keep each other busy', () => {
     const bench = recovering();

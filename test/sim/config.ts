@@ -40,7 +40,14 @@ function balancerOf(id: number): BalancerConfig {
   return { id, clients: `clients-${id}`, servers: `servers-${id}` };
 }
 
-function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipelineRounds, capacityBytes }: Plan): Limits {
+function limits({
+  snapshotBytes,
+  snapshotRounds,
+  pageRounds,
+  windowRounds,
+  pipelineRounds,
+  capacityBytes,
+}: Plan): Limits {
   const { paxos, chat, server, client, balancer, ...others } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
   return {
     ...others,

@@ -147,7 +147,8 @@ function findBot(state: ChatState, nick: string): Person | Refusal {
 const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Result => {
   const { application, state, person, author } = request;
   const found = state.people.get(state.nicks.holderOf(nick) ?? '');
-  if (!found || found.state === 'removed' || !mayManageBot(state, person, found)) return notYours('bot or webhook', nick);
+  if (!found || found.state === 'removed' || !mayManageBot(state, person, found))
+    return notYours('bot or webhook', nick);
   application.audit(author, remove(request, state.editPerson(found.key), ''));
 });
 

@@ -24,7 +24,7 @@ import { setConsumers } from '../exactly-once';
 import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
 import { addHostToken } from '../host-admin';
-import { CODE_HASH, HOST_ADMIN, syntheticKey, Name, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
+import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';

@@ -68,7 +68,8 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
     const found = findIn(request, change, what);
     if ('code' in found) return found;
     const { room, key } = found;
-    const refusal = type === 'set-moderator' ? requireStrictModerator(state, room, request.person.key, what) : undefined;
+    const refusal =
+      type === 'set-moderator' ? requireStrictModerator(state, room, request.person.key, what) : undefined;
     if (refusal) return refusal;
     dropForgotten(state, room.key);
     const others = room[list].filter((one) => one !== key);
@@ -237,7 +238,11 @@ const settings = query(
         {
           ...{ name, options, pauseMs, retention, messages: room.messages - room.floor.index },
           muted: room.quiet.flatMap((key) => state.people.get(key)?.nick ?? []),
-          ...{ mayModerate: may(requireModerator), maySetModerator: may(requireStrictModerator), mayDelete: may(requireLifecycleRight) },
+          ...{
+            mayModerate: may(requireModerator),
+            maySetModerator: may(requireStrictModerator),
+            mayDelete: may(requireLifecycleRight),
+          },
         },
       ];
     },

@@ -1,7 +1,7 @@
 /** Finds the cluster that a client command connects to: by a configuration, a key file, a link or an address. */
 import { existsSync } from 'node:fs';
 import { CLIENT, keyFileOf } from '../../config/keys/holders';
-import { DEFAULT_URL, joinedKeyFile, baseLinkOf } from '../../config/keys/invitation-link';
+import { baseLinkOf, DEFAULT_URL, joinedKeyFile } from '../../config/keys/invitation-link';
 import { type KeyFile, readClientKey, targetOfKey } from '../../config/keys/key-file';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { type Limits, limitsWithoutConfig } from '../../config/limits';

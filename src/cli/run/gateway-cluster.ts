@@ -72,7 +72,10 @@ function withOwnUrl(target: Target, { webPort, tlsCert, tlsPort }: GatewayFlags)
   if (!webPort || !baseLink.startsWith(`${DEFAULT_URL}/#`)) return target;
   return {
     ...target,
-    baseLink: baseLink.replace(DEFAULT_URL, `http${tlsCert && tlsPort === undefined ? 's' : ''}://localhost:${webPort}`),
+    baseLink: baseLink.replace(
+      DEFAULT_URL,
+      `http${tlsCert && tlsPort === undefined ? 's' : ''}://localhost:${webPort}`,
+    ),
   };
 }
 

@@ -61,7 +61,8 @@ export async function startGateway(flags: GatewayFlags, target: Target): Promise
   const connections = new Connections(protocols, thisMachine.timers);
   const listeners = await listen(flags, tls, (socket) => connections.accept(socket), onRequest, log);
   if (flags.proxy !== undefined) certificates.watchProxy(url);
-  if (flags.webPort && !isChildOfRun()) log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
+  if (flags.webPort && !isChildOfRun())
+    log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
   watch({
     health: () => gatewayHealth(hasBalancer()),
     metrics: async () => gatewayMetrics({ connections: connections.size, certificates: certificates.figures() }),

@@ -8,7 +8,15 @@ import { BALANCER, serverHolder } from '../../config/keys/holders';
 import { makeKeys } from '../../config/keys/make';
 import { loadConfig } from '../../config/load';
 import { showPath } from '../../config/problems';
-import { A_URL, CLUSTER_SIZES, clusterSchema, hostOf, isAddress, isLoopbackHost, isWebAppUrl } from '../../config/schema';
+import {
+  A_URL,
+  CLUSTER_SIZES,
+  clusterSchema,
+  hostOf,
+  isAddress,
+  isLoopbackHost,
+  isWebAppUrl,
+} from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';

@@ -23,7 +23,11 @@ export interface DisplayedMessages {
  * Replaces the message index 0 in an action with that of the default target, and turns `s/old/new/` into an edit.
  * @param typed the input as entered; '' to disable `s/old/new/`
  */
-export function withTargetMessage(action: Action, typed: string, messagesIn: (room: string) => DisplayedMessages): Action {
+export function withTargetMessage(
+  action: Action,
+  typed: string,
+  messagesIn: (room: string) => DisplayedMessages,
+): Action {
   const anyIn = (room: string, make: (index: number) => Action) => {
     const { picked, last } = messagesIn(room);
     const index = picked ?? last();

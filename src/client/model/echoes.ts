@@ -6,7 +6,7 @@ import type { Command } from '../../chat/commands';
 import type { AckEvent, CancelledEvent, MessageEvent, RestoredPost, SentEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { List } from './list';
-import { appendNotice, type FailedEntry, type RoomEntry, type DisplayedMessage, scrollToEnd } from './messages';
+import { appendNotice, type DisplayedMessage, type FailedEntry, type RoomEntry, scrollToEnd } from './messages';
 import type { RoomModel } from './room';
 
 /** `queued`: not sent yet. `sent`: in flight. `committed`: in the log. */

@@ -186,7 +186,8 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
   if (current.draft !== '') return noEffects(notice(model, 'send or delete your draft first'));
   if (of === 'own' && current.echoes.length > 0 && !current.highlighted)
     return noEffects(errorNotice(model, UNCONFIRMED));
-  const index = of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : targetMessageIndex(current);
+  const index =
+    of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : targetMessageIndex(current);
   const at = findMessage(current.entries, index ?? 0);
   if (at === undefined) return noEffects(notice(model, of === 'own' ? 'no message of yours is in view' : NO_MESSAGE));
   const typed = start(current.entries.at(at) as MessageEvent);

@@ -14,8 +14,8 @@ import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
 import {
   type ClientRequest,
-  type ServerSummary,
   type ServerMessage,
+  type ServerSummary,
   TOO_MANY_QUERIES,
   type WireEvent,
 } from '../../protocol/wire/client';

@@ -579,7 +579,8 @@ export class Connection implements Handler, Recipient {
       case 'room-event':
         return this.onRoomEvent(event);
       case 'typing':
-        if (isTwoPersonConversation(event.room) || this.rooms.has(fold(event.room))) this.write(lineOfTyping(event, this));
+        if (isTwoPersonConversation(event.room) || this.rooms.has(fold(event.room)))
+          this.write(lineOfTyping(event, this));
         return;
       case 'answer':
         if (event.what === 'absent') this.notice(...answerLines(event));

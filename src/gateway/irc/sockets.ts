@@ -77,7 +77,10 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
     send: (lines, onWritten) => {
       // A destroyed socket reports no error for unwritten data, so check for that before calling `onWritten`.
       if (socket.writable && !hasWriteFailed)
-        socket.write(`${lines.join('\r\n')}\r\n`, (error) => error || socket.destroyed || hasWriteFailed || onWritten?.());
+        socket.write(
+          `${lines.join('\r\n')}\r\n`,
+          (error) => error || socket.destroyed || hasWriteFailed || onWritten?.(),
+        );
     },
     setAdmitted: listener.admissionOf(socket),
     pause: () => {

@@ -77,7 +77,9 @@ class Helper {
       // A program that uses the library may have a debugger in NODE_OPTIONS, or be Electron.
       env: { ...process.env, NODE_OPTIONS: '', ELECTRON_RUN_AS_NODE: '1', UV_THREADPOOL_SIZE: `${THREADS}` },
     });
-    this.child.on('message', ({ name, answer }: { name: string; answer?: LookupResult }) => this.onUpdate(name, answer));
+    this.child.on('message', ({ name, answer }: { name: string; answer?: LookupResult }) =>
+      this.onUpdate(name, answer),
+    );
     this.child.on('error', (error) => this.end(errorCode(error)));
     this.child.on('exit', () => this.end('ECANCELED'));
     this.child.unref();

@@ -87,7 +87,8 @@ export function unpackPayload<Value>(
 ): Value | Bad {
   const read = ([version, name, ...row]: readonly unknown[]): Value | Bad => {
     if (!isCount(version)) return { bad: 'no version' };
-    if (!isSupportedVersion(version, newest)) return { bad: `protocol version ${version}, not ${versionsUpTo(newest)}` };
+    if (!isSupportedVersion(version, newest))
+      return { bad: `protocol version ${version}, not ${versionsUpTo(newest)}` };
     return name === cluster ? fromRow(schema, row, 'message') : { bad: 'of another cluster' };
   };
   return unpack(bytes, read, bounds);

@@ -46,7 +46,9 @@ export class PresenceUpdates {
       const updates = this.presenceOf(key, before);
       if (!updates) continue;
       // Skip rooms joined after the change, since the join already shows the person as online, unless there is an away text.
-      const rooms = [...(chat.people.get(key)?.rooms ?? [])].filter(([, from]) => from <= position || updates.away !== '');
+      const rooms = [...(chat.people.get(key)?.rooms ?? [])].filter(
+        ([, from]) => from <= position || updates.away !== '',
+      );
       for (const room of [...rooms.map(([one]) => one), ...chat.conversations(key)]) addTo(byRoom, room, updates);
       for (const nick of [before, updates.nick]) addTo(byNick, fold(nick), updates);
       if (rooms.length === 0) this.tell([...clients.ofPerson(key)], [updates]);

@@ -12,7 +12,9 @@ const TYPES = ['FindSnapshot', 'FetchChunk', 'RequestValue', 'Forward'] as const
 
 export type BackupRequest = Extract<PeerEnvelope['message'], { readonly type: (typeof TYPES)[number] }>;
 
-export function isBackupMessage(envelope: PeerEnvelope): envelope is PeerEnvelope & { readonly message: BackupRequest } {
+export function isBackupMessage(
+  envelope: PeerEnvelope,
+): envelope is PeerEnvelope & { readonly message: BackupRequest } {
   return envelope.from === BACKUP && TYPES.some((type) => type === envelope.message.type);
 }
 

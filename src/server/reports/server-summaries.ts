@@ -1,6 +1,6 @@
 /** The state of all servers as this one knows it from their messages. Clients show it as an overview of the cluster. */
 import type { PeerView, ReplicaView } from '../../paxos/view';
-import type { SummaryState, ServerSummary } from '../../protocol/wire/client';
+import type { ServerSummary, SummaryState } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 

@@ -19,7 +19,7 @@ import { invariant } from '../../lib/assert';
 import { count, fromRow, listOf, type Of, optional, record, text, toRow } from '../../lib/schema';
 import { Ballot, ServerId } from '../../paxos/ballot';
 import type { DurableWrite, StoredState } from '../../paxos/effects';
-import { type AcceptedValue, CrashVector, VoteSummary, VoterStanding } from '../../paxos/messages';
+import { type AcceptedValue, CrashVector, VoterStanding, VoteSummary } from '../../paxos/messages';
 import type { Disk, DiskFile } from './disk';
 import { failure } from './failures';
 import { LastWriteMarker } from './last-write-marker';

@@ -7,7 +7,7 @@ import { clockOf, dateOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { facts, formatRefusalMessage } from './format';
-import { Entry, Group, Missing, DialogHeader, Tile } from './layout';
+import { DialogHeader, Entry, Group, Missing, Tile } from './layout';
 import { useAnswer, useDialogContext } from './queries';
 
 const AUDIT_MESSAGES = 50;

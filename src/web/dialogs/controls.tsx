@@ -5,7 +5,7 @@ import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hook
 import { needsConfirmation } from '../../chat/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import { formatRefusalMessage } from './format';
-import { useFirstFocus, Summary } from './layout';
+import { Summary, useFirstFocus } from './layout';
 import { useDialogContext } from './queries';
 
 export type Outcome = AckEvent | InvitedEvent | ErrorEvent | undefined;

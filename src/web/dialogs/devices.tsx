@@ -3,7 +3,7 @@
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse, relative } from './format';
 import { Entry, Group, List, Tile } from './layout';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 
 export function Devices() {
   const { requests, model } = useDialogContext().chat;
@@ -42,7 +42,10 @@ export function Devices() {
         title="IRC clients and programs"
         hint="A password or token is shown only once, and is then listed as one of your devices."
       >
-        <Form label="Create password" action={(value) => requests.invite({ type: 'add-password', name: value('name') })}>
+        <Form
+          label="Create password"
+          action={(value) => requests.invite({ type: 'add-password', name: value('name') })}
+        >
           <Field label="IRC client" name="name" placeholder="Name" />
         </Form>
         <Form label="Create token" action={(value) => requests.invite({ type: 'add-token', name: value('name') })}>

@@ -29,7 +29,8 @@ const FORMATTING: readonly HelpRow[] = [
 
 /** The names of the commands under each heading. A command that is not named here is listed under "Other commands". */
 const HEADINGS = {
-  'Message commands': 'msg me notice reply react thread pin unpin pins edit delete copy more retry cancel search goto open',
+  'Message commands':
+    'msg me notice reply react thread pin unpin pins edit delete copy more retry cancel search goto open',
   'Room commands': 'join create leave rooms names topic invite level',
   'Profile and people commands': 'nick away devices set whois ignore people',
   'Moderator commands': 'options op voice mute kick retain rename delete-room',

@@ -15,7 +15,7 @@ import { People } from './people';
 import { Person } from './person';
 import { Notifications, Profile } from './profile';
 import { Programs } from './programs';
-import { rowsOf, DialogContext, useAnswer } from './queries';
+import { DialogContext, rowsOf, useAnswer } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
 import { Secret } from './secret';

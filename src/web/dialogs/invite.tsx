@@ -7,7 +7,7 @@ import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { bare, Entry, Group, List, Missing } from './layout';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 
 export function Invite() {
   const { chat, me } = useDialogContext();

@@ -6,7 +6,7 @@ import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
 import { bare, Entry, Filter, Group, List, Tile } from './layout';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 import { useRoomName } from './room';
 
 type Claim = RowOf<'locks'>;

@@ -5,9 +5,9 @@ import { useMemo, useState } from 'preact/hooks';
 import { counted } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { Button } from './controls';
-import { Entry, List, Missing, DialogLink } from './layout';
+import { DialogLink, Entry, List, Missing } from './layout';
 import { about, Directory, InviteButton } from './people';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
 export function Members() {
@@ -65,7 +65,11 @@ export function Members() {
           {({ name: who }) => (
             <Entry picture={<Avatar nick={who} />} title={who}>
               {mayModerate && (
-                <Button label="Unmute" of={who} action={() => requests.post({ type: 'silence', room, who, on: false })} />
+                <Button
+                  label="Unmute"
+                  of={who}
+                  action={() => requests.post({ type: 'silence', room, who, on: false })}
+                />
               )}
             </Entry>
           )}
@@ -92,7 +96,11 @@ export function AddPeople() {
 }
 
 /** An entry with a button that invites somebody into a room. */
-export function InviteToRoom({ room, nick, ...summary }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
+export function InviteToRoom({
+  room,
+  nick,
+  ...summary
+}: { room: string; nick: string } & ComponentProps<typeof Entry>) {
   const { requests } = useDialogContext().chat;
   const [isSent, setSent] = useState(false);
   const invite = async () => {

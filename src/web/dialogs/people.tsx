@@ -7,8 +7,8 @@ import type { Chat } from '../chat';
 import { Avatar } from '../view/avatar';
 import { goTo as showRoom } from '../view/sidebar';
 import { formatPresence, roleOf } from './format';
-import { bare, Filter, List, DialogLink } from './layout';
-import { useRows, useDialogContext } from './queries';
+import { bare, DialogLink, Filter, List } from './layout';
+import { useDialogContext, useRows } from './queries';
 
 type Listed = RowOf<'directory'>;
 

@@ -6,12 +6,12 @@ import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { Button, Switch } from './controls';
 import { facts, formatLastUse, relative } from './format';
-import { Entry, Group, Missing, DialogHeader, Tile } from './layout';
+import { DialogHeader, Entry, Group, Missing, Tile } from './layout';
 import { InviteToRoom } from './members';
 import { about, goTo } from './people';
 import { ignore } from './profile';
 import { AffectedPrograms } from './programs';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
 export function Person({ nick: requested }: { nick: string }) {

@@ -8,7 +8,7 @@ import { type PushState, pushState } from '../push';
 import { Avatar } from '../view/avatar';
 import { Button, Choice, Field, Form, type Outcome, Switch } from './controls';
 import { formatPresence, roleOf } from './format';
-import { bare, Entry, Group, List, DialogHeader, Tile, DialogLink } from './layout';
+import { bare, DialogHeader, DialogLink, Entry, Group, List, Tile } from './layout';
 import { useDialogContext } from './queries';
 
 export function Profile() {

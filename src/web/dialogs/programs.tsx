@@ -5,7 +5,7 @@ import type { RowOf } from '../../chat/queries';
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse } from './format';
 import { bare, Entry, List, Missing, Tile } from './layout';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
 const KINDS = {
@@ -113,7 +113,11 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         />
       )}
       {room !== undefined && mayEnter && (
-        <Button label="Add to this room" of={nick} action={() => requests.post({ type: 'invite-to-room', room, nick })} />
+        <Button
+          label="Add to this room"
+          of={nick}
+          action={() => requests.post({ type: 'invite-to-room', room, nick })}
+        />
       )}
       <Button
         label="Renew"

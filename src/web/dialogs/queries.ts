@@ -71,7 +71,9 @@ export function useRows<Summary extends QueryKind>(
   name: string | undefined,
   isLive = false,
 ): Rows<RowOf<Summary>> {
-  return rowsOf<Summary>(useAnswer(useDialogContext(), name === undefined ? name : { type: 'query', what, name }, isLive));
+  return rowsOf<Summary>(
+    useAnswer(useDialogContext(), name === undefined ? name : { type: 'query', what, name }, isLive),
+  );
 }
 
 export function rowsOf<Summary extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<Summary>> {

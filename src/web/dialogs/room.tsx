@@ -8,9 +8,9 @@ import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
 import { Button, Field, Form, type Outcome, Switch } from './controls';
 import { facts } from './format';
-import { bare, Entry, Group, Missing, DialogHeader, Tile, DialogLink } from './layout';
+import { bare, DialogHeader, DialogLink, Entry, Group, Missing, Tile } from './layout';
 import { LevelChoice } from './profile';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 
 type Settings = RowOf<'settings'>;
 

@@ -7,9 +7,9 @@ import { counted } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Button, Field, Form, type Outcome } from './controls';
 import { facts } from './format';
-import { bare, Entry, Filter, Group, List, Tile, Summary } from './layout';
+import { bare, Entry, Filter, Group, List, Summary, Tile } from './layout';
 import { goTo } from './people';
-import { rowsOf, useRows, useDialogContext } from './queries';
+import { rowsOf, useDialogContext, useRows } from './queries';
 
 function join(chat: Chat, command: CommandOf<'join'>): Promise<Outcome> {
   // Setting `joinedFrom` makes the model switch to the room as soon as the join event arrives.

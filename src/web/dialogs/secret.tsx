@@ -6,7 +6,7 @@ import type { InvitedEvent } from '../../client/session/events';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { Button } from './controls';
 import { Tile } from './layout';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 
 const ONLY_NOW = 'Copy it now: it will not be shown again.';
 

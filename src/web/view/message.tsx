@@ -3,7 +3,13 @@
 import { linkTo } from '../../client/commands/place';
 import { answeredBy } from '../../client/model/changes';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
-import { type FailedEntry, type PastEntry, type RoomEntry, type DisplayedMessage, shownNick } from '../../client/model/messages';
+import {
+  type DisplayedMessage,
+  type FailedEntry,
+  type PastEntry,
+  type RoomEntry,
+  shownNick,
+} from '../../client/model/messages';
 import { changeCurrent } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
@@ -169,7 +175,11 @@ function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
   );
 }
 
-function Happening({ entry }: { entry: Exclude<RoomEntry, DisplayedMessage & { type: 'message' | 'past' | 'failed' }> }) {
+function Happening({
+  entry,
+}: {
+  entry: Exclude<RoomEntry, DisplayedMessage & { type: 'message' | 'past' | 'failed' }>;
+}) {
   const text =
     entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
   const nick = entry.type === 'room-event' && text.startsWith(entry.nick) ? entry.nick : '';

@@ -2,7 +2,7 @@
 
 import { Component, createRef } from 'preact';
 import { NO_ROOM } from '../../client/model/rooms';
-import { foundItems, hasMore, openFound, continueSearch, startSearch } from '../../client/model/search';
+import { continueSearch, foundItems, hasMore, openFound, startSearch } from '../../client/model/search';
 import { formatFound } from '../../client/text/events';
 import type { Chat } from '../chat';
 import { isTouch } from '../screen';

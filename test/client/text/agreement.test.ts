@@ -4,7 +4,7 @@ import { parseInput, parseJsonInput } from '../../../src/client/commands/input';
 import { plainFormat } from '../../../src/client/headless/formats';
 import type { ClusterEvent, WhyEvent } from '../../../src/client/session/events';
 import { clusterHealth, clusterLines, whyLines } from '../../../src/client/text/cluster';
-import { type SummaryState, NO_TIMELINE, type ServerSummary } from '../../../src/protocol/wire/client';
+import { NO_TIMELINE, type ServerSummary, type SummaryState } from '../../../src/protocol/wire/client';
 import { eventsIn, NOBODY, requestsIn, Script } from '../session/script';
 import { Story, TIME } from '../terminal/window-model';
 

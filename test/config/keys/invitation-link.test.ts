@@ -1,5 +1,5 @@
 import { linkOf } from '../../../src/client/session/invitations';
-import { DEFAULT_URL, parseInvitation, baseLinkOf } from '../../../src/config/keys/invitation-link';
+import { baseLinkOf, DEFAULT_URL, parseInvitation } from '../../../src/config/keys/invitation-link';
 import type { KeyFile } from '../../../src/config/keys/key-file';
 import { newKeyPair } from '../../../src/protocol/transport/security';
 

@@ -186,7 +186,8 @@ test('a state continues another only if they have the same log ID, and the same 
 
 test('a founder that missed the first round gets the log from the one other server that is left', async () => {
   let hasWriteFailed = true;
-  const loses = (_: number, to: number, { type }: { type: string }) => hasWriteFailed && to === 3 && !/Recover/.test(type);
+  const loses = (_: number, to: number, { type }: { type: string }) =>
+    hasWriteFailed && to === 3 && !/Recover/.test(type);
   const cluster = new VirtualCluster({ limits: LIMITS, loses });
   await start(cluster, cluster.ids);
   await cluster.until('a log ID', () => [1, 2].every((id) => hasLogId(cluster.core(id).logId)));

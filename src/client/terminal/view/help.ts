@@ -4,7 +4,7 @@ import { DEVICES } from '../../commands/devices';
 import type { CommandEntry } from '../../commands/entry';
 import { type HelpRow, helpOn, withUsage } from '../../commands/input';
 import { PROGRAMS } from '../../commands/programs';
-import { LOOK_UPS } from '../../commands/queries';
+import { QUERY_COMMANDS } from '../../commands/queries';
 import { ROOM_OPTIONS } from '../../commands/room-options';
 import { COMMANDS, helpOf, MESSAGE_COMMANDS } from '../../commands/table';
 import { OWN_POSTS, TALK } from '../../commands/talk';
@@ -41,7 +41,7 @@ const COMMON_TASKS: Sections = {
 
 const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   'Rooms and messages': [...TALK, ...OWN_POSTS],
-  'Search and look up': LOOK_UPS,
+  'Search and look up': QUERY_COMMANDS,
   'Manage a room': ROOM_OPTIONS,
   'Devices, bots and locks': [...DEVICES, ...PROGRAMS],
 };

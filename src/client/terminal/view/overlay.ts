@@ -5,7 +5,7 @@ import { counted, formatDuration } from '../../../lib/format';
 import { inboxItems, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
 import { shownNick } from '../../model/messages';
-import { foundItems, openFound, continueSearch } from '../../model/search';
+import { continueSearch, foundItems, openFound } from '../../model/search';
 import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, dateOf, isSameDay } from '../../text/dates';

@@ -9,6 +9,7 @@ import { counted } from '../../../lib/format';
 import { answeredBy } from '../../model/changes';
 import type { Echo } from '../../model/echoes';
 import {
+  type DisplayedMessage,
   firstLoggedEntry,
   gapBefore,
   isHidden,
@@ -16,7 +17,6 @@ import {
   loggedEntryBefore,
   messagesBefore,
   type RoomEntry,
-  type DisplayedMessage,
   shownNick,
 } from '../../model/messages';
 import { earlierMessages, type RoomModel, type Scrolled } from '../../model/room';

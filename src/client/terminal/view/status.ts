@@ -71,7 +71,8 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   const row = (style: string, text: string) => `${style}${padTo(text, columns)}${SGR.reset}`;
   if (chat.quitting) return row(SGR.reverse, ` leaving${after} | Ctrl-C leaves at once`);
   if (quitWarned) return row(SGR.loud, ' Ctrl-C again leaves; your drafts are kept');
-  if (!hasBanner && hasConnectionProblem(chat)) return row(troubleStyle(chat), ` ${troubleText(chat, posts)} | ${where}`);
+  if (!hasBanner && hasConnectionProblem(chat))
+    return row(troubleStyle(chat), ` ${troubleText(chat, posts)} | ${where}`);
   const completeness = completenessOf(chat);
   const line = ` ${where}${completeness === '' ? '' : ` | ${completeness}`}${after}`;
   const shown = cellsOf(line) > columns ? ` ${where}${after}` : line;
