@@ -1,4 +1,5 @@
 /** The queries of all features, and their answers. */
+import { fromWireName, toWireName } from '../lib/legacy-names';
 import {
   converted,
   type Fields,
@@ -25,9 +26,10 @@ const BY_NUMBER = numbered(
 );
 export const QUERIES = new Map([...BY_NUMBER.values()].map((one) => [one.what, one]));
 
-export const QueryKind = textLike(
-  new RegExp(`^(${[...QUERIES.keys()].join('|')})$`),
-  'a known query',
+export const QueryKind = converted(
+  textLike(new RegExp(`^(${Array.from(QUERIES.keys(), toWireName).join('|')})$`), 'a known query'),
+  fromWireName,
+  toWireName,
 ) as Schema<QueryKind>;
 
 export function isQueryKind(what: unknown): what is QueryKind {

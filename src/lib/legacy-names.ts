@@ -20,21 +20,35 @@ export const STORED_DETAIL_KEYS: ReadonlyMap<string, string> = new Map([
 
 /** The refusal that a server of 0.2.0 sends in place of `HAS_ADMIN`. */
 export const LEGACY_HAS_ADMIN = 'this chat has an operator';
-/** How a server sends `too-many-queries`. Clients of 0.2.0 retry only after this string, and no client shows it. */
-export const WIRE_TOO_MANY_QUERIES = 'too-many-questions';
 
-/** Codes that refuse a session keep their old spelling on the wire, because clients of 0.2.0 act on them. */
-const SESSION_CODES_ON_WIRE = new Map([
-  ['other-log', 'other-birth'],
+/** Error codes and names of queries travel as text. These keep their old spelling on the wire, because 0.2.0 acts on them. */
+const WIRE_NAMES: ReadonlyMap<string, string> = new Map([
+  ['deletes-messages', 'deletes-lines'],
+  ['is-admin', 'is-operator'],
+  ['last-admin', 'last-operator'],
   ['log-rolled-back', 'log-put-back'],
+  ['missing-role', 'not-operator'],
+  ['no-anonymous-users', 'no-guests'],
+  ['no-such-message', 'no-such-line'],
+  ['other-log', 'other-birth'],
+  ['too-many-queries', 'too-many-questions'],
+  ['options', 'rules'],
+  ['webhooks', 'hooks'],
 ]);
+const NAMES_BY_WIRE_NAME = new Map(Array.from(WIRE_NAMES, ([name, sent]) => [sent, name]));
 
-export function sessionCodeToWire(code: string): string {
-  return SESSION_CODES_ON_WIRE.get(code) ?? code;
+export function toWireName(name: string): string {
+  return WIRE_NAMES.get(name) ?? name;
 }
 
-export function sessionCodeFromWire(sent: string): string {
-  return [...SESSION_CODES_ON_WIRE].find(([, old]) => old === sent)?.[0] ?? sent;
+export function fromWireName(sent: string): string {
+  return NAMES_BY_WIRE_NAME.get(sent) ?? sent;
+}
+
+/** A client's limits under both the old and the new names. The web app and its gateway may be of different versions. */
+export function withLegacyLimits<Limits extends object>(limits: Limits): Limits {
+  const { questionsAtOnce, resendMostMs, queriesAtOnce = questionsAtOnce, resendMaxMs = resendMostMs } = Object(limits);
+  return { ...limits, queriesAtOnce, resendMaxMs, questionsAtOnce: queriesAtOnce, resendMostMs: resendMaxMs };
 }
 
 const AUDIT_TERMS = {

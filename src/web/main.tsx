@@ -2,6 +2,7 @@
 
 import { render } from 'preact';
 import { linkParts } from '../lib/format';
+import { withLegacyLimits } from '../lib/legacy-names';
 import { type Banner, Chat } from './chat';
 import { GatewayCheck } from './gateway-check';
 import type { Greeting } from './socket';
@@ -33,7 +34,7 @@ async function start(): Promise<void> {
     // Use the stored greeting of the last visit if there is one, so that the user can write before the connection is up.
     const greeting = load<Greeting>('greeting') ?? (await greeted);
     const chat: Chat = new Chat({
-      greeting,
+      greeting: { ...greeting, limits: withLegacyLimits(greeting.limits) },
       socket,
       signer,
       outboxes,

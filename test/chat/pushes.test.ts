@@ -130,7 +130,8 @@ test('with a greedy member and a greedy gateway, the state keeps its bounds, and
     const to = subscriptionsOf(world, BOB).map(({ number }) => number);
     const fitted = (one: Command, at: number): readonly Command[] =>
       one.type === 'add-notification' ? [{ ...one, to, position: 100 * round + at, isDeleted: false }] : [];
-    const commands = greed.burst(24, { rooms: [], nicks: [], consumers: [] }).flatMap(fitted);
+    // Few of the random commands are notifications. The oldest subscription has 80 rounds to fill up.
+    const commands = greed.burst(120, { rooms: [], nicks: [], consumers: [] }).flatMap(fitted);
     if (commands.length > 0) world.does(GATEWAY, ...commands);
     world.apply({ type: 'active', session: BOB, on: round % 2 === 0 });
   }

@@ -1,11 +1,14 @@
 /** What release 0.2.0 stored under other names is still read, and what both versions write is the same. */
+
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { readRecords } from '../../src/backup/export/records';
 import { decodeDetails, encodeDetails } from '../../src/chat/kinds';
+import { QueryKind } from '../../src/chat/queries';
 import { retentionText } from '../../src/chat/retention';
 import { checkConfig } from '../../src/config/load';
-import { auditTerm, translateBackupLabel } from '../../src/lib/legacy-names';
+import { auditTerm, translateBackupLabel, withLegacyLimits } from '../../src/lib/legacy-names';
+import { fromRow, toRow } from '../../src/lib/schema';
 import { ROOT } from '../../src/lib/version';
 import { createClientCodec } from '../../src/protocol/wire/client';
 
@@ -90,4 +93,23 @@ test.each([
   [false, '5 messages'],
 ])('with isLegacy %s, the audit log says %s', (isLegacy, text) => {
   expect(retentionText({ ageMs: 0, count: 5, bytes: 0 }, auditTerm({ isLegacy }, 'message'))).toBe(text);
+});
+
+test('refusals and queries travel under the names that 0.2.0 knows', () => {
+  const codec = createClientCodec('test');
+  const failed = { type: 'failed', seq: 1, code: 'deletes-messages', message: '', round: 1 } as const;
+  const error = { type: 'error', id: 1, seq: 0, code: 'missing-role', message: '' } as const;
+  expect(codec.encodeMessage(failed).includes('deletes-lines')).toBe(true);
+  expect(codec.encodeMessage(error).includes('not-operator')).toBe(true);
+  for (const one of [failed, error]) expect(codec.decodeMessage(codec.encodeMessage(one))).toEqual(one);
+  expect((['options', 'webhooks'] as const).map((what) => toRow(QueryKind, what))).toEqual([['rules'], ['hooks']]);
+  expect(fromRow(QueryKind, ['rules'], 'query')).toBe('options');
+});
+
+test('the limits in a greeting have both names, whichever version sent them', () => {
+  const [old, present] = [
+    { questionsAtOnce: 4, resendMostMs: 9 },
+    { queriesAtOnce: 4, resendMaxMs: 9 },
+  ];
+  for (const limits of [old, present]) expect(withLegacyLimits(limits)).toEqual({ ...old, ...present });
 });

@@ -82,7 +82,7 @@ describe('a single server', () => {
     const answered = server.toldTo(8, 'cluster');
     expect(answered[0]).toMatchObject({ id: 1, server: 1, servers: [{ id: 1, state: 'leader' }] });
     expect(answered.length).toBeLessThan(1000);
-    expect(server.toldTo(8, 'error').map(({ code }) => code)).toContain('too-many-questions');
+    expect(server.toldTo(8, 'error').map(({ code }) => code)).toContain('too-many-queries');
   });
 });
 

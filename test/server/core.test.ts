@@ -417,7 +417,7 @@ describe('many queries of one client', () => {
     expect(server.toldTo(7, 'error')).toMatchObject(
       [7, 8, 9, 10, 11, 12].map((id) => ({
         id,
-        code: 'too-many-questions',
+        code: 'too-many-queries',
         message: expect.stringMatching(/: 3 are still in progress/),
       })),
     );

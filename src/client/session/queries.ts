@@ -9,7 +9,6 @@
 import { eventsOf } from '../../chat/events';
 import type { RowOf } from '../../chat/queries';
 import { type ClientLimits, MAX_NAME_UNITS, MAX_QUERIES, MAX_THREAD_MESSAGES } from '../../config/client-limits';
-import { WIRE_TOO_MANY_QUERIES } from '../../lib/legacy-names';
 import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
 import {
@@ -249,7 +248,7 @@ export class Queries {
 
   /** Handles an error from the server. An error with ID 0 belongs to no query. */
   onError({ id, code, message }: ErrorAnswer): void {
-    if (code === WIRE_TOO_MANY_QUERIES) return; // The query stays pending and is retried later.
+    if (code === TOO_MANY_QUERIES) return; // The query stays pending and is retried later.
     const entry = this.settle(id);
     if (entry?.onError) entry.onError(code, message);
     else if (entry || id === 0) this.out.emitError(code, message, entry?.origin);

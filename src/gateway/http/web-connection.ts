@@ -5,6 +5,7 @@
 
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
 import type { ClientLimits } from '../../config/client-limits';
+import { withLegacyLimits } from '../../lib/legacy-names';
 import { TokenBucket } from '../../lib/rate';
 import { rememberingLast } from '../../lib/remembering';
 import { keyText } from '../../lib/signer';
@@ -78,7 +79,7 @@ export class WebConnection implements Handler {
         const greeting: GatewayGreeting<ClientLimits> = {
           cluster,
           balancerKey: balancerKeyOf(gateway),
-          limits,
+          limits: withLegacyLimits(limits),
           heartbeatMs: 1000 * HEARTBEAT_TICKS,
         };
         this.isConnected = state === 'up';

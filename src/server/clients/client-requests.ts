@@ -17,7 +17,6 @@ import { refuseQuery } from '../../chat/search-query';
 import { utf8Length } from '../../chat/text';
 import { mayRead, missedRanges } from '../../chat/visibility';
 import { unreachable } from '../../lib/assert';
-import { WIRE_TOO_MANY_QUERIES } from '../../lib/legacy-names';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';
 import {
@@ -25,6 +24,7 @@ import {
   type ClientRequest,
   NO_TIMELINE,
   type ServerMessage,
+  TOO_MANY_QUERIES,
   type WireRun,
 } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
@@ -184,7 +184,7 @@ export class ClientRequests {
 
   private tellTooMany(client: AssignedClient, id: number): void {
     const message = `too many queries at once: ${this.parts.options.limits.server.queriesOfClient} are still in progress; try again in a moment`;
-    this.tell(client, { type: 'error', id, seq: 0, code: WIRE_TOO_MANY_QUERIES, message });
+    this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUERIES, message });
   }
 
   /** @param done must be called exactly once, with the size of the response in bytes, even if no response is sent */

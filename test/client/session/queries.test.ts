@@ -101,7 +101,7 @@ describe('queries', () => {
   test('queries that the server had no room for are repeated silently', () => {
     const script = new Script().online();
     names(script).look();
-    script.says({ type: 'error', id: 1, seq: 0, code: 'too-many-questions', message: 'no' });
+    script.says({ type: 'error', id: 1, seq: 0, code: 'too-many-queries', message: 'no' });
     expect(script.look()).toEqual([]);
     expect(requestsIn(script.pass(4000).look(), 'query')).toHaveLength(1);
   });

@@ -110,8 +110,8 @@ describe('the terminal is restored after', () => {
     await shell.until(/leaving/, true);
     shell.write('\u0003');
     expect(await restored(shell)).toBe(expected);
-    // The terminal wraps long lines.
-    expect(shell.text.replaceAll('\n', ' ')).toContain(complaint);
+    // The terminal wraps long lines, also in the middle of a word.
+    expect(shell.text.replace(/\s/g, '')).toContain(complaint.replace(/\s/g, ''));
     expect(shell.text.includes('of your messages')).toBe(posts !== '0');
   });
 });
