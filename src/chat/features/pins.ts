@@ -6,6 +6,7 @@
  */
 
 import { counted } from '../../lib/format';
+import { addCount } from '../../lib/multimap';
 import { count, type Of, record, SchemaError, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
@@ -118,21 +119,20 @@ export class Pins implements Table<Pin> {
   }
 
   private removeWhere(room: string, isRemoved: (pin: Pin) => boolean): void {
-    for (const pin of this.of(room).filter(isRemoved)) {
-      this.byRoom.set(
-        room,
-        this.of(room).filter((other) => other !== pin),
-      );
+    const removed = this.of(room).filter(isRemoved);
+    if (removed.length === 0) return;
+    const kept = this.of(room).filter((pin) => !isRemoved(pin));
+    if (kept.length > 0) this.byRoom.set(room, kept);
+    else this.byRoom.delete(room);
+    for (const pin of removed) {
       this.addToCounts(pin, -1);
       this.state.note(`no pin ${room} ${pin.index}`);
     }
-    if (this.of(room).length === 0) this.byRoom.delete(room);
   }
 
   private addToCounts({ by }: Pin, change: number): void {
     this.size += change;
-    this.countsByPinner.set(by, this.countOf(by) + change);
-    if (this.countOf(by) === 0) this.countsByPinner.delete(by);
+    addCount(this.countsByPinner, by, change);
   }
 }
 
