@@ -208,7 +208,10 @@ export class Memory {
     return this.mustWrite || this.unsavedCut !== undefined;
   }
 
-  /** Forces deferred changes, such as the commit position, into this call's write. @returns whether there are any */
+  /**
+   * Requests a disk write for changes that normally wait for the next write, such as how many rounds are committed.
+   * @returns whether there are such changes
+   */
   saveHints(): boolean {
     this.mustWrite = this.mustWrite || this.hintsChanged;
     return this.hintsChanged;

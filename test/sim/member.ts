@@ -154,7 +154,7 @@ export class Member {
     return this.isToldOfOtherLog || this.shown.every(isKept);
   }
 
-  /** It was shown the last message of each of its rooms that has any. */
+  /** Whether this member has received the latest message of each of its rooms. */
   hasHeard(messagesOf: (room: string) => number): boolean {
     return this.home.every((room) => messagesOf(room) === (this.lastIndex.get(room) ?? 0));
   }

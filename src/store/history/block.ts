@@ -21,7 +21,7 @@ export const BLOCK_EVENTS = 128;
 export const BLOCK_BYTES = 32 * 1024;
 /** An upper bound on the encoded numbers of a block or a run, not counting the length of each text. */
 const NUMBERS_BYTES = 80;
-/** An upper bound on the encoded size of a text's length, and on the UTF-8 size of one UTF-16 unit. */
+/** Buffer space to reserve for each character of a string (UTF-8 needs at most 3 bytes per UTF-16 unit), or for one length prefix. */
 const UNIT_BYTES = 3;
 const FIRST_BYTES = 256;
 /** Texts of at least this size are referenced, not copied: the log keeps them in memory until their segment is written. */

@@ -47,7 +47,7 @@ export interface Operation {
   readonly summary: string;
   /** The parameters: in the query string of a GET, or in the JSON body of a POST. */
   readonly fields: Fields;
-  /** Additional fields that `run` validates itself. */
+  /** Request fields that `fields` cannot describe, as JSON Schema. They are accepted unchecked, so `run` must validate them. */
   readonly more?: Readonly<Record<string, JsonSchema>>;
   readonly takesKey?: true;
   readonly result: JsonSchema;

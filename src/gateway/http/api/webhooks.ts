@@ -63,7 +63,7 @@ export async function postWebhook(
     if (failed) throw new HttpError({ code: 'unconfirmed', message: failed.message });
     return confirmation(request, caller, text, first);
   } finally {
-    // Frees the quota of files that were not posted. It has no effect on posted files.
+    // Cancel each upload, so that files without a message stop counting against the quota. The servers keep posted files.
     for (const { file } of stored) void caller.session.post({ type: 'cancel-upload', file });
   }
 }
