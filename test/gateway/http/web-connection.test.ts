@@ -181,3 +181,11 @@ test('an opening that had to wait is passed on without being sent again', () => 
   for (let count = 0; count < 2; count += 1) connection.tick();
   expect(requests()).toHaveLength(201);
 });
+
+test('the greeting also has the names of limits that the web app of 0.2.0 reads', () => {
+  const { connection, onConnectionChange } = assigned();
+  onConnectionChange('up');
+  const { queriesAtOnce, resendMaxMs } = defaultLimits().client;
+  const { limits } = JSON.parse(String(connection.output.take().lines[0]));
+  expect(limits).toMatchObject({ questionsAtOnce: queriesAtOnce, resendMostMs: resendMaxMs });
+});
