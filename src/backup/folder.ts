@@ -85,7 +85,7 @@ export class Backup {
   label(): Label | undefined {
     const file = path.join(this.folder, LABEL);
     if (!existsSync(file)) return undefined;
-    const json = parseJson(inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')));
+    const json = parseJson(file, inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')));
     const { data } = Label.safeParse('value' in json ? translateBackupLabel(json.value) : undefined);
     if (!data) throw new ExitError(EXIT.data, `${file}: damaged, or of a later version of Synod; use another backup`);
     if (data.format >= OLDEST_FORMAT) return data;

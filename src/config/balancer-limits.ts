@@ -1,34 +1,37 @@
 /** The limits of the balancer. */
-export interface BalancerLimits {
-  /** A server that was silent for this long counts as dead. */
-  readonly deadAfterMs: number;
-  /** A client that was silent for this long counts as gone. */
-  readonly clientDeadAfterMs: number;
-  /** If a server cannot serve for this long, its clients are moved, provided that another server can serve. */
-  readonly drainAfterMs: number;
-  /** The maximum number of concurrent clients. Further ones are refused. */
-  readonly clients: number;
-  /**
-   * The maximum of unread bytes queued for one client; a single message may exceed it. A client over the limit must catch up from
-   * the history. This also limits fast readers to this many bytes per round trip.
-   */
-  readonly clientQueueBytes: number;
-  /**
-   * The maximum of unread bytes queued for all clients together. Above it, clients with more than their share must catch up from
-   * the history. The total stays within twice this limit.
-   */
-  readonly allQueuesBytes: number;
-  /**
-   * A client must acknowledge what it has read after every this many bytes. A lagging client gets live messages again once it has
-   * no more than this unread.
-   */
-  readonly checkBytes: number;
-  /** The rate limit on one client's frames; `framesAtOnce` is the burst size. Excess frames are dropped. */
-  readonly framesPerSec: number;
-  readonly framesAtOnce: number;
-  /** A large frame counts several times: once more for every `frameBytes` bytes of its payload. */
-  readonly frameBytes: number;
+export function balancerLimits(clients: number, electionTimeoutMs: number) {
+  return {
+    /** A server that was silent for this long counts as dead. */
+    deadAfterMs: Math.round(2.5 * electionTimeoutMs),
+    /** A client that was silent for this long counts as gone. */
+    clientDeadAfterMs: 10_000,
+    /** If a server cannot serve for this long, its clients are moved, provided that another server can serve. */
+    drainAfterMs: Math.max(2000, 4 * electionTimeoutMs),
+    /** The maximum number of concurrent clients. Further ones are refused. */
+    clients,
+    /**
+     * The maximum of unread bytes queued for one client; a single message may exceed it. A client over the limit must catch up from
+     * the history. This also limits fast readers to this many bytes per round trip.
+     */
+    clientQueueBytes: 4 * 1024 * 1024,
+    /**
+     * The maximum of unread bytes queued for all clients together. Above it, clients with more than their share must catch up from
+     * the history. The total stays within twice this limit.
+     */
+    allQueuesBytes: 128 * 1024 * 1024,
+    /**
+     * A client must acknowledge what it has read after every this many bytes. A lagging client gets live messages again once it has
+     * no more than this unread.
+     */
+    checkBytes: 256 * 1024,
+    /** The rate limit on one client's frames; `framesAtOnce` is the burst size. Excess frames are dropped. */
+    framesPerSec: 2000,
+    framesAtOnce: 4000,
+    /** A large frame counts several times: once more for every `frameBytes` bytes of its payload. */
+    frameBytes: 4096,
+  };
 }
+export type BalancerLimits = Readonly<ReturnType<typeof balancerLimits>>;
 
 /** ZeroMQ's memory overhead per message besides the payload, in bytes, for three parts and a routing frame. */
 export const MESSAGE_BYTES = 256;

@@ -1,28 +1,34 @@
 /** The bounds and intervals of a client's session. */
-export interface ClientLimits {
-  /** Max commands in flight (sent, with no outcome yet); the rest are queued. At most the servers' `sessionWindow`. */
-  readonly window: number;
-  /** Approximate max bytes of commands in flight. Each one costs memory and time in every part of the cluster. */
-  readonly windowBytes: number;
-  /** Max commands queued in the client; further commands are refused. */
-  readonly queue: number;
-  /** Max commands, and max bytes of text, in one group (a batch of commands submitted together). */
-  readonly groupCommands: number;
-  readonly groupBytes: number;
-  /** For the balancer's rate limit, a frame counts as one extra frame for every `frameBytes` bytes in it. */
-  readonly frameBytes: number;
-  /** The longest message that the servers allow, in bytes of UTF-8. */
-  readonly textBytes: number;
-  /** Max queries in flight; the rest are queued. */
-  readonly queriesAtOnce: number;
-  /** The time between two pings of the balancer. */
-  readonly pingMs: number;
-  /** A balancer that is silent for this long counts as gone. */
-  readonly silenceMs: number;
-  /** A command or query without an answer is sent again after this time. The pause doubles up to `resendMaxMs`. */
-  readonly resendMs: number;
-  readonly resendMaxMs: number;
+import { FIRST_LIMITS } from '../chat/limits';
+
+export function clientLimits(textBytes: number, frameBytes: number) {
+  return {
+    /** Max commands in flight (sent, with no outcome yet); the rest are queued. At most the servers' `sessionWindow`. */
+    window: FIRST_LIMITS.sessionWindow / 2,
+    /** Approximate max bytes of commands in flight. Each one costs memory and time in every part of the cluster. */
+    windowBytes: 1024 * 1024,
+    /** Max commands queued in the client; further commands are refused. */
+    queue: 100_000,
+    /** Max commands in one group (a batch of commands submitted together). */
+    groupCommands: 128,
+    /** Max bytes in a group of several commands. Kept small, because the balancer must receive even frames that it drops. */
+    groupBytes: 32 * 1024,
+    /** For the balancer's rate limit, a frame counts as one extra frame for every `frameBytes` bytes in it. */
+    frameBytes,
+    /** The longest message that the servers allow, in bytes of UTF-8. */
+    textBytes,
+    /** Max queries in flight; the rest are queued. */
+    queriesAtOnce: 4,
+    /** The time between two pings of the balancer. */
+    pingMs: 1000,
+    /** A balancer that is silent for this long counts as gone. */
+    silenceMs: 4000,
+    /** A command or query without an answer is sent again after this time. The pause doubles up to `resendMaxMs`. */
+    resendMs: 3000,
+    resendMaxMs: 30_000,
+  };
 }
+export type ClientLimits = Readonly<ReturnType<typeof clientLimits>>;
 
 /** Max length of a room name or nick that the client sends, in UTF-16 units. No server would accept a longer one. */
 export const MAX_NAME_UNITS = 256;
@@ -56,3 +62,7 @@ export const SAVE_MS = 5000;
 /** Timeout of a typing indicator, and the interval at which the typist refreshes it. Milliseconds, as in IRCv3. */
 export const TYPING_MS = 6000;
 export const TYPING_AGAIN_MS = 3000;
+
+export function isSendableName(name: string): boolean {
+  return name.length <= MAX_NAME_UNITS && name.isWellFormed();
+}

@@ -3,15 +3,6 @@
  * `JSON.parse` would silently take the last one.
  */
 
-export interface JsonProblem {
-  /** Line and column start at 1. */
-  readonly line: number;
-  readonly column: number;
-  readonly what: string;
-}
-
-export type ParsedJson = { readonly value: unknown } | { readonly problem: JsonProblem };
-
 /** The nesting limit. A real configuration has four levels. */
 const MAX_DEPTH = 32;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON allows none within a string
@@ -20,23 +11,14 @@ const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const WORD = /true|false|null/y;
 const SPACE = /[ \t\r\n]*/y;
 
-export function parseJson(text: string): ParsedJson {
+/** @param file the file's name, with which the description of a problem begins */
+export function parseJson(file: string, text: string): { readonly value: unknown } | { readonly problem: string } {
   try {
     new Scanner(text).document();
     return { value: JSON.parse(text) };
   } catch (error) {
-    if (!(error instanceof SyntaxProblem)) throw error;
-    const before = text.slice(0, error.at).split('\n');
-    return { problem: { line: before.length, column: (before.at(-1)?.length ?? 0) + 1, what: error.message } };
-  }
-}
-
-class SyntaxProblem extends Error {
-  constructor(
-    readonly at: number,
-    what: string,
-  ) {
-    super(what);
+    if (!(error instanceof SyntaxError)) throw error;
+    return { problem: `${file}:${error.message}` };
   }
 }
 
@@ -52,7 +34,7 @@ class Scanner {
   }
 
   private value(depth: number): void {
-    if (depth > MAX_DEPTH) throw new SyntaxProblem(this.at, `nested deeper than ${MAX_DEPTH} levels`);
+    if (depth > MAX_DEPTH) this.failAt(this.at, `nested deeper than ${MAX_DEPTH} levels`);
     const next = this.peek();
     if (next === '{') this.members('}', depth, new Set());
     else if (next === '[') this.members(']', depth, undefined);
@@ -82,7 +64,7 @@ class Scanner {
     const quoted = this.take(STRING);
     if (!quoted) this.fail('a key in double quotes');
     const key = JSON.parse(quoted) as string;
-    if (keys.has(key)) throw new SyntaxProblem(from, `the key ${quoted} appears twice`);
+    if (keys.has(key)) this.failAt(from, `the key ${quoted} appears twice`);
     keys.add(key);
     if (this.peek() !== ':') this.fail('":"');
     this.at += 1;
@@ -103,9 +85,11 @@ class Scanner {
 
   private fail(expected: string): never {
     const found = this.text.charAt(this.at);
-    throw new SyntaxProblem(
-      this.at,
-      `found ${found === '' ? 'the end of the file' : JSON.stringify(found)}, expected ${expected}`,
-    );
+    this.failAt(this.at, `found ${found ? JSON.stringify(found) : 'the end of the file'}, expected ${expected}`);
+  }
+
+  private failAt(offset: number, problem: string): never {
+    const lines = this.text.slice(0, offset).split('\n');
+    throw new SyntaxError(`${lines.length}:${(lines.at(-1)?.length ?? 0) + 1}: not JSON: ${problem}`);
   }
 }

@@ -16,9 +16,11 @@ import { DEFAULT_PAXOS_LIMITS, type PaxosLimits } from '../paxos/options';
 import type { TransportLimits } from '../protocol/transport/limits';
 import type { Intake } from '../protocol/transport/transport';
 import { MAX_FAN_OUT, MAX_REQUEST_BYTES } from '../protocol/wire/limits';
-import type { BalancerLimits } from './balancer-limits';
-import type { ClientLimits } from './client-limits';
-import type { ServerLimits } from './server-limits';
+import { type BalancerLimits, balancerLimits } from './balancer-limits';
+import { type ClientLimits, clientLimits } from './client-limits';
+import { type ServerLimits, serverLimits } from './server-limits';
+
+const MIB = 1024 * 1024;
 
 /** A numeric setting: its minimum, maximum and default value. */
 export type Setting = readonly [min: number, max: number, fallback: number];
@@ -85,52 +87,41 @@ export interface Limits {
 }
 
 /** The limits of a server or balancer process. */
-export interface ProcessLimits {
+const PROCESS_LIMITS = {
   /**
    * The process exits, to be restarted, if its native (non-JavaScript) memory exceeds this. This is needed because ZeroMQ does
    * not bound everything that it buffers for a peer.
    */
-  readonly nativeBytes: number;
+  nativeBytes: 512 * MIB,
   /** Extra native memory allowed per connected client. Measured use is 55 to 70 KB. */
-  readonly clientBytes: number;
+  clientBytes: 96 * 1024,
   /** How often the memory is checked, milliseconds. */
-  readonly memoryCheckMs: number;
-}
+  memoryCheckMs: 250,
+};
+export type ProcessLimits = Readonly<typeof PROCESS_LIMITS>;
 
 /** An allowance for everything in a network message besides its text, value or page: names, numbers and the envelope. */
 export const OVERHEAD_BYTES = 4096;
-/** The maximum number of commands per session that may be awaiting their outcome. */
-const SESSION_WINDOW = FIRST_LIMITS.sessionWindow;
-const MIB = 1024 * 1024;
-/** The maximum bytes of commands in one client frame. Kept small, because the balancer must receive even frames that it drops. */
-const GROUP_BYTES = MIB / 32;
-const FRAME_BYTES = 4096;
-const MAX_MESSAGE_BYTES = 8 * MIB;
-/**
- * The memory budget for all queues of a server with default settings: pending commands, writes waiting for the disk, and reads in
- * progress. With the 80 MiB of any Node process, a server needs at most 200 MB. A server that is restoring its data from its
- * peers has no clients and no pending commands.
- */
-export const QUEUES_BYTES = 120 * MIB;
 
 /** Derives all limits from the few that a configuration sets. */
 export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSettings): Limits {
   const times = (factor: number) => Math.round(factor * electionTimeoutMs);
-  const [requestTimeoutMs, deadAfterMs] = [times(1.25), times(2.5)];
+  const balancer = balancerLimits(settings.clients, electionTimeoutMs);
   const batchBytes = Math.min(settings.batchBytes, settings.snapshotBytes);
   const textBytes = Math.min(settings.textBytes, batchBytes - OVERHEAD_BYTES);
+  const paxos = {
+    ...DEFAULT_PAXOS_LIMITS,
+    electionTimeoutMs,
+    heartbeatMs: times(1 / 8),
+    retransmitMs: times(1 / 4),
+    requestTimeoutMs: times(1.25),
+    batchBytes,
+    pageBytes: Math.min(DEFAULT_PAXOS_LIMITS.pageBytes, settings.snapshotBytes),
+    capacityBytes: 4 * batchBytes,
+    backlogBytes: 16 * MIB + 4 * batchBytes,
+  };
   const limits: Limits = {
-    paxos: {
-      ...DEFAULT_PAXOS_LIMITS,
-      electionTimeoutMs,
-      heartbeatMs: times(1 / 8),
-      retransmitMs: times(1 / 4),
-      requestTimeoutMs,
-      batchBytes,
-      pageBytes: Math.min(DEFAULT_PAXOS_LIMITS.pageBytes, settings.snapshotBytes),
-      capacityBytes: 4 * batchBytes,
-      backlogBytes: 16 * MIB + 4 * batchBytes,
-    },
+    paxos,
     chat: {
       ...FIRST_LIMITS,
       textBytes,
@@ -147,72 +138,16 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       nameChars: settings.nameChars,
       people: 10 * settings.clients,
     },
-    server: {
-      beatMs: Math.min(250, deadAfterMs / 4),
-      pendingCommands: SESSION_WINDOW,
-      pendingBytes: 2 * MIB,
-      pendingBytesOfAll: 32 * MIB,
-      slowedBytes: MIB / 4,
-      slowedBytesOfAll: 8 * MIB,
-      waitingBytes: 64 * MIB,
-      postsPerSecond: settings.postsPerSecond,
-      postBurst: settings.postBurst,
-      opensPerSecond: 1000,
-      readings: 256,
-      readingsAtOnce: 16,
-      queriesOfClient: 16,
-      answerBytesPerSec: 16 * MIB,
-      answerBytesAtOnce: 2 * MIB,
-      restoreShare: 3 / 4,
-      restoreCreditMs: 50,
-      restorePauseMs: 40,
-      restorePauseEvents: 200,
-      transferChunkBytes: MIB,
-      retryMs: Math.max(2000, 2 * requestTimeoutMs),
-      pageEvents: 500,
-      pageBytes: MIB / 2,
-      touchMs: 10_000,
-      unassignGraceMs: 2000,
-      noMajorityAfterMs: Math.max(1000, 2 * electionTimeoutMs),
-      servingLagRounds: 16 * DEFAULT_PAXOS_LIMITS.windowRounds,
-      erasePauseMs: 20_000,
-      freeBytes: 256 * MIB,
-      snapshotBytes: settings.snapshotBytes,
-      snapshotRounds: 16_384,
-    },
-    balancer: {
-      deadAfterMs,
-      clientDeadAfterMs: 10_000,
-      drainAfterMs: Math.max(2000, 4 * electionTimeoutMs),
-      clients: settings.clients,
-      clientQueueBytes: 4 * MIB,
-      allQueuesBytes: 128 * MIB,
-      checkBytes: 256 * 1024,
-      framesPerSec: 2000,
-      framesAtOnce: 4000,
-      frameBytes: FRAME_BYTES,
-    },
+    server: serverLimits(settings, paxos, balancer.deadAfterMs),
+    balancer,
     clientIntake: { messages: 16, frameBytes: MAX_STRING_BYTES + MAX_TAGS_BYTES + OVERHEAD_BYTES },
-    client: {
-      window: SESSION_WINDOW / 2,
-      windowBytes: 1024 * 1024,
-      queue: 100_000,
-      groupCommands: 128,
-      groupBytes: GROUP_BYTES,
-      frameBytes: FRAME_BYTES,
-      textBytes,
-      queriesAtOnce: 4,
-      pingMs: 1000,
-      silenceMs: 4000,
-      resendMs: 3000,
-      resendMaxMs: 30_000,
-    },
+    client: clientLimits(textBytes, balancer.frameBytes),
     transport: {
       sendHighWaterMark: 2000,
       receiveHighWaterMark: 2000,
       outboxMessages: 20_000,
       outboxBytes: 64 * 1024 * 1024,
-      maxMessageBytes: MAX_MESSAGE_BYTES,
+      maxMessageBytes: 8 * MIB,
       maxSockets: 4096,
       peerRequests: 64,
       reconnectMs: 20,
@@ -222,11 +157,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       zmtpHeartbeatMs: 1000,
       zmtpTimeoutMs: 5000,
     },
-    process: {
-      nativeBytes: 512 * MIB,
-      clientBytes: 96 * 1024,
-      memoryCheckMs: 250,
-    },
+    process: PROCESS_LIMITS,
   };
   checkRelations(limits);
   return limits;
@@ -237,63 +168,51 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   const largest = transport.maxMessageBytes - OVERHEAD_BYTES;
   for (const [name, [min, max]] of Object.entries(CHAT_BOUNDS)) {
     const limit = chat[name as keyof ChatLimits];
-    invariant(limit >= min && limit <= max, `the log accepts the limit ${name}`);
+    invariant(limit >= min && limit <= max, `the limit chat.${name} is outside the range that the log accepts`);
   }
-  invariant(client.groupCommands <= MAX_GROUP_COMMANDS, 'a group has no more commands than allowed');
-  invariant(client.groupBytes <= client.windowBytes, 'a group fits in the window');
+  invariant(client.groupCommands <= MAX_GROUP_COMMANDS, 'client.groupCommands exceeds what servers accept');
+  invariant(client.groupBytes <= client.windowBytes, 'client.groupBytes exceeds client.windowBytes');
   // A text that is too long for this cluster must still reach the server, which refuses it with a message instead of
   // closing the connection.
   const group = Math.max(client.groupBytes, MAX_STRING_BYTES + MAX_TAGS_BYTES);
-  invariant(group + OVERHEAD_BYTES <= clientIntake.frameBytes, 'the balancer accepts a group, and the longest text');
-  invariant(clientIntake.frameBytes <= MAX_REQUEST_BYTES, 'a server accepts what the balancer accepts');
-  invariant(paxos.batchBytes <= largest && paxos.pageBytes <= largest, 'a batch and a page fit in a message');
-  invariant(chat.textBytes + OVERHEAD_BYTES <= paxos.batchBytes, 'the longest text fits in a batch');
-  invariant(paxos.batchBytes <= server.snapshotBytes, 'a snapshot covers more than one value');
-  invariant(paxos.pageBytes <= server.snapshotBytes, 'a page of the log is not larger than what a snapshot covers');
-  invariant(server.pageBytes + chat.textBytes <= largest, 'a page of events fits in a message');
-  invariant(
-    client.window <= CHAT_BOUNDS.sessionWindow[0],
-    'servers remember the outcomes of all commands that a client may repeat',
-  );
-  invariant(client.window <= server.pendingCommands, 'a server has room for all commands of a client');
-  invariant(client.windowBytes <= server.pendingBytes, 'a server has room for all bytes of a client');
-  invariant(paxos.capacityBytes + 2 * largest <= paxos.backlogBytes, 'a server with room can take any message');
-  invariant(server.pendingBytes <= server.pendingBytesOfAll, 'there is room for at least one session');
+  invariant(group + OVERHEAD_BYTES <= clientIntake.frameBytes, "a client's largest frame exceeds the balancer's limit");
+  invariant(clientIntake.frameBytes <= MAX_REQUEST_BYTES, 'the balancer accepts larger requests than a server does');
+  invariant(paxos.batchBytes <= largest, 'paxos.batchBytes exceeds the largest network message');
+  invariant(paxos.pageBytes <= largest, 'paxos.pageBytes exceeds the largest network message');
+  invariant(chat.textBytes + OVERHEAD_BYTES <= paxos.batchBytes, 'the longest text does not fit in paxos.batchBytes');
+  invariant(paxos.batchBytes <= server.snapshotBytes, 'paxos.batchBytes exceeds server.snapshotBytes');
+  invariant(paxos.pageBytes <= server.snapshotBytes, 'paxos.pageBytes exceeds server.snapshotBytes');
+  const largestPage = server.pageBytes + chat.textBytes;
+  invariant(largestPage <= largest, 'a page of events can exceed the largest network message');
+  invariant(client.window <= CHAT_BOUNDS.sessionWindow[0], "client.window exceeds the servers' deduplication window");
+  invariant(client.window <= server.pendingCommands, 'client.window exceeds server.pendingCommands');
+  invariant(client.windowBytes <= server.pendingBytes, 'client.windowBytes exceeds server.pendingBytes');
+  invariant(paxos.capacityBytes + 2 * largest <= paxos.backlogBytes, 'paxos.backlogBytes lacks room for two messages');
+  invariant(server.pendingBytes <= server.pendingBytesOfAll, 'server.pendingBytes exceeds server.pendingBytesOfAll');
   const inFlight = paxos.windowRounds * paxos.batchBytes;
-  invariant(2 * inFlight <= server.waitingBytes, 'a slow disk can take everything in flight');
-  invariant(server.readingsAtOnce <= server.readings, 'not more readings run than may wait');
-  invariant(server.queriesOfClient < server.readings, 'one client cannot use all readings');
+  invariant(2 * inFlight <= server.waitingBytes, 'the disk write queue is too small for the Paxos rounds in flight');
+  invariant(server.readingsAtOnce <= server.readings, 'server.readingsAtOnce exceeds server.readings');
+  invariant(server.queriesOfClient < server.readings, "one client's queries can fill the server's queue of disk reads");
   // Each query may be outstanding twice, because a retry can overlap the first attempt. The + 2 is for history pages.
-  invariant(2 * client.queriesAtOnce + 2 <= server.queriesOfClient, 'a server accepts all queries of a client');
-  invariant(server.pageBytes <= server.answerBytesAtOnce, 'a server can answer with a whole page at once');
-  invariant(server.restoreShare < 1, 'a server has time left while a peer gets its data from it');
-  invariant(server.transferChunkBytes <= largest, 'a chunk of a file fits in a message');
-  invariant(2 * server.beatMs <= balancer.deadAfterMs, 'a server reports twice before it counts as dead');
-  invariant(2 * client.pingMs <= client.silenceMs, 'a balancer is heard twice before clients look for it');
-  invariant(
-    2 * client.silenceMs <= balancer.clientDeadAfterMs,
-    'a client has time to come back before the balancer drops it',
-  );
-  invariant(
-    2 * server.touchMs <= CHAT_BOUNDS.offlineAfterMs[0],
-    'a session is missed twice before it counts as offline',
-  );
+  invariant(2 * client.queriesAtOnce + 2 <= server.queriesOfClient, 'client.queriesAtOnce exceeds what servers accept');
+  invariant(server.pageBytes <= server.answerBytesAtOnce, 'server.pageBytes exceeds server.answerBytesAtOnce');
+  invariant(server.restoreShare < 1, 'server.restoreShare is not below 1, which leaves no time to serve clients');
+  invariant(server.transferChunkBytes <= largest, 'server.transferChunkBytes exceeds the largest network message');
+  invariant(2 * server.beatMs <= balancer.deadAfterMs, 'balancer.deadAfterMs is shorter than two server heartbeats');
+  invariant(2 * client.pingMs <= client.silenceMs, 'client.silenceMs is shorter than two ping intervals');
+  invariant(2 * client.silenceMs <= balancer.clientDeadAfterMs, 'clientDeadAfterMs leaves no time to reconnect');
+  invariant(2 * server.touchMs <= CHAT_BOUNDS.offlineAfterMs[0], 'server.touchMs exceeds half of chat.offlineAfterMs');
   const { clientQueueBytes, allQueuesBytes, checkBytes } = balancer;
-  invariant(
-    server.pageBytes + chat.textBytes + checkBytes <= clientQueueBytes,
-    'a client that reads pages stays within its queue',
-  );
-  invariant(4 * checkBytes <= clientQueueBytes, 'a client is checked several times before its queue is full');
-  invariant(2 * clientQueueBytes <= allQueuesBytes, 'one client cannot fill all queues');
-  invariant(2 * allQueuesBytes < process.nativeBytes, 'full queues do not exceed the memory limit of the balancer');
-  invariant(transport.zmtpTimeoutMs < transport.unreadMs, 'ZeroMQ notices first that a host is gone');
-  invariant(
-    4 * (client.windowBytes / balancer.frameBytes) <= balancer.framesAtOnce,
-    'a client can repeat everything that it sent',
-  );
-  invariant(balancer.framesPerSec <= balancer.framesAtOnce, 'a client can send the frames of a second at once');
-  invariant(balancer.clients <= MAX_FAN_OUT, 'one payload can go to all clients');
-  invariant(transport.sendHighWaterMark > 0 && transport.receiveHighWaterMark > 0, 'every queue has a limit');
+  invariant(largestPage + checkBytes <= clientQueueBytes, 'a page of events can overflow balancer.clientQueueBytes');
+  invariant(4 * checkBytes <= clientQueueBytes, 'balancer.checkBytes exceeds a quarter of balancer.clientQueueBytes');
+  invariant(2 * clientQueueBytes <= allQueuesBytes, "one client's queue can take over half of balancer.allQueuesBytes");
+  invariant(2 * allQueuesBytes < process.nativeBytes, "full client queues would exceed the balancer's memory limit");
+  invariant(transport.zmtpTimeoutMs < transport.unreadMs, "ZeroMQ's heartbeat timeout is not below transport.unreadMs");
+  const windowFrames = client.windowBytes / balancer.frameBytes;
+  invariant(4 * windowFrames <= balancer.framesAtOnce, "a client's retries can exceed the balancer's burst limit");
+  invariant(balancer.framesPerSec <= balancer.framesAtOnce, 'balancer.framesPerSec exceeds balancer.framesAtOnce');
+  invariant(balancer.clients <= MAX_FAN_OUT, 'balancer.clients exceeds the number of recipients that a frame can list');
+  invariant(transport.sendHighWaterMark > 0 && transport.receiveHighWaterMark > 0, 'a ZeroMQ queue has no size limit');
 }
 
 export function defaultLimits(): Limits {

@@ -7,9 +7,9 @@ import { translateConfig } from '../lib/legacy-names';
 import { fileProblem } from '../lib/system-errors';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
-import { ConfigError, type KeyPath, showPath, showProblem, suggest } from './problems';
+import { ConfigError, type KeyPath, showPath, showProblem, showUnknownKey } from './problems';
 import { brokenRelations } from './relations';
-import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, keysAt } from './schema';
+import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema } from './schema';
 
 /** The size limit for a configuration file, far above any real one. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -31,9 +31,9 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
   const folder = path.dirname(path.resolve(file));
   const servers = written.servers.map((server) => ({ ...server, dataDir: path.resolve(folder, server.dataDir) }));
   const balancers = balancersOf(file, written);
-  const broken = brokenRelations({ ...written, servers, balancers, isShort: !written.balancers });
+  const broken = brokenRelations({ servers, balancers }, !written.balancers);
   if (broken.length > 0) {
-    throw new ConfigError(broken.map(({ path, found, allowed }) => showProblem(placeOf(file, path), found, allowed)));
+    throw new ConfigError(broken.map((problem) => `${file}: ${problem}`));
   }
   // Running processes reload this file, so omitting a current member from `servers` would disconnect it at once.
   const missing = written.founders && written.members?.find((id) => !servers.some((server) => server.id === id));
@@ -71,10 +71,9 @@ function balancersOf(file: string, { balancer, balancers }: ClusterFile): Cluste
 }
 
 function readJson(file: string): unknown {
-  const parsed = parseJson(readText(file));
+  const parsed = parseJson(file, readText(file));
   if ('value' in parsed) return parsed.value;
-  const { line, column, what } = parsed.problem;
-  throw new ConfigError([`${file}:${line}:${column}: not JSON: ${what}`]);
+  throw new ConfigError([parsed.problem]);
 }
 
 function readText(file: string): string {
@@ -98,10 +97,7 @@ function showIssue(file: string, written: unknown, issue: z.core.$ZodIssue): rea
   if (issue.code !== 'unrecognized_keys') {
     return [showProblem(placeOf(file, issue.path), valueAt(written, issue.path), issue.message)];
   }
-  const known = keysAt(issue.path);
-  return issue.keys.map((key) => {
-    return `${placeOf(file, [...issue.path, key])}: unknown key, allowed: ${known.join(', ')}${suggest(key, known)}`;
-  });
+  return issue.keys.map((key) => showUnknownKey(placeOf(file, [...issue.path, key]), key, issue.message.split(',')));
 }
 
 function placeOf(file: string, path: KeyPath): string {

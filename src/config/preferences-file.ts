@@ -8,6 +8,7 @@ import path from 'node:path';
 import * as z from 'zod';
 import { makeFolder } from '../lib/directories';
 import { xdgFolder } from '../lib/files';
+import { MAX_PAGE_MESSAGES } from './client-limits';
 import { parseJson } from './json';
 import {
   DEFAULT_PREFERENCES,
@@ -16,13 +17,11 @@ import {
   type PreferenceName,
   type Preferences,
 } from './preferences';
-import { showProblem, suggest } from './problems';
+import { showProblem, showUnknownKey } from './problems';
 
 /** Far more than any preferences need. */
 const MAX_FILE_BYTES = 256 * 1024;
 const FILE_MODE = 0o600;
-/** The maximum for the `history` preference: one page of history. A constant, since the cluster's limits are unknown here. */
-const MAX_HISTORY = 500;
 const MAX_NAME_CHARS = 64;
 const MAX_IGNORED = 200;
 const MAX_HIGHLIGHTS = 20;
@@ -55,8 +54,8 @@ const KNOWN: Readonly<Record<PreferenceName, Preference>> = {
   nick: { schema: name, allowed: 'a nick', read: asTyped },
   room: { schema: name, allowed: 'a room', read: asTyped },
   history: {
-    schema: z.number().int().min(0).max(MAX_HISTORY),
-    allowed: `0 to ${MAX_HISTORY}`,
+    schema: z.number().int().min(0).max(MAX_PAGE_MESSAGES),
+    allowed: `0 to ${MAX_PAGE_MESSAGES}`,
     read: (text) => (/^\d{1,9}$/.test(text) ? Number(text) : text),
   },
 };
@@ -112,9 +111,8 @@ export function changePreference(
   key: string,
   text: string,
 ): Preferences | { readonly problem: string } {
-  const known = isKnown(key) ? KNOWN[key] : undefined;
-  if (!known) return { problem: problemOf(key, text) ?? '' };
-  const value = text === RESET ? undefined : known.read(text);
+  if (!isKnown(key)) return { problem: showUnknownKey(key, key, PREFERENCE_NAMES) };
+  const value = text === RESET ? undefined : KNOWN[key].read(text);
   const problem = value === undefined ? undefined : problemOf(key, value);
   if (problem !== undefined) return { problem };
   const written = contentOf(file);
@@ -124,7 +122,7 @@ export function changePreference(
   } catch (error) {
     return { problem: `${file}: cannot be written (${(error as NodeJS.ErrnoException).code}); nothing was changed` };
   }
-  return { ...preferences, [key]: value ?? DEFAULT_PREFERENCES[key as PreferenceName] };
+  return { ...preferences, [key]: value ?? DEFAULT_PREFERENCES[key] };
 }
 
 function isKnown(key: string): key is PreferenceName {
@@ -133,8 +131,7 @@ function isKnown(key: string): key is PreferenceName {
 
 /** The error message for an unknown key or an invalid value; undefined if both are valid. */
 function problemOf(key: string, value: unknown): string | undefined {
-  if (!isKnown(key))
-    return `${key}: unknown key, allowed: ${PREFERENCE_NAMES.join(', ')}${suggest(key, PREFERENCE_NAMES)}`;
+  if (!isKnown(key)) return showUnknownKey(key, key, PREFERENCE_NAMES);
   const { schema, allowed } = KNOWN[key];
   return schema.safeParse(value).success ? undefined : showProblem(key, value, allowed);
 }
@@ -151,11 +148,8 @@ function contentOf(file: string): Content {
     const { code } = error as NodeJS.ErrnoException;
     return code === 'ENOENT' ? { content: {} } : { problem: `${file}: cannot be read (${code})` };
   }
-  const parsed = parseJson(text);
-  if ('problem' in parsed) {
-    const { line, column, what } = parsed.problem;
-    return { problem: `${file}:${line}:${column}: not JSON: ${what}` };
-  }
+  const parsed = parseJson(file, text);
+  if ('problem' in parsed) return parsed;
   const { value } = parsed;
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { content: { ...value } };
   return { problem: `${file}: ${showProblem('the whole file', value, 'an object')}` };

@@ -25,6 +25,10 @@ export function showProblem(where: string, found: unknown, allowed: string): str
   return `${where}: found ${showValue(found)}, allowed: ${allowed}`;
 }
 
+export function showUnknownKey(where: string, key: string, known: readonly string[]): string {
+  return `${where}: unknown key, allowed: ${known.join(', ')}${suggest(key, known)}`;
+}
+
 /** Longer values are shortened in messages. */
 const SHOWN_CHARS = 80;
 

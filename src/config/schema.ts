@@ -53,6 +53,12 @@ function hasMistypedIp(address: string): boolean {
   return (v6 !== undefined && !isIPv6(v6)) || (v4 !== undefined && !isIPv4(v4));
 }
 
+/** An object that refuses unknown keys. The message of that issue lists the allowed keys, separated by commas. */
+function object<Shape extends z.ZodRawShape>(description: string, shape: Shape) {
+  const allowedKeys = Object.keys(shape).join();
+  return z.strictObject(shape, { error: ({ code }) => (code === 'unrecognized_keys' ? allowedKeys : description) });
+}
+
 const address = z.string(AN_ADDRESS).refine(isAddress, TO_CONNECT);
 
 const listening = z
@@ -80,16 +86,13 @@ const key = z.string(A_KEY).refine(isKeyText, A_KEY);
 const keys = z.array(key, KEYS).max(MAX_KEYS, KEYS).default([]);
 
 /** The `people` section. All keys except `firstNick` are explained in chat/access.ts. */
-const people = z.strictObject(
-  {
-    firstAdmin: key.optional(),
-    firstNick: z.string(A_NICK).min(1, A_NICK).max(128, A_NICK).optional(),
-    gatewayKey: key.optional(),
-    unlimited: keys,
-    anonymousUsers: flag,
-  },
-  { error: 'an object' },
-);
+const people = object('an object', {
+  firstAdmin: key.optional(),
+  firstNick: z.string(A_NICK).min(1, A_NICK).max(128, A_NICK).optional(),
+  gatewayKey: key.optional(),
+  unlimited: keys,
+  anonymousUsers: flag,
+});
 
 const A_FILE = { error: 'a file, relative to this one or absolute' };
 const AN_INTERFACE = { error: 'an IP address of this host, or :: for all' };
@@ -102,52 +105,43 @@ const file = z
 const port = wholeNumber(1, MAX_PORT).optional();
 
 /** The gateway that `synod run` starts. The keys correspond to the options of `synod gateway`. */
-const gateway = z.strictObject(
-  {
-    host: z
-      .string(AN_INTERFACE)
-      .refine((text) => isIPv4(text) || isIPv6(text), AN_INTERFACE)
-      .default('127.0.0.1'),
-    port: port.default(6667),
-    webPort: port,
-    proxies: z
-      .array(z.string({ error: A_NETWORK }).refine(isNetwork, { error: A_NETWORK }), PROXIES)
-      .max(MAX_PROXIES, PROXIES)
-      .default([]),
-    tlsPort: port,
-    tlsCert: file,
-    tlsKey: file,
-  },
-  { error: 'an object' },
-);
+const gateway = object('an object', {
+  host: z
+    .string(AN_INTERFACE)
+    .refine((text) => isIPv4(text) || isIPv6(text), AN_INTERFACE)
+    .default('127.0.0.1'),
+  port: port.default(6667),
+  webPort: port,
+  proxies: z
+    .array(z.string({ error: A_NETWORK }).refine(isNetwork, { error: A_NETWORK }), PROXIES)
+    .max(MAX_PROXIES, PROXIES)
+    .default([]),
+  tlsPort: port,
+  tlsCert: file,
+  tlsKey: file,
+});
 
-const serverListen = z.strictObject({ pub: listening, rep: listening }, { error: 'an object with pub and rep' });
+const server = object('an object with id, pub, rep and dataDir', {
+  id: wholeNumber(1, MAX_ID),
+  /** The address at which peers subscribe to this server's broadcasts. */
+  pub: address,
+  /** The address at which this server answers its peers' requests. */
+  rep: address,
+  /** The server's data folder. `loadConfig` makes the path absolute. */
+  dataDir: folder,
+  listen: object('an object with pub and rep', { pub: listening, rep: listening }).optional(),
+});
 
-const server = z.strictObject(
-  {
-    id: wholeNumber(1, MAX_ID),
-    pub: address,
-    rep: address,
-    dataDir: folder,
-    listen: serverListen.optional(),
-  },
-  { error: 'an object with id, pub, rep and dataDir' },
-);
+const balancer = object('an object with the addresses clients and servers', {
+  clients: address,
+  servers: address,
+  listen: object('an object with clients and servers', { clients: listening, servers: listening }).optional(),
+});
 
-const balancerListen = z.strictObject(
-  { clients: listening, servers: listening },
-  { error: 'an object with clients and servers' },
-);
-
-const balancer = z.strictObject(
-  { clients: address, servers: address, listen: balancerListen.optional() },
-  { error: 'an object with the addresses clients and servers' },
-);
-
-const listedBalancer = z.strictObject(
-  { id: wholeNumber(1, MAX_ID), ...balancer.shape },
-  { error: 'an object with id and the addresses clients and servers' },
-);
+const listedBalancer = object('an object with id and the addresses clients and servers', {
+  id: wholeNumber(1, MAX_ID),
+  ...balancer.shape,
+});
 
 export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
 
@@ -157,11 +151,8 @@ function section<Table extends Readonly<Record<string, Setting>>>(table: Table) 
     return [name, wholeNumber(min, max, name.endsWith('Ms') ? ' of milliseconds' : '').default(fallback)];
   });
   const shape = Object.fromEntries(numbers) as { [Name in keyof Table]: z.ZodDefault<z.ZodInt> };
-  return z.strictObject(shape, { error: 'an object' });
+  return object('an object', shape);
 }
-
-const timeouts = section(TIMEOUT_SETTINGS);
-const limits = section(LIMIT_SETTINGS);
 
 const SIZES = { error: `a list of ${CLUSTER_SIZES.slice(0, -1).join(', ')} or ${CLUSTER_SIZES.at(-1)} servers` };
 
@@ -173,75 +164,41 @@ function areMembers(ids: readonly number[]): boolean {
 }
 
 /** The content of a configuration file. */
-export const clusterSchema = z
-  .strictObject(
-    {
-      cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
-      servers: z.array(server, SIZES).max(MAX_SERVERS, SIZES),
-      // `synod members` writes `founders`, `generation` and `members`. The last two are ignored without `founders`.
-      founders: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
-      generation: wholeNumber(0, MAX_ID).default(0),
-      members: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
-      balancers: z.array(listedBalancer, BALANCERS).min(1, BALANCERS).max(MAX_BALANCERS, BALANCERS).optional(),
-      /** Shorthand for a `balancers` list with one entry, whose id is 1. */
-      balancer: balancer.optional(),
-      storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
-      keys: folder.default('keys'),
-      access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
-      url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
-      gateway: gateway.optional(),
-      people: people.prefault({}),
-      timeouts: timeouts.prefault({}),
-      limits: limits.prefault({}),
-    },
-    { error: 'an object with cluster, servers and balancers' },
-  )
-  .refine(({ servers, founders }) => founders !== undefined || CLUSTER_SIZES.includes(servers.length), {
-    ...SIZES,
-    path: ['servers'],
-  });
-
-/** The keys of each section. */
-const SECTIONS = {
-  balancer: Object.keys(balancer.shape),
-  timeouts: Object.keys(timeouts.shape),
-  limits: Object.keys(limits.shape),
-} as const;
-
-/** The keys that are allowed at a path. */
-export function keysAt(path: readonly PropertyKey[]): readonly string[] {
-  const [section] = path;
-  if (path.at(-1) === 'listen') return Object.keys((section === 'servers' ? serverListen : balancerListen).shape);
-  if (section === 'balancers') return Object.keys(listedBalancer.shape);
-  if (section === 'gateway') return Object.keys(gateway.shape);
-  if (section === 'people') return Object.keys(people.shape);
-  if (section === 'servers') return Object.keys(server.shape);
-  if (section === 'balancer' || section === 'timeouts' || section === 'limits') return SECTIONS[section];
-  return Object.keys(clusterSchema.shape);
-}
+export const clusterSchema = object('an object with cluster, servers and balancers', {
+  cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
+  servers: z.array(server, SIZES).max(MAX_SERVERS, SIZES),
+  // `synod members` writes `founders`, `generation` and `members`. The last two are ignored without `founders`.
+  founders: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
+  generation: wholeNumber(0, MAX_ID).default(0),
+  members: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
+  balancers: z.array(listedBalancer, BALANCERS).min(1, BALANCERS).max(MAX_BALANCERS, BALANCERS).optional(),
+  /** Shorthand for a `balancers` list with one entry, whose id is 1. */
+  balancer: balancer.optional(),
+  storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
+  keys: folder.default('keys'),
+  access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
+  url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
+  gateway: gateway.optional(),
+  people: people.prefault({}),
+  timeouts: section(TIMEOUT_SETTINGS).prefault({}),
+  limits: section(LIMIT_SETTINGS).prefault({}),
+}).refine(({ servers, founders }) => founders !== undefined || CLUSTER_SIZES.includes(servers.length), {
+  ...SIZES,
+  path: ['servers'],
+});
 
 /** A configuration file with the defaults filled in. */
 export type ClusterFile = z.output<typeof clusterSchema>;
 
 /** One server. `listen` says where it listens, if that differs from the addresses that others connect to. */
-export interface ServerConfig {
-  readonly id: number;
-  /** The address at which peers subscribe to this server's broadcasts. */
-  readonly pub: string;
-  /** The address at which this server answers its peers' requests. */
-  readonly rep: string;
-  /** An absolute path. */
-  readonly dataDir: string;
-  readonly listen?: { readonly pub?: string | undefined; readonly rep?: string | undefined } | undefined;
-}
+export type ServerConfig = Readonly<z.output<typeof server>>;
 
 /** One balancer. `listen` says where it listens, if that differs from the addresses that others connect to. */
-export interface BalancerConfig {
-  readonly id: number;
-  /** The addresses where clients and servers connect. */
-  readonly clients: string;
-  readonly servers: string;
-  readonly listen?: { readonly clients?: string | undefined; readonly servers?: string | undefined } | undefined;
+export type BalancerConfig = Readonly<z.output<typeof listedBalancer>>;
+
+export interface Processes {
+  readonly balancers: readonly BalancerConfig[];
+  readonly servers: readonly ServerConfig[];
 }
 
 /** A checked configuration. */
@@ -301,10 +258,7 @@ const IP_OR_LOCALHOST = /^tcp:\/\/(?:\[.*\]|\d+\.\d+\.\d+\.\d+|localhost):\d+$/;
  * Otherwise an IP address is used as it is, and a host name becomes all interfaces, because a host often resolves its own name to
  * another address, such as 127.0.1.1 on Debian or that of a container.
  */
-export function listeningAddresses(config: {
-  readonly balancers: readonly BalancerConfig[];
-  readonly servers: readonly ServerConfig[];
-}): ReadonlyMap<string, string> {
+export function listeningAddresses(config: Processes): ReadonlyMap<string, string> {
   return new Map([
     ...config.balancers.flatMap(({ clients, servers, listen }) => [
       [clients, listen?.clients ?? defaultListenAddress(clients)] as const,

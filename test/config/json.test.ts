@@ -15,7 +15,7 @@ test('everything that JSON can express is parsed', () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom(undefined, 1, '\t'), (value, indent) => {
       const text = JSON.stringify(value, null, indent);
-      expect(parseJson(text)).toEqual({ value: JSON.parse(text) });
+      expect(parseJson('file', text)).toEqual({ value: JSON.parse(text) });
     }),
   );
 });
@@ -32,9 +32,9 @@ test('a changed, missing or additional character is refused exactly if JSON.pars
       const whole = JSON.stringify(value);
       const from = at % (whole.length + 1);
       const text = whole.slice(0, from) + put + whole.slice(from + lost);
-      const parsed = parseJson(text);
+      const parsed = parseJson('file', text);
       if ('value' in parsed) expect(parsed.value).toEqual(JSON.parse(text));
-      else if (!parsed.problem.what.endsWith('appears twice')) expect(parses(text)).toBe(false);
+      else if (!parsed.problem.endsWith('appears twice')) expect(parses(text)).toBe(false);
     }),
     { numRuns: 1000 },
   );

@@ -1,12 +1,5 @@
 import fc from 'fast-check';
-import {
-  DEFAULT_LIMITS,
-  DEFAULT_TIMEOUTS,
-  defaultLimits,
-  type LimitSettings,
-  limitsOf,
-  QUEUES_BYTES,
-} from '../../src/config/limits';
+import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, defaultLimits, type LimitSettings, limitsOf } from '../../src/config/limits';
 import { brokenRelations } from '../../src/config/relations';
 import { clusterSchema } from '../../src/config/schema';
 import { DEFAULT_PAXOS_LIMITS } from '../../src/paxos/options';
@@ -83,7 +76,8 @@ test('each setting has an effect', () => {
 test('with the defaults, the queues of a server fit into its memory', () => {
   const { server } = defaultLimits();
   const readings = server.readingsAtOnce * server.pageBytes;
-  expect(server.pendingBytesOfAll + server.waitingBytes + readings).toBeLessThanOrEqual(QUEUES_BYTES);
+  // With the 80 MiB of any Node process, a server then needs at most 200 MiB.
+  expect(server.pendingBytesOfAll + server.waitingBytes + readings).toBeLessThanOrEqual(120 * 1024 * 1024);
 });
 
 test('small rounds make the longest message shorter', () => {

@@ -1,6 +1,6 @@
 /** The secret that all gateways of a cluster share, and the keys derived from it. Servers know only the public signing key. */
 import { createECDH, hkdfSync, randomBytes } from 'node:crypto';
-import { existsSync, linkSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { GATEWAY_KEY_LABEL } from '../../lib/legacy-names';
 import { keyOfSeed, signerOfKey } from '../../lib/secret-keys';
@@ -8,7 +8,7 @@ import { keyText, type Signer } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
 import { ConfigError } from '../problems';
 import type { ClusterConfig } from '../schema';
-import { OWNER_ONLY, requireOwnerOnly, textOf } from './text-file';
+import { createSecretFile, requireOwnerOnly, textOf } from './text-file';
 
 const SECRET_BYTES = 32;
 
@@ -23,16 +23,10 @@ export function newGatewaySecret(): Uint8Array {
 /** Creates the secret file atomically, so concurrent calls are safe. @returns false if it exists already @throws ConfigError */
 export function makeGatewaySecret(file: string, secret = newGatewaySecret()): boolean {
   if (existsSync(file)) return false;
-  const next = `${file}.${randomBytes(4).toString('hex')}`;
   try {
-    writeFileSync(next, `${Buffer.from(secret).toString('hex')}\n`, { mode: OWNER_ONLY, flag: 'wx', flush: true });
-    linkSync(next, file);
-    return true;
+    return createSecretFile(file, `${Buffer.from(secret).toString('hex')}\n`);
   } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'EEXIST') return false;
     throw new ConfigError([fileProblem(file, 'cannot be written', cause)], { cause });
-  } finally {
-    if (existsSync(next)) rmSync(next);
   }
 }
 

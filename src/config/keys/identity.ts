@@ -2,14 +2,14 @@
  * The key of a person: an Ed25519 key pair in a file that only its owner can read. It is created on first use. The
  * format is PKCS#8 in PEM, as `openssl genpkey -algorithm ed25519` writes it.
  */
-import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto';
-import { existsSync, linkSync, rmSync, writeFileSync } from 'node:fs';
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
+import { existsSync, linkSync } from 'node:fs';
 import path from 'node:path';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, fileName, xdgFolder } from '../../lib/files';
 import { type Signer, signerOf } from '../../lib/signer';
 import { ConfigError } from '../problems';
-import { OWNER_ONLY, requireOwnerOnly, textOf } from './text-file';
+import { createSecretFile, requireOwnerOnly, textOf } from './text-file';
 
 /** The advice in error messages about an unusable identity file. */
 const REMEDY = 'choose another file with --identity or SYNOD_IDENTITY';
@@ -63,21 +63,11 @@ function parse(text: string): KeyObject | undefined {
 
 /** Creates the key file atomically. If two processes race, the first one's key is kept. */
 function makeIdentity(file: string): void {
-  const next = `${file}.${randomBytes(4).toString('hex')}`;
   try {
     makeFolder(path.dirname(file));
     const { privateKey } = generateKeyPairSync('ed25519');
-    try {
-      const pem = privateKey.export({ format: 'pem', type: 'pkcs8' });
-      // Sync the key before it is used: losing it in a crash would lose access to everything that it owns.
-      writeFileSync(next, pem, { mode: OWNER_ONLY, flag: 'wx', flush: true });
-      linkSync(next, file);
-    } finally {
-      rmSync(next, { force: true });
-    }
+    createSecretFile(file, privateKey.export({ format: 'pem', type: 'pkcs8' }));
   } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
-    if (code === 'EEXIST') return;
-    throw new ConfigError([`${file}: cannot create your key there (${code}); ${REMEDY}`], { cause });
+    throw new ConfigError([`${file}: cannot create your key there (${errorCode(cause)}); ${REMEDY}`], { cause });
   }
 }

@@ -6,7 +6,7 @@ import { BY_UMASK, makeFolder, syncDirectory } from '../../lib/directories';
 import { newKeyPair } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
 import type { ClusterConfig } from '../schema';
-import { BALANCER, CLIENT, HOLDERS, holdersOf, keyFileOf, roleOf } from './holders';
+import { BALANCER, CLIENT, HOLDERS, holdersOf, keyFileOf } from './holders';
 import { type KeyFile, readKeyFile, writeKeyFile } from './key-file';
 import {
   changeLock,
@@ -30,9 +30,9 @@ export async function makeKeys(config: ClusterConfig): Promise<boolean> {
   const unfinished = await mkdtemp(`${config.keys}.`);
   try {
     const made = { ...config, keys: unfinished };
-    const files = newKeyFiles(config, holdersOf(config));
-    for (const [holder, file] of files) await writeKeyFile(keyFileOf(made, holder), file);
-    await writePublicKeys(made, new Map(files.map(([holder, { publicKey }]) => [holder, publicKey])));
+    const keys = new Map<string, string>();
+    for (const holder of holdersOf(config)) await addKey(made, holder, keys);
+    await writePublicKeys(made, keys);
     await rename(unfinished, config.keys);
     await syncDirectory(parent);
     return true;
@@ -50,22 +50,16 @@ export async function makeKeys(config: ClusterConfig): Promise<boolean> {
  * @throws ConfigError
  */
 export function makeKeyFor(config: ClusterConfig, holder: string): Promise<void> {
-  return locked(config, () => replaceKey(config, holder));
-}
-
-async function replaceKey(config: ClusterConfig, holder: string): Promise<void> {
-  const isServer = roleOf(holder) === 'server';
-  if (roleOf(holder) === undefined || (isServer && !holdersOf(config).includes(holder))) {
-    throw new ConfigError([`${holder}: not in ${config.file}, allowed: ${HOLDERS}`]);
-  }
-  // Do not require keys for the other holders: they may be created after this one. Only a client needs the balancer's.
-  const known = readPublicKeys(config, roleOf(holder) === 'client' ? [BALANCER] : []);
-  const [[, file] = []] = newKeyFiles(config, [holder], known);
-  if (!file) return;
-  await writeKeyFile(keyFileOf(config, holder), file);
-  const keys = new Map([...known, [holder, file.publicKey]]);
-  await writePublicKeys(config, keys);
-  if (holder === BALANCER) await tellClients(config, keys);
+  return locked(config, async () => {
+    if (!holdersOf(config).includes(holder)) {
+      throw new ConfigError([`${holder}: not in ${config.file}, allowed: ${HOLDERS}`]);
+    }
+    // Do not require keys for the other holders: they may be created after this one. Only a client needs the balancer's.
+    const keys = new Map(readPublicKeys(config, holder === CLIENT ? [BALANCER] : []));
+    await addKey(config, holder, keys);
+    await writePublicKeys(config, keys);
+    if (holder === BALANCER) await updateClientFile(config, keys);
+  });
 }
 
 /**
@@ -73,19 +67,17 @@ async function replaceKey(config: ClusterConfig, holder: string): Promise<void> 
  * @throws ConfigError if there is none, or the cluster needs it
  */
 export function removeKeyOf(config: ClusterConfig, holder: string): Promise<void> {
-  return locked(config, () => removeKey(config, holder));
-}
-
-async function removeKey(config: ClusterConfig, holder: string): Promise<void> {
-  const known = new Map(readPublicKeys(config, []));
-  const needed = holdersOf(config);
-  if (needed.includes(holder) || !known.delete(holder)) {
-    const others = [...known.keys()].filter((each) => !needed.includes(each));
-    const what = `cannot remove ${holder}, only ${others.join(', ') || 'servers that have left, and there are none'}`;
-    throw new ConfigError([`${publicKeysFile(config)}: ${what}`]);
-  }
-  await writePublicKeys(config, known);
-  await rm(keyFileOf(config, holder), { force: true });
+  return locked(config, async () => {
+    const known = new Map(readPublicKeys(config, []));
+    const needed = holdersOf(config);
+    if (needed.includes(holder) || !known.delete(holder)) {
+      const others = [...known.keys()].filter((each) => !needed.includes(each));
+      const what = `cannot remove ${holder}, only ${others.join(', ') || 'servers that have left, and there are none'}`;
+      throw new ConfigError([`${publicKeysFile(config)}: ${what}`]);
+    }
+    await writePublicKeys(config, known);
+    await rm(keyFileOf(config, holder), { force: true });
+  });
 }
 
 /** Runs `change` while holding the lock file of the keys folder. @throws ConfigError if another process holds it */
@@ -106,33 +98,26 @@ async function locked(config: ClusterConfig, change: () => Promise<void>): Promi
   }
 }
 
-function newKeyFiles(
-  config: ClusterConfig,
-  holders: readonly string[],
-  known: PublicKeys = new Map(),
-): readonly (readonly [holder: string, file: KeyFile])[] {
-  const pairs = holders.map((holder) => ({ holder, pair: newKeyPair() }));
-  const balancerKey = pairs.find(({ holder }) => holder === BALANCER)?.pair.publicKey ?? known.get(BALANCER) ?? '';
-  const balancer = balancerEntry(config, balancerKey);
-  return pairs.map(({ holder, pair }) => {
-    const file = { cluster: config.cluster, holder, ...pair };
-    return [holder, roleOf(holder) === 'client' ? { ...file, balancer, url: config.url } : file];
-  });
+/** Writes a new key file, and adds its public key to `keys`. For the clients' file, `keys` must have the balancer's already. */
+async function addKey(config: ClusterConfig, holder: string, keys: Map<string, string>): Promise<void> {
+  const file = { cluster: config.cluster, holder, ...newKeyPair() };
+  await writeKeyFile(keyFileOf(config, holder), holder === CLIENT ? { ...file, ...clientFields(config, keys) } : file);
+  keys.set(holder, file.publicKey);
 }
 
-/** The balancers' addresses and public key, as stored in a client's key file. */
-function balancerEntry({ balancers: [first, ...rest] }: ClusterConfig, publicKey: string): KeyFile['balancer'] {
-  return { address: first.clients, ...(rest.length > 0 && { others: rest.map(({ clients }) => clients) }), publicKey };
+/** The fields of the clients' key file that say how to reach the cluster. */
+function clientFields({ balancers, url }: ClusterConfig, keys: PublicKeys): Pick<KeyFile, 'balancer' | 'url'> {
+  const [address = '', ...others] = balancers.map(({ clients }) => clients);
+  return { balancer: { address, ...(others.length > 0 && { others }), publicKey: keys.get(BALANCER) ?? '' }, url };
 }
 
 /** Updates this host's client key file after the balancer addresses or the web app's URL changed. @throws ConfigError */
 export function updateAddresses(config: ClusterConfig): Promise<void> {
-  return locked(config, () => tellClients(config, readPublicKeys(config, [BALANCER])));
+  return locked(config, () => updateClientFile(config, readPublicKeys(config, [BALANCER])));
 }
 
 /** Writes the balancers' addresses and public key into the clients' key file, if this host has it. */
-async function tellClients(config: ClusterConfig, keys: PublicKeys): Promise<void> {
-  const balancer = balancerEntry(config, keys.get(BALANCER) ?? '');
+async function updateClientFile(config: ClusterConfig, keys: PublicKeys): Promise<void> {
   const file = keyFileOf(config, CLIENT);
-  if (existsSync(file)) await writeKeyFile(file, { ...readKeyFile(file), balancer, url: config.url });
+  if (existsSync(file)) await writeKeyFile(file, { ...readKeyFile(file), ...clientFields(config, keys) });
 }

@@ -1,11 +1,12 @@
 /** Reads and writes the text files that contain keys, and checks who may read or change them. */
 
 import { randomBytes } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, linkSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type * as z from 'zod';
 import { syncDirectory } from '../../lib/directories';
+import { errorCode } from '../../lib/files';
 import { shellWord } from '../../lib/format';
 import { fileProblem } from '../../lib/system-errors';
 import { ConfigError } from '../problems';
@@ -87,6 +88,22 @@ export function parsed<Schema extends z.ZodType>(
   const [issue] = checked.error.issues;
   const where = issue && issue.path.length > 0 ? `: see ${issue.path.join('.')}` : '';
   throw new ConfigError([`${file}: ${wrong}${where}; ${remedy}`]);
+}
+
+/** Creates a file that only its owner may read, atomically, so that processes may race. @returns false if it exists already */
+export function createSecretFile(file: string, content: string | Buffer): boolean {
+  const next = `${file}.${randomBytes(4).toString('hex')}`;
+  try {
+    // Sync the secret before it is used: losing it in a crash would lose access to everything that it protects.
+    writeFileSync(next, content, { mode: OWNER_ONLY, flag: 'wx', flush: true });
+    linkSync(next, file);
+    return true;
+  } catch (error) {
+    if (errorCode(error) === 'EEXIST') return false;
+    throw error;
+  } finally {
+    if (existsSync(next)) rmSync(next);
+  }
 }
 
 /** Writes JSON. Readers see the old or the new content, never a part of it, even after a power failure. */
