@@ -83,12 +83,9 @@ export async function copyCluster(backup: Backup, options: CopyOptions): Promise
 /** Refuses if servers have different logs. Without a majority there is no way to choose: the longer log may be obsolete. */
 function refuseTwoLogs(statuses: readonly ServerStatus[]): void {
   const withLogId = statuses.filter(({ logId }) => hasLogId(logId));
-  if (
-    withLogId.every(
-      ({ logId, differs }) => logId === withLogId[0]?.logId && !withLogId.some(({ id }) => differs.includes(id)),
-    )
-  )
-    return;
+  const agrees = ({ logId, differs }: ServerStatus) =>
+    logId === withLogId[0]?.logId && !withLogId.some(({ id }) => differs.includes(id));
+  if (withLogId.every(agrees)) return;
   const logs = withLogId.map(({ id, logId, applied }) => `server ${id} has ${applied} rounds of ${logId}`).join(', ');
   const advice = 'stop those that you do not want, and run this again';
   throw new ExitError(EXIT.data, `no backup was made, as the servers have different logs: ${logs}; ${advice}`);

@@ -15,7 +15,6 @@ import { type Backup, SCRATCH } from '../folder';
 import { Catalogue, JSON_LINES, type Origin } from './catalogue';
 import { linesOf, reading, Sorter } from './files';
 import { IMPORT_ROUND, NewChat, type NewChatOptions } from './new-chat';
-import { Omissions } from './omissions';
 import { isSlackExport, SlackExport } from './slack';
 
 const SORTED_AT_ONCE = 8 * 1024 * 1024;
@@ -25,19 +24,16 @@ export interface ImportOptions extends NewChatOptions {
   readonly segmentBytes: number;
 }
 
-/** @param place a file, a pipe, or the folder of a Slack export @throws ExitError, StorageError */
-export async function importFiles(place: string, backup: Backup, options: ImportOptions): Promise<Snapshot> {
+/** @param input a file, a pipe, or the folder of a Slack export @throws ExitError, StorageError */
+export async function importFiles(input: string, backup: Backup, options: ImportOptions): Promise<Snapshot> {
   if (backup.label()) throw badInput(backup.folder, 'holds a backup already; name an empty folder');
   const scratch = path.join(backup.folder, SCRATCH);
   try {
-    const omissions = new Omissions();
-    const { origin, records } = sourceAt(place, omissions);
+    const { origin, records } = sourceAt(input, options);
     const catalogue = new Catalogue(options.limits, origin);
     const sorter = new Sorter<RoomRecord>(scratch, SORTED_AT_ONCE);
-    const targets: Targets = new Map();
-    collect(place, records, catalogue, sorter, targets);
-    for (const line of omissions.lines()) options.tell(line);
-    if (catalogue.isEmpty) throw badInput(place, 'found nothing to import; see docs/reference/export.md');
+    const targets = collect(input, records, catalogue, sorter);
+    if (catalogue.isEmpty) throw badInput(input, 'found nothing to import; see docs/reference/export.md');
     const chat = new NewChat(catalogue, options);
     const history = new History([], 0);
     let [bytes, strays] = [0, 0];
@@ -84,16 +80,16 @@ function roomOf({ room }: RoomRecord): string {
 
 /** Reads all records: people and rooms go into the catalogue, and the rest into the sorter. */
 function collect(
-  place: string,
+  input: string,
   records: Iterable<ChatRecord>,
   catalogue: Catalogue,
   sorter: Sorter<RoomRecord>,
-  targets: Targets,
-): void {
+): Targets {
+  const targets: Targets = new Map();
   // Clamp times so that they never decrease within a room. Its messages then keep their order even if the clock went back.
   const latest = new Map<string, number>();
   for (const record of records) {
-    catalogue.add(record, place);
+    catalogue.add(record, input);
     if (record.type !== 'message' && record.type !== 'event' && record.type !== 'chunk') continue;
     if (record.type !== 'chunk' && record.target !== undefined)
       targets.set(nameOfMessage(record, record.target), undefined);
@@ -102,13 +98,14 @@ function collect(
     latest.set(room, time);
     sorter.add(time, record);
   }
+  return targets;
 }
 
-function sourceAt(place: string, omissions: Omissions): { origin: Origin; records: Iterable<ChatRecord> } {
-  if (!reading(place, () => statSync(place)).isDirectory())
-    return { origin: JSON_LINES, records: readRecords(place, linesOf(place)) };
-  if (!isSlackExport(place))
-    throw badInput(place, 'is not a Slack export; name the folder that has users.json, or a file of JSON Lines');
-  const slack = new SlackExport(place, (what, where, count) => omissions.add(what, where, count));
+function sourceAt(input: string, { tell }: ImportOptions): { origin: Origin; records: Iterable<ChatRecord> } {
+  if (!reading(input, () => statSync(input)).isDirectory())
+    return { origin: JSON_LINES, records: readRecords(input, linesOf(input)) };
+  if (!isSlackExport(input))
+    throw badInput(input, 'is not a Slack export; name the folder that has users.json, or a file of JSON Lines');
+  const slack = new SlackExport(input, tell);
   return { origin: slack.origin, records: slack.records() };
 }

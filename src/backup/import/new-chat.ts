@@ -72,14 +72,10 @@ export class NewChat {
       Number(b === importer) - Number(a === importer) || Number(!a.isPerson) - Number(!b.isPerson);
     for (const entry of this.naming.inOrder('nick', people.toSorted(byClaim))) {
       if (entry.isPerson) this.addPerson(entry);
-      else
-        this.authors.set(
-          entry,
-          this.giveNick(entry, () => true),
-        );
+      else this.authors.set(entry, this.giveNick(entry));
     }
     for (const ruling of catalogue.rulings) this.applyRuling(ruling);
-    this.addImporter(importer);
+    if (importer) this.addImporter(this.people.get(importer) as PersonKey);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
       // A room without a record is made private if its name folds to that of a private room: its messages may belong there.
@@ -93,15 +89,12 @@ export class NewChat {
    * @param monotonicTime the monotonic time from which the message's age counts; never below that of the previous message
    * @param target the new index of the message that this one replies to
    */
-  addMessage(
-    { room, time, nick, kind, text, bot, file: named }: RecordOf<'message'>,
-    monotonicTime: number,
-    target?: number,
-  ): readonly EventRun[] {
+  addMessage(record: RecordOf<'message'>, monotonicTime: number, target?: number): readonly EventRun[] {
+    const { room, time, nick, kind, text, bot, file: named } = record;
     const { state } = this;
     const { textBytes } = state.limits;
     const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
-    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(nick) };
+    const author = this.authorOf(nick);
     const whole = clean(text);
     const found = named && kind === 'message' ? state.table(Files).get(named.id) : undefined;
     let file = found?.room === '' && isWhole(found) ? found : undefined;
@@ -110,12 +103,8 @@ export class NewChat {
     for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
       if (part.trim() === '') continue;
       const place = this.roomOf(room);
-      application.addEvent(place, author, {
-        kind,
-        text: part,
-        target,
-        ...{ bot: bot || undefined, file: file && named && attachmentOf(file, named) },
-      });
+      const details = { bot: bot || undefined, file: file && named && attachmentOf(file, named) };
+      application.addEvent(place, author, { kind, text: part, target, ...details });
       if (file) state.table(Files).set({ ...file, room: place.key, messageIndex: place.messages });
       file = undefined;
     }
@@ -142,7 +131,7 @@ export class NewChat {
     const { state } = this;
     const { room, time, nick, kind, text = '', details } = record;
     const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
-    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(nick) };
+    const author = this.authorOf(nick);
     const cleaned = JSON.stringify(details ?? {}, (_, value) => (typeof value === 'string' ? clean(value) : value));
     const happening = {
       ...JSON.parse(cleaned),
@@ -190,7 +179,7 @@ export class NewChat {
     if (new Set(keys).size < keys.length || [key, ...keys].some((one) => state.people.has(state.personOf(one)))) {
       throw badInput(`the person ${shown(entry.name)}`, 'has a key that appears twice in the import; remove one');
     }
-    const nick = this.giveNick(entry, (one) => this.mayHave(key, one));
+    const nick = this.giveNick(entry, (one) => !isKeyText(one) && !state.nicks.conflictFor(one, key));
     const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
     const muted = this.note(record.muted ?? '', `why ${nick} is muted`);
     const person = state.addPerson({ ...newPerson(key, nick), role, revoked, inviter, formerNicks, muted });
@@ -221,7 +210,7 @@ export class NewChat {
     else this.remove(person);
   }
 
-  private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean): string {
+  private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean = () => true): string {
     const ownerOf = (nick: string) =>
       this.catalogue.isExport && nick === entry.name ? 'export' : `${this.given.size}`;
     const nick = this.naming.give('nick', entry, (one) => !this.given.conflictFor(one, ownerOf(one)) && mayHave(one));
@@ -229,24 +218,18 @@ export class NewChat {
     return nick;
   }
 
-  private mayHave(key: PersonKey, nick: string): boolean {
-    return !isKeyText(nick) && !this.state.nicks.conflictFor(nick, key);
-  }
-
-  private addImporter(importer: PersonEntry | undefined): void {
+  /** Makes the person named by `--me` an admin, and adds the importing device to their account. */
+  private addImporter(me: PersonKey): void {
     const { state } = this;
     const { key, nick } = this.options.me;
-    const me = importer && this.people.get(importer);
-    if (me !== undefined) {
-      const known = state.people.get(state.personOf(key));
-      if (known && known.key !== me)
-        throw badInput(`--me ${nick}`, `your key already belongs to ${known.nick} in the import; leave out --me`);
-      const person = state.editPerson(me);
-      if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
-      if (!hasDevice(person, key))
-        state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
-      state.setRights(person, 'admin');
-    }
+    const known = state.people.get(state.personOf(key));
+    if (known && known.key !== me)
+      throw badInput(`--me ${nick}`, `your key already belongs to ${known.nick} in the import; leave out --me`);
+    const person = state.editPerson(me);
+    if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
+    if (!hasDevice(person, key))
+      state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
+    state.setRights(person, 'admin');
   }
 
   private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {
@@ -286,7 +269,7 @@ export class NewChat {
     return roomOfKey(this.state, key, key);
   }
 
-  private authorOf(written: string): { readonly nick: string; readonly number: number } {
+  private authorOf(written: string) {
     const { state } = this;
     const entry = this.catalogue.people.get(written) as PersonEntry;
     const key = this.people.get(entry) ?? '';
@@ -294,7 +277,7 @@ export class NewChat {
     // Keep the capitalization of the nick as it was written on this message.
     const own = this.catalogue.origin.nameOf(written);
     const nick = given !== own && fold(given) === fold(own) ? (nickName(own, state.limits) ?? given) : given;
-    return { nick, number: state.people.get(key)?.number ?? 0 };
+    return { session: NO_SESSION, seq: 0, nick, number: state.people.get(key)?.number ?? 0 };
   }
 
   /** @param who a person in the catalogue, or a key */

@@ -8,6 +8,7 @@ import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { emojiOf } from '../../client/text/emoji';
 import { plainMessage, type Workspace } from '../../gateway/webhooks/slack-message';
+import { pushTo } from '../../lib/multimap';
 import { badInput, type ChatRecord, parse, type RecordOf } from '../export/records';
 import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
@@ -75,12 +76,13 @@ export class SlackExport {
   private readonly active: ReadonlySet<string>;
   private readonly authors: Authors;
   private readonly channels = new Map<string, Channel>();
+  /** Where each kind of unsupported content was first found, and how often. Each kind is reported once, at the end. */
+  private readonly omissions = new Map<string, { readonly first: string; count: number }>();
 
   /** @throws ExitError */
   constructor(
     private readonly folder: string,
-    /** Counts what is not imported. `what` is the kind of omission, in the singular, such as "a reaction". */
-    private readonly leaveOut: (what: string, where: string, count?: number) => void,
+    private readonly tell: (text: string) => void,
   ) {
     this.users = listIn(path.join(folder, 'users.json'), User);
     this.active = new Set(this.users.filter(({ deleted }) => !deleted).map(({ id }) => id));
@@ -88,11 +90,8 @@ export class SlackExport {
     for (const list of LISTS) {
       for (const one of listIn(path.join(folder, `${list}.json`), Channel)) {
         const isOpen = list === 'channels' && !(one.is_private || one.is_group || one.is_mpim || one.is_im);
-        this.channels.set(one.id, {
-          ...one,
-          isOpen,
-          isDirect: list === 'dms' || list === 'mpims' || Boolean(one.is_im || one.is_mpim),
-        });
+        const isDirect = list === 'dms' || list === 'mpims' || Boolean(one.is_im || one.is_mpim);
+        this.channels.set(one.id, { ...one, isOpen, isDirect });
       }
     }
     const nameOf = (id: string) => this.channels.get(id)?.name?.normalize() ?? this.authors.nameOf(id) ?? id;
@@ -113,6 +112,14 @@ export class SlackExport {
       for (const file of days.get(channel) ?? [])
         yield* this.messagesIn(file, channel, isConversation ? people : channel.id);
     }
+    for (const [what, { first, count }] of this.omissions) this.tell(`${first}: left out ${what}, ${count} in all`);
+  }
+
+  /** Counts content that is not imported. @param what its kind, in the singular, such as "a reaction" */
+  private leaveOut(what: string, where: string, count = 1): void {
+    const known = this.omissions.get(what);
+    if (known) known.count += count;
+    else this.omissions.set(what, { first: where, count });
   }
 
   private roomOf(channel: Channel): RecordOf<'room'> {
@@ -134,8 +141,7 @@ export class SlackExport {
   private daysOfChannels(): ReadonlyMap<Channel, readonly string[]> {
     const owners = new Map<string, Channel[]>();
     for (const channel of this.channels.values()) {
-      for (const name of new Set([channel.id, channel.name?.normalize() ?? channel.id]))
-        owners.set(name, [...(owners.get(name) ?? []), channel]);
+      for (const name of new Set([channel.id, channel.name?.normalize() ?? channel.id])) pushTo(owners, name, channel);
     }
     const days = new Map<Channel, string[]>();
     for (const name of namesIn(this.folder).filter((one) => !KNOWN_FILES.includes(one))) {
