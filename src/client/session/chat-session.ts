@@ -3,15 +3,17 @@
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { QueryKind, RowOf } from '../../chat/queries';
+import { deferred } from '../../lib/deferred';
 import type { Client, ConnectOptions } from './client';
-import type {
-  AckEvent,
-  ClientEvent,
-  ErrorEvent,
-  InvitedEvent,
-  MessageEvent,
-  UploadEvent,
-  WelcomeEvent,
+import {
+  type AckEvent,
+  type ClientEvent,
+  type ErrorEvent,
+  type InvitedEvent,
+  type MessageEvent,
+  SESSION_ENDED,
+  type UploadEvent,
+  type WelcomeEvent,
 } from './events';
 import type { Invitation } from './invitations';
 import type { Query } from './queries';
@@ -22,13 +24,13 @@ export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'code' | '
 
 type OnOwnMessage = (message: MessageEvent, ack: AckEvent) => void;
 
-const ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session has ended' };
-
 export class ChatSession {
+  private readonly opening = deferred<WelcomeEvent | ErrorEvent>();
+  private readonly ending = deferred<ErrorEvent>();
   /** Resolves when the session is open, or with the error that prevents it from opening. */
-  readonly opened: Promise<WelcomeEvent | ErrorEvent>;
+  readonly opened = this.opening.promise;
   /** Resolves with the reason when the session has ended. */
-  readonly ended: Promise<ErrorEvent>;
+  readonly ended = this.ending.promise;
   /** Resolves when the latest `markRead` has an outcome. */
   marked: Promise<void> = Promise.resolve();
   private readonly client: Client;
@@ -38,29 +40,17 @@ export class ChatSession {
   private readonly awaited = new Map<number, (message: MessageEvent) => void>();
   /** Progress callbacks, by upload ID. */
   private readonly uploading = new Map<string, (step: UploadEvent) => void>();
-  private sessionId = '';
-  private onOpened: (how: WelcomeEvent | ErrorEvent) => void = () => {};
-  private onEnded: (why: ErrorEvent) => void = () => {};
+  /** Identifies the session in events; '' until it is open. */
+  id = '';
   /** The last error that did not belong to a command or query. */
-  problem: ErrorEvent = ENDED;
+  problem: ErrorEvent = SESSION_ENDED;
 
   /** @param hooks its `onEvent` receives all events except outcomes and the own messages posted with `say` */
   constructor(
     connect: (hooks: SessionHooks) => Client,
     private readonly hooks: SessionHooks,
   ) {
-    this.opened = new Promise((resolve) => {
-      this.onOpened = resolve;
-    });
-    this.ended = new Promise((resolve) => {
-      this.onEnded = resolve;
-    });
     this.client = connect({ ...hooks, onEvent: (event) => this.take(event) });
-  }
-
-  /** Identifies the session in events; '' until it is open. */
-  get id(): string {
-    return this.sessionId;
   }
 
   get nick(): string {
@@ -168,7 +158,7 @@ export class ChatSession {
   /** Ends the session. @param text an anonymous user's parting message to their rooms */
   async close(text = ''): Promise<void> {
     // If the session is not open yet, a normal close would wait for a server, possibly for ever, only to open and close it.
-    if (this.sessionId === '') this.drop();
+    if (this.id === '') this.drop();
     else this.client.close(text);
     await this.ended;
   }
@@ -198,8 +188,8 @@ export class ChatSession {
     }
     switch (event.type) {
       case 'welcome':
-        this.sessionId = event.session;
-        this.onOpened(event);
+        this.id = event.session;
+        this.opening.resolve(event);
         break;
       case 'error':
         this.problem = event;
@@ -211,10 +201,10 @@ export class ChatSession {
         return onMessage(event);
       }
       case 'ended':
-        this.onOpened(this.problem);
+        this.opening.resolve(this.problem);
         this.requests.end(this.problem);
         this.client.dispose();
-        this.onEnded(this.problem);
+        this.ending.resolve(this.problem);
         break;
     }
     this.hooks.onEvent(event);

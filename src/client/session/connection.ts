@@ -15,9 +15,6 @@ import { Retry } from './retry';
 
 type FrameOf<Type extends ToClientFrame['type']> = Extract<ToClientFrame, { readonly type: Type }>;
 
-/** The balancer's frames that the session handles itself. */
-type SessionFrame = Exclude<ToClientFrame, FrameOf<'pong' | 'check' | 'info'>>;
-
 /**
  * Whether a payload came in order: `next` directly after the one before it, `gap` after at least one was lost, `late` after a
  * later one or a second time.
@@ -30,12 +27,15 @@ const STOPPED_MS = 2000;
 export class Connection {
   private phase: 'connecting' | 'waiting' | 'assigned' = 'connecting';
   private assignment: Assignment = 0;
-  private serverId = 0;
-  private name: string;
+  /** The server that serves this client; 0: none. */
+  server = 0;
+  /** The cluster's name. If the client did not specify one, it is the name that the balancer reported. */
+  clusterName: string;
   private hasMajority = true;
-  /** The number of the last payload in the current assignment, and when it arrived. */
+  /** The number of the last payload in the current assignment. */
   private lastPayload = 0;
-  private payloadMs = 0;
+  /** When a server last sent something. */
+  lastPayloadMs = 0;
   /** When the client first sent something that the balancer has not answered yet; undefined: everything was answered. */
   private unansweredMs: number | undefined;
   /** The server last assigned, which the next hello reports to the balancer. */
@@ -49,7 +49,8 @@ export class Connection {
   private helloMs = 0;
   /** The state that the socket's monitor reports. While it is `down`, a hello would only wait in the socket's queue. */
   private socket: 'new' | 'up' | 'down' = 'new';
-  private refusalText = '';
+  /** Why the balancer refuses the connection; '' if it does not. */
+  refusal = '';
   private readonly helloAgain: Retry;
 
   /** @param endpoint the balancer's address for messages; '' if it is not known */
@@ -60,35 +61,15 @@ export class Connection {
     random: Random,
     private readonly out: EffectQueue,
     /** Whether the transport itself detects a silent balancer. If so, no pings are sent. */
-    private readonly transportHasHeartbeat = false,
+    private readonly transportHasHeartbeat: boolean,
   ) {
-    this.name = cluster;
+    this.clusterName = cluster;
     this.helloAgain = new Retry(limits.silenceMs, limits.resendMaxMs, random);
-  }
-
-  /** The server that serves this client; 0: none. */
-  get server(): number {
-    return this.serverId;
-  }
-
-  /** The cluster's name. If the client did not specify one, it is the name that the balancer reported. */
-  get clusterName(): string {
-    return this.name;
-  }
-
-  /** Why the balancer refuses the connection; '' if it does not. */
-  get refusal(): string {
-    return this.refusalText;
   }
 
   /** Milliseconds until the next attempt to reach the balancer; undefined if none is due. */
   nextTryMs(nowMs: number): number | undefined {
     return this.phase === 'connecting' ? this.helloAgain.leftMs(nowMs) : undefined;
-  }
-
-  /** When a server last sent something. */
-  get lastPayloadMs(): number {
-    return this.payloadMs;
   }
 
   /** Estimates when the balancer was lost: the time of the first unanswered send, or when this process was suspended, or else now. */
@@ -109,7 +90,7 @@ export class Connection {
 
   /** Records the arrival of a payload from the server, and classifies it by its number. */
   onPayload(number: number, nowMs: number): PayloadOrder {
-    this.payloadMs = nowMs;
+    this.lastPayloadMs = nowMs;
     const ahead = (number - this.lastPayload) | 0;
     if (ahead <= 0) return 'late';
     this.lastPayload = number;
@@ -129,28 +110,16 @@ export class Connection {
     this.unansweredMs = undefined;
   }
 
-  /** @returns the frame, unless it is only about the connection and was handled here */
-  onFrame(frame: ToClientFrame, nowMs: number): SessionFrame | undefined {
-    this.onHeard(nowMs);
-    switch (frame.type) {
-      case 'pong':
-        this.token = frame.token;
-        return undefined;
-      case 'check':
-        this.token = frame.token;
-        this.ping(nowMs);
-        return undefined;
-      case 'info':
-        return undefined;
-      default:
-        return frame;
-    }
+  /** Keeps the balancer's flow-control token for the next ping. A `check` frame asks for that ping at once. */
+  onToken({ type, token }: FrameOf<'pong' | 'check'>, nowMs: number): void {
+    this.token = token;
+    if (type === 'check') this.ping(nowMs);
   }
 
   /** @returns whether this is a new assignment rather than a duplicate of the current one */
   onAssigned({ assignment, server, reason, cluster }: FrameOf<'assigned'>): boolean {
     if (this.isOf(assignment)) return false;
-    if (this.cluster === '') this.name = cluster;
+    if (this.cluster === '') this.clusterName = cluster;
     if (this.previous !== 0 && server !== this.previous) {
       this.out.emitStatus('rerouted', server, `was on server ${this.previous}, now on server ${server}`);
     } else if (reason === 'lagged') {
@@ -159,7 +128,7 @@ export class Connection {
     this.phase = 'assigned';
     this.assignment = assignment;
     this.lastPayload = 0;
-    this.serverId = server;
+    this.server = server;
     this.previous = server;
     this.helloAgain.disarm();
     return true;
@@ -168,23 +137,18 @@ export class Connection {
   /** Records the server's report of whether a majority of the servers follows a leader. */
   onMajority(hasMajority: boolean, reason: string): void {
     this.hasMajority = hasMajority;
-    if (!hasMajority) this.out.emitStatus('no-majority', this.serverId, reason);
+    if (!hasMajority) this.out.emitStatus('no-majority', this.server, reason);
   }
 
   /** Emits the status `online` once the client has caught up, unless the cluster has no majority. */
   emitOnline(): void {
-    if (this.hasMajority) this.out.emitStatus('online', this.serverId, `served by server ${this.serverId}`);
-  }
-
-  /** Reports that the server does not accept the proof of the person's key. */
-  emitRefused(reason: string): void {
-    this.out.emitStatus('waiting', this.serverId, reason);
+    if (this.hasMajority) this.out.emitStatus('online', this.server, `served by server ${this.server}`);
   }
 
   /** Reports that the server is rate-limiting this client's posts. */
   emitSlowed(perSecond: number): void {
     const reason = `each client may post ${perSecond} messages a second; yours are waiting`;
-    if (this.hasMajority) this.out.emitStatus('slowed', this.serverId, reason);
+    if (this.hasMajority) this.out.emitStatus('slowed', this.server, reason);
   }
 
   /** Handles the balancer's notice that no server is available for this client yet. */
@@ -221,7 +185,7 @@ export class Connection {
     const before = this.socket;
     this.socket = state;
     if (state === 'up') {
-      this.refusalText = '';
+      this.refusal = '';
       // Only a reconnect needs a new hello, as the balancer has forgotten the client. The first hello is queued in the socket.
       if (before === 'down' && this.phase === 'connecting') this.hello(nowMs);
       return false;
@@ -229,8 +193,8 @@ export class Connection {
     this.unassign('connecting');
     this.helloAgain.arm(nowMs);
     const refusal = refused && { address: this.endpoint || 'the balancer', bound: false, why: refused };
-    this.refusalText = refusal ? formatRefusal(refusal, 'this client') : '';
-    this.out.emitStatus('connecting', 0, this.refusalText || 'the connection to the balancer is lost');
+    this.refusal = refusal ? formatRefusal(refusal, 'this client') : '';
+    this.out.emitStatus('connecting', 0, this.refusal || 'the connection to the balancer is lost');
     return true;
   }
 
@@ -303,6 +267,6 @@ export class Connection {
   private unassign(phase: 'connecting' | 'waiting'): void {
     this.phase = phase;
     this.assignment = 0;
-    this.serverId = 0;
+    this.server = 0;
   }
 }

@@ -1,6 +1,6 @@
 /** After this client deletes something, polls until the servers have erased it from disk, and reports how many have. */
-import type { ServerSummary } from '../../protocol/wire/client';
-import type { ErasedEvent } from './events';
+import type { EffectQueue } from './effects';
+import type { Queries } from './queries';
 
 const POLL_MS = 1000;
 /** After this timeout the progress is reported even if a running server has not finished erasing. */
@@ -12,10 +12,9 @@ export class Erasures {
   private isQuerying = false;
   private queryAtMs = 0;
 
-  /** @param sendQuery fetches the state of all servers; passes an empty list if the query fails */
   constructor(
-    private readonly sendQuery: (onServers: (servers: readonly ServerSummary[]) => void) => void,
-    private readonly emit: (event: ErasedEvent) => void,
+    private readonly queries: Queries,
+    private readonly out: EffectQueue,
   ) {}
 
   get isIdle(): boolean {
@@ -35,14 +34,14 @@ export class Erasures {
     if (!this.awaited || this.isQuerying || nowMs < this.queryAtMs) return;
     this.isQuerying = true;
     this.queryAtMs = nowMs + POLL_MS;
-    this.sendQuery((servers) => {
+    this.queries.queryServers((servers) => {
       this.isQuerying = false;
       if (!this.awaited || servers.length === 0) return;
       const { position, sinceMs } = this.awaited;
       const others = servers.filter(({ erased }) => erased < position);
       if (others.some(({ state }) => state !== 'silent') && nowMs - sinceMs < ERASURE_TIMEOUT_MS) return;
       this.awaited = undefined;
-      this.emit({ type: 'erased', position, erased: servers.length - others.length, servers: servers.length });
+      this.out.emit({ type: 'erased', position, erased: servers.length - others.length, servers: servers.length });
     });
   }
 }

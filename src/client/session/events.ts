@@ -192,6 +192,10 @@ export interface ErrorEvent {
   readonly line?: number;
 }
 
+export type Refusal = Pick<ErrorEvent, 'code' | 'message'>;
+
+export const SESSION_ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session has ended' };
+
 /** Error code: it is unknown whether the post is in the log. */
 export const UNCONFIRMED = 'unconfirmed';
 /** Error code: the command was not applied, and never will be. */
@@ -210,22 +214,26 @@ export function isOtherLog(code: string): boolean {
   return code === OTHER_LOG || code === LOG_ROLLED_BACK;
 }
 
+/** An event that answers a query. */
+interface Reply {
+  /** The ID of the query. */
+  readonly id?: string;
+}
+
 /** A page of a room's history. */
-export interface HistoryEvent {
+export interface HistoryEvent extends Reply {
   readonly type: 'history';
   readonly room: string;
   readonly messages: readonly (MessageEvent | RoomEvent)[];
   /** Whether the room has older messages than these. */
   readonly more: boolean;
-  /** The ID of the query. */
-  readonly id?: string;
 }
 
 /** A search result. `matches`: the [start, end) ranges of the search terms in its text, in UTF-16 units. */
 export type FoundMessage = MessageEvent & { readonly matches: readonly Range[] };
 
 /** The results of a search. */
-export interface FoundEvent {
+export interface FoundEvent extends Reply {
   readonly type: 'found';
   /** The room that was searched; '' for all rooms that the user may read. */
   readonly room: string;
@@ -237,8 +245,6 @@ export interface FoundEvent {
   readonly before: number;
   /** Set only while the server builds its index: the percentage of the log, oldest first, that was searched. */
   readonly indexed?: number;
-  /** The ID of the query. */
-  readonly id?: string;
 }
 
 /** The progress of an upload. The line-oriented terminal modes do not use this event. */
@@ -256,25 +262,21 @@ export interface UploadEvent {
 }
 
 /** A thread: a message and all messages connected to it by replies, oldest first. */
-export interface ThreadEvent {
+export interface ThreadEvent extends Reply {
   readonly type: 'thread';
   readonly room: string;
   readonly messages: readonly MessageEvent[];
   /** Whether the thread has more messages than these. */
   readonly more: boolean;
-  /** The ID of the query. */
-  readonly id?: string;
 }
 
 /** The user's inbox: unread direct conversations and recent mentions, excluding muted rooms. */
-export interface InboxEvent {
+export interface InboxEvent extends Reply {
   readonly type: 'inbox';
   /** Direct conversations with unread messages. */
   readonly conversations: readonly { readonly room: string; readonly unread: number }[];
   /** The latest messages in the user's rooms that mention the user, oldest first. */
   readonly messages: readonly (MessageEvent & { readonly unread?: true })[];
-  /** The ID of the query. */
-  readonly id?: string;
 }
 
 /** Another person started or stopped typing in a room. The indicator expires after `TYPING_MS` unless it is refreshed. */
@@ -309,7 +311,7 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<QueryResul
 };
 
 /** The Paxos round and ballot in which a message was chosen. */
-export interface WhyEvent {
+export interface WhyEvent extends Reply {
   readonly type: 'why';
   readonly room: string;
   readonly position: number;
@@ -323,12 +325,10 @@ export interface WhyEvent {
   readonly resends?: number;
   /** Milliseconds from the post to its acknowledgement. Only set if this client posted the message recently. */
   readonly afterMs?: number;
-  /** The ID of the query. */
-  readonly id?: string;
 }
 
 /** The state of all servers, as far as the server of this client knows it. */
-export interface ClusterEvent {
+export interface ClusterEvent extends Reply {
   readonly type: 'cluster';
   /** The server that answers. */
   readonly server: number;
@@ -338,8 +338,6 @@ export interface ClusterEvent {
   readonly ballot: string;
   /** All servers, by id. */
   readonly servers: readonly ServerSummary[];
-  /** The ID of the query. */
-  readonly id?: string;
 }
 
 /** Messages in the log were skipped in delivery. This indicates a bug in the server or in this client. */
@@ -354,7 +352,7 @@ export interface DiscontinuityEvent {
 }
 
 /** Locates a message in a room: the first one at or after a time, or the last one up to a log position. */
-export interface PlaceEvent {
+export interface PlaceEvent extends Reply {
   readonly type: 'place';
   readonly room: string;
   /** The time in the query; 0 if the query gave a position. */
@@ -363,17 +361,13 @@ export interface PlaceEvent {
   readonly index: number;
   /** The position of the message, if the query gave a position. */
   readonly position?: number;
-  /** The ID of the query. */
-  readonly id?: string;
 }
 
 /** How far the person has read each room, in any of their clients. */
-export interface MarkersEvent {
+export interface MarkersEvent extends Reply {
   readonly type: 'markers';
   /** The index of the last message read in each room, in the order in which the rooms were last read. */
   readonly markers: readonly { readonly room: string; readonly index: number }[];
-  /** The ID of the query. */
-  readonly id?: string;
 }
 
 /** An invitation or credential was created, with which a new device can log in. */

@@ -6,8 +6,9 @@ import { isPostedMessage } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';
+import type { EffectQueue } from './effects';
 import type { DiscontinuityEvent } from './events';
-import type { QueryHistory } from './queries';
+import type { Queries } from './queries';
 
 /** A gap between the indexes of two consecutively delivered messages. */
 type Gap = Pick<DiscontinuityEvent, 'room' | 'after' | 'before'>;
@@ -21,25 +22,15 @@ export class GapDetector {
   private ownSeq = 0;
   /** The round of that message. A consumer's replies are posted as one command, so a repeat in the same round is no duplicate. */
   private ownRound = 0;
-  private missingMessages = 0;
-  private doubledMessages = 0;
-
-  /** @param forget cancels a query whose answer is no longer needed */
-  constructor(
-    private readonly queryHistory: QueryHistory,
-    private readonly forget: (queryId: number) => void,
-    private readonly onMissing: (event: DiscontinuityEvent) => void,
-  ) {}
-
   /** How many messages exist but were not delivered. */
-  get missing(): number {
-    return this.missingMessages;
-  }
-
+  missing = 0;
   /** How many of this session's own messages are in the log twice. */
-  get doubled(): number {
-    return this.doubledMessages;
-  }
+  doubled = 0;
+
+  constructor(
+    private readonly queries: Queries,
+    private readonly out: EffectQueue,
+  ) {}
 
   /** How many gaps are still being checked against the server's history. */
   get unexplained(): number {
@@ -59,14 +50,14 @@ export class GapDetector {
     if (event.kind === 'renamed') this.lastIndexes.set(event.text, event.index);
     if (!isOfSession || !isPostedMessage(event)) return;
     if (event.seq > this.ownSeq) [this.ownSeq, this.ownRound] = [event.seq, event.round];
-    else if (event.seq < this.ownSeq || event.round !== this.ownRound) this.doubledMessages += 1;
+    else if (event.seq < this.ownSeq || event.round !== this.ownRound) this.doubled += 1;
   }
 
   /** Resets the detector after the session was replaced by a new one. */
   restart(): void {
     this.lastIndexes.clear();
     this.ownSeq = 0;
-    for (const queryId of this.queryIds) this.forget(queryId);
+    for (const queryId of this.queryIds) this.queries.forget(queryId);
     this.queryIds.clear();
   }
 
@@ -83,7 +74,8 @@ export class GapDetector {
   private explain(gap: Gap): void {
     const { room, after, before } = gap;
     const messages = before - after - 1;
-    const queryId = this.queryHistory({ room, before, limit: Math.min(messages, MAX_PAGE_MESSAGES) }, (events) => {
+    const limit = Math.min(messages, MAX_PAGE_MESSAGES);
+    const queryId = this.queries.queryHistory({ room, before, limit }, (events) => {
       this.queryIds.delete(queryId as number);
       const found = events.filter((event) => isPostedMessage(event) && event.index > after);
       const [first] = found;
@@ -97,7 +89,7 @@ export class GapDetector {
 
   private count(gap: Gap, missing: number): void {
     if (missing === 0) return;
-    this.missingMessages += missing;
-    this.onMissing({ type: 'discontinuity', ...gap, missing });
+    this.missing += missing;
+    this.out.emit({ type: 'discontinuity', ...gap, missing });
   }
 }

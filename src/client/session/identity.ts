@@ -40,13 +40,15 @@ export interface IdentityOptions {
 export class Identity {
   /** The user's numeric ID; 0 before the first welcome. */
   person = 0;
-  private saltBytes: Uint8Array;
-  private sessionId: SessionId;
-  private knownLogId: string;
-  private isOpen: boolean;
+  salt: Uint8Array;
+  session: SessionId;
+  /** The id of the log that this client reads; '' before the first welcome. */
+  logId: string;
+  /** Whether a server has welcomed this session, which means that the session is recorded in the log. */
+  isWelcome: boolean;
   private signer: DeviceKey;
   /** The user's nick at the position read so far. It identifies the user's own events. */
-  private nickThen: string;
+  nick: string;
   /** The user's latest known nick, which may be ahead of the position read so far. */
   private nickNow: string;
   /** The log position as of which the last welcome reported `nickNow`. */
@@ -63,45 +65,18 @@ export class Identity {
     private readonly options: IdentityOptions,
     saved?: Pick<SavedSession, 'device' | 'salt' | 'logId' | 'nick'>,
   ) {
-    this.nickThen = saved?.nick ?? nick;
-    this.nickNow = this.nickThen;
+    this.nick = saved?.nick ?? nick;
+    this.nickNow = this.nick;
     const isOther = saved !== undefined && saved.device !== keyText(options.signer.key);
     this.signer = (isOther && options.otherSigner?.()) || options.signer;
-    this.saltBytes = saved?.salt ?? options.newSalt();
-    this.sessionId = sessionOf(this.signer.key, this.saltBytes);
-    this.knownLogId = saved?.logId ?? '';
-    this.isOpen = this.knownLogId !== '';
-  }
-
-  get nick(): string {
-    return this.nickThen;
+    this.salt = saved?.salt ?? options.newSalt();
+    this.session = sessionOf(this.signer.key, this.salt);
+    this.logId = saved?.logId ?? '';
+    this.isWelcome = this.logId !== '';
   }
 
   get device(): PersonKey {
     return keyText(this.signer.key);
-  }
-
-  get salt(): Uint8Array {
-    return this.saltBytes;
-  }
-
-  /** The id of the log that this client reads; '' before the first welcome. */
-  get logId(): string {
-    return this.knownLogId;
-  }
-
-  get session(): SessionId {
-    return this.sessionId;
-  }
-
-  /** Whether the user is anonymous, and so is forgotten soon after leaving. */
-  get isAnonymous(): boolean {
-    return this.options.anonymous === true;
-  }
-
-  /** Whether a server has welcomed this session, which means that the session is recorded in the log. */
-  get isWelcome(): boolean {
-    return this.isOpen;
   }
 
   /** The request to open or resume the session. @param nonce the server's nonce, which is signed */
@@ -110,7 +85,7 @@ export class Identity {
     cluster: string,
     seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>,
   ): OpenRequest | Promise<OpenRequest> {
-    const { signer, salt, nick, session, logId, isOpen: resume } = this;
+    const { signer, salt, nick, session, logId, isWelcome: resume } = this;
     const { device, code = '', named = false, anonymous = false, balancerKey } = this.options;
     const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
     const isNew = logId === '';
@@ -133,44 +108,45 @@ export class Identity {
   }
 
   /** @returns true if the client must resume at its previous position, false if it is new to this log */
-  onWelcome({ logId, nick, position }: Extract<ServerMessage, { readonly type: 'welcome' }>): boolean {
-    const readsOn = this.knownLogId !== '';
-    this.knownLogId = logId;
-    this.isOpen = true;
+  onWelcome({ logId, nick, person, position }: Extract<ServerMessage, { readonly type: 'welcome' }>): boolean {
+    const readsOn = this.logId !== '';
+    this.logId = logId;
+    this.person = person;
+    this.isWelcome = true;
     if (this.codeState !== 'used') this.options.onFirstWelcome?.();
     this.codeState = 'used';
     this.nickNow = nick;
     this.toldAt = position;
-    if (!readsOn) this.nickThen = nick;
+    if (!readsOn) this.nick = nick;
     return readsOn;
   }
 
   /** Switches to another nick for the next open request, because the previous one is taken. */
   useNick(nick: string): void {
-    this.nickThen = nick;
+    this.nick = nick;
     this.nickNow = nick;
   }
 
   /** Records that the user's nick changed at this position. */
   onNick(nick: string, position: number): void {
-    if (this.signer !== this.options.signer && nick !== this.nickThen) this.options.onOtherNick?.(this.nickThen, nick);
-    this.nickThen = nick;
+    if (this.signer !== this.options.signer && nick !== this.nick) this.options.onOtherNick?.(this.nick, nick);
+    this.nick = nick;
     if (position >= this.toldAt) this.nickNow = nick;
   }
 
   /** Called when the client has caught up. @returns the previous nick, if it changed without an event that reported it */
   onLive(): string | undefined {
-    const before = this.nickThen;
-    this.nickThen = this.nickNow;
+    const before = this.nick;
+    this.nick = this.nickNow;
     return before === this.nickNow ? undefined : before;
   }
 
   /** Starts another session of the same person. @param sameLog whether it goes on reading the same log */
   replace(sameLog: boolean): void {
-    this.saltBytes = this.options.newSalt();
-    this.sessionId = sessionOf(this.signer.key, this.saltBytes);
-    this.isOpen = false;
-    if (!sameLog) this.knownLogId = '';
+    this.salt = this.options.newSalt();
+    this.session = sessionOf(this.signer.key, this.salt);
+    this.isWelcome = false;
+    if (!sameLog) this.logId = '';
   }
 
   /** Called when this device was removed from its user. @returns whether there is an unused invitation code to retry with */

@@ -2,6 +2,7 @@
  * A program's lease on a lock (ADR 45): requests the lock, queues for it, and renews it. The leader times a lease from when it
  * sees a renewal. To be safe, the client times it from when the renewal was first sent, and stops after two thirds of the lease.
  */
+import { deferred } from '../../lib/deferred';
 import { type Cancel, type Machine, settledWithin } from '../../lib/machine';
 import type { ChatSession } from './chat-session';
 import { type ClientEvent, type ErrorEvent, isOtherLog } from './events';
@@ -32,8 +33,9 @@ export interface LeaseOptions {
 }
 
 export class Lease {
+  private readonly outcome = deferred<number | ErrorEvent>();
   /** Resolves with the fencing token once the lock is held, or with the error that prevents it. */
-  readonly granted: Promise<number | ErrorEvent>;
+  readonly granted = this.outcome.promise;
   private state: 'requesting' | 'held' | 'over' = 'requesting';
   /** The ID of the claim; '' if there is no claim to withdraw. */
   private claim = '';
@@ -42,18 +44,14 @@ export class Lease {
   /** Whether an event about the lock has arrived since the lock was last queried. */
   private hasUpdate = false;
   private holderFence = 0;
-  private wake: () => void = () => {};
+  private wakeUp = deferred();
   private cancelStop: Cancel = () => {};
-  private settle: (outcome: number | ErrorEvent) => void = () => {};
 
   constructor(
     private readonly session: Pick<ChatSession, 'post' | 'query'>,
     private readonly machine: Machine,
     private readonly options: LeaseOptions,
   ) {
-    this.granted = new Promise((resolve) => {
-      this.settle = resolve;
-    });
     void this.run();
   }
 
@@ -79,7 +77,7 @@ export class Lease {
     if (event.lock !== this.options.name.toLowerCase()) return;
     if (this.state === 'held' && !(event.event === 'unlocked' && event.how === 'stopping')) return;
     this.hasUpdate = true;
-    this.wake();
+    this.wakeUp.resolve();
   }
 
   /** Stops waiting or renewing. A held lock stays taken until `release` or expiry, because the work may still be running. */
@@ -88,7 +86,7 @@ export class Lease {
     this.finish();
     if (state === 'held') this.options.onLost(why);
     if (state !== 'requesting') return;
-    this.settle(why);
+    this.outcome.resolve(why);
     void this.withdraw();
   }
 
@@ -101,7 +99,7 @@ export class Lease {
   private finish(): void {
     this.state = 'over';
     this.cancelStop();
-    this.wake();
+    this.wakeUp.resolve();
   }
 
   private get isOver(): boolean {
@@ -147,7 +145,7 @@ export class Lease {
   private hold(fence: number): void {
     this.state = 'held';
     this.watchTime();
-    this.settle(fence);
+    this.outcome.resolve(fence);
   }
 
   private watchTime(): void {
@@ -184,10 +182,8 @@ export class Lease {
   /** Waits until the next renewal is due or a lock event arrives. @returns whether the renewal is due */
   private async untilDue(): Promise<boolean> {
     if (!this.hasUpdate && !this.isOver) {
-      const news = new Promise<void>((resolve) => {
-        this.wake = resolve;
-      });
-      await settledWithin(Math.max(0, this.leftUntilRenewalMs), news, this.machine);
+      this.wakeUp = deferred();
+      await settledWithin(Math.max(0, this.leftUntilRenewalMs), this.wakeUp.promise, this.machine);
     }
     const isDue = !this.hasUpdate || this.leftUntilRenewalMs <= 0;
     this.hasUpdate = false;

@@ -5,8 +5,9 @@ import { hasWord, withoutCode } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
 import { ANYTHING } from '../../chat/search-query';
 import { MAX_NAME_UNITS, MAX_QUERIES } from '../../config/client-limits';
-import { type FoundMessage, type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
-import type { Queries } from './queries';
+import type { EffectQueue } from './effects';
+import { type FoundMessage, type InboxEvent, idOf, type MessageEvent } from './events';
+import type { Queries, QueryOptions } from './queries';
 import { findMessages } from './searches';
 
 /** Matches `@nick`, except inside an email address or a URL. */
@@ -25,7 +26,7 @@ export class Mentions {
 
   constructor(
     private readonly queries: Queries,
-    private readonly emit: (event: InboxEvent) => void,
+    private readonly out: EffectQueue,
   ) {}
 
   /** Called when an own message is committed. Emits an `absent` answer if a person it mentions will not read it now. */
@@ -39,13 +40,17 @@ export class Mentions {
     const name = [room, ...nicks].join(' ');
     if (nicks.length === 0 || this.requested.size >= MAX_REMEMBERED || name.length > MAX_NAME_UNITS) return;
     for (const nick of nicks) this.requested.set(`${room} ${nick}`, nowMs);
-    if (this.queries.size < MAX_QUERIES) this.queries.queryAbsent(name);
+    if (this.queries.size >= MAX_QUERIES) return;
+    this.queries.sendQuery({ type: 'query', what: 'absent', name }, { onError: () => {} }, ({ what, rows }) => {
+      if (what === 'absent' && rows.length > 0) this.out.emit({ type: 'answer', what, name, rows });
+    });
   }
 
   /** Builds the inbox, by searching the user's rooms for their nick, and emits it as an `inbox` event. */
-  inbox(nick: string, options: { readonly after: number; readonly origin: Origin }): void {
+  inbox(nick: string, options: QueryOptions): void {
     const { queries } = this;
-    queries.queryUnread(options, (all) => {
+    queries.sendQuery({ type: 'query', what: 'unread', name: '' }, options, (answer) => {
+      const all = answer.what === 'unread' ? answer.rows : [];
       const conversations = all
         .filter(({ name }) => isConversation(name))
         .map(({ name, messages, read }) => ({ room: name, unread: messages - read }));
@@ -60,7 +65,7 @@ export class Mentions {
           .map(({ matches, ...message }) =>
             message.index > (readIn.get(message.room) ?? 0) ? { ...message, unread: true as const } : message,
           );
-        this.emit({ type: 'inbox', conversations, messages: latestOf(mentions), ...idOf(options.origin) });
+        this.out.emit({ type: 'inbox', conversations, messages: latestOf(mentions), ...idOf(options.origin) });
       };
       findMessages(queries, query, { onError: () => tell([]) }, ({ messages }) => tell(messages));
     });

@@ -3,8 +3,10 @@
  * messages in flight. The summary is emitted once all those messages have an outcome.
  */
 import type { AssignReason } from '../../protocol/wire/frames';
-import type { OutageEvent, OutageReason } from './events';
+import type { EffectQueue } from './effects';
+import type { OutageReason } from './events';
 import type { GapDetector } from './gaps';
+import type { Outstanding } from './outstanding';
 
 /** Maps the balancer's reason for assigning a new server to an outage reason; undefined where the cause is unknown to it. */
 const REASONS: Readonly<Record<AssignReason, OutageReason | undefined>> = {
@@ -17,16 +19,6 @@ const REASONS: Readonly<Record<AssignReason, OutageReason | undefined>> = {
   moved: undefined,
   new: undefined,
 };
-
-/** A snapshot of the session's progress, used to decide when an outage can be summarized. */
-export interface Progress {
-  /** The last sequence number that was sent. */
-  readonly sentThrough: number;
-  /** All commands up to this sequence number have an outcome. */
-  readonly settledThrough: number;
-  /** How many delivery gaps are still being checked against the history. */
-  readonly lookedUp: number;
-}
 
 /** An outage whose summary has not been emitted yet. */
 interface Outage {
@@ -55,7 +47,8 @@ export class Outages {
 
   constructor(
     private readonly gaps: GapDetector,
-    private readonly emit: (event: OutageEvent) => void,
+    private readonly outstanding: Readonly<Outstanding>,
+    private readonly out: EffectQueue,
   ) {}
 
   /**
@@ -63,10 +56,10 @@ export class Outages {
    * @param from the previous server; 0 for none
    * @param balancerGoneMs when the balancer was lost; undefined if it is still connected
    */
-  onLost(from: number, { sentThrough }: Progress, nowMs: number, balancerGoneMs?: number): void {
+  onLost(from: number, nowMs: number, balancerGoneMs?: number): void {
     if (this.outage) {
       this.outage.end = undefined;
-      this.outage.sentThrough = sentThrough;
+      this.outage.sentThrough = this.outstanding.everSent;
       // After a reconnect the balancer treats this client as new, so it cannot give a reason.
       if (balancerGoneMs !== undefined) this.outage.fallbackReason = 'connection';
       return;
@@ -81,7 +74,7 @@ export class Outages {
       sinceMs: balancerGoneMs ?? nowMs,
       missing,
       doubled,
-      sentThrough,
+      sentThrough: this.outstanding.everSent,
       resent: new Set(),
       lostPosts: 0,
       end: undefined,
@@ -128,17 +121,18 @@ export class Outages {
   }
 
   /** Called when the client has caught up with the log. @param to the server that now serves it */
-  onLive(to: number, progress: Progress, nowMs: number): void {
+  onLive(to: number, nowMs: number): void {
     if (this.outage) this.outage.end ??= { to, atMs: nowMs };
-    this.onProgress(progress);
+    this.onProgress();
   }
 
-  onProgress({ settledThrough, lookedUp }: Progress): void {
+  /** Emits the summary once the outage is over, the commands in flight have an outcome, and all gaps have been checked. */
+  onProgress(): void {
     const { outage } = this;
-    if (!outage?.end || settledThrough < outage.sentThrough || lookedUp > 0) return;
+    if (!outage?.end || this.outstanding.settledThrough < outage.sentThrough || this.gaps.unexplained > 0) return;
     this.outage = undefined;
     const { from, fallbackReason, reason = fallbackReason, end, resent } = outage;
-    this.emit({
+    this.out.emit({
       type: 'outage',
       reason,
       from,

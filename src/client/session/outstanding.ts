@@ -4,6 +4,7 @@
  */
 import type { Command } from '../../chat/commands';
 import type { SessionId } from '../../chat/ids';
+import type { ClientLimits } from '../../config/client-limits';
 import { NO_ORIGIN, type Origin } from './events';
 import type { SavedSession } from './saved-session';
 
@@ -35,17 +36,6 @@ export interface EarlierPlace {
 /** The saved form of the pending commands, from which the next process resumes. */
 export type SavedCommands = Pick<SavedSession, 'settled' | 'sent' | 'done' | 'commands' | 'earlier'>;
 
-/** How much may be sent at once. */
-export interface GroupBounds {
-  /** The send window: how many commands may be in flight, counted from the oldest pending one. */
-  readonly window: number;
-  /** Max bytes in the send window. The oldest command may always be sent. */
-  readonly windowBytes: number;
-  readonly groupCommands: number;
-  /** Max bytes in a group. A group with a single command may be larger. */
-  readonly groupBytes: number;
-}
-
 /** Compaction is slow, so settled commands are only removed once there are this many and they fill over half of the list. */
 const COMPACT_AFTER = 1024;
 
@@ -61,13 +51,14 @@ export class Outstanding {
   /** All commands up to this sequence number were sent to the current server. */
   private sentThrough = 0;
   /** All commands up to this sequence number were sent at least once. */
-  private everSent = 0;
+  everSent = 0;
+  /** Increases whenever commands are added, removed or renumbered. */
   private editCount = 0;
   private uncertain = 0;
 
-  /** A counter that increases whenever commands are added, removed or renumbered. */
-  get edits(): number {
-    return this.editCount;
+  /** A fingerprint that changes whenever the commands have to be saved before the next send. */
+  get version(): string {
+    return `${this.editCount} ${this.everSent} ${this.size === 0}`;
   }
 
   /** The approximate size of all commands without an outcome, in bytes. */
@@ -95,15 +86,9 @@ export class Outstanding {
     return Math.max(this.settledThrough, ...this.settled);
   }
 
-  /** All commands up to this sequence number were sent at least once. */
-  get sentSeq(): number {
-    return this.everSent;
-  }
-
-  /** The commands in flight: sent at least once, with no outcome yet. */
-  get openSent(): readonly OutstandingCommand[] {
-    const sent = this.commands.slice(this.first, this.first + Math.max(0, this.everSent - this.settledThrough));
-    return sent.filter(({ seq }) => !this.settled.has(seq));
+  /** The commands that have no outcome yet, in order. */
+  get pending(): readonly OutstandingCommand[] {
+    return this.commands.slice(this.first).filter(({ seq }) => !this.settled.has(seq));
   }
 
   /** @returns the command's sequence number */
@@ -148,25 +133,19 @@ export class Outstanding {
   /**
    * Renumbers the pending commands of an ended session as the first commands of the next session.
    * @param again commands to insert before them
-   * @returns all commands of the new session
    */
-  restart(
-    session: SessionId,
-    again: readonly Pick<OutstandingCommand, 'command' | 'bytes'>[],
-  ): readonly OutstandingCommand[] {
+  restart(session: SessionId, again: readonly Pick<OutstandingCommand, 'command' | 'bytes'>[]): void {
     this.editCount += 1;
-    const { everSent } = this;
-    const open = this.commands.slice(this.first).filter(({ seq }) => !this.settled.has(seq));
+    const { everSent, pending } = this;
     this.clear();
     for (const { command, bytes } of again) this.add(command, NO_ORIGIN, bytes, undefined);
-    for (const { seq, before, ...each } of open) {
+    for (const { seq, before, ...each } of pending) {
       this.lastSeq += 1;
       this.bytesThrough += each.bytes;
       const place = seq <= everSent ? { session, seq } : before;
       if (place) this.uncertain += 1;
       this.commands.push({ ...each, seq: this.lastSeq, bytesThrough: this.bytesThrough, before: place });
     }
-    return this.commands;
   }
 
   /** Removes a command that was not sent in this session. */
@@ -194,8 +173,7 @@ export class Outstanding {
     return { settled: this.settledThrough, sent: this.everSent, done: [...this.settled], commands, earlier };
   }
 
-  /** @returns the commands without an outcome */
-  restore({ settled, sent, done, commands, earlier }: SavedCommands, bytesOf: (command: Command) => number) {
+  restore({ settled, sent, done, commands, earlier }: SavedCommands, bytesOf: (command: Command) => number): void {
     this.lastSeq = settled;
     for (const command of commands) this.add(command, NO_ORIGIN, bytesOf(command), undefined);
     const places = new Map(earlier.map(({ at, session, seq }) => [at, { session, seq }]));
@@ -207,9 +185,9 @@ export class Outstanding {
     this.sentThrough = settled;
     this.everSent = sent;
     for (const seq of done) this.settled.add(seq);
-    return this.commands.filter(({ seq }) => !this.settled.has(seq));
   }
 
+  /** Treats all restored commands as sent, because another client has used the session and may have sent them. */
   assumeSavedWereSent(): void {
     for (const { seq, postedMs } of this.commands)
       if (postedMs === undefined) this.everSent = Math.max(this.everSent, seq);
@@ -241,7 +219,7 @@ export class Outstanding {
   }
 
   /** Takes the next group to send. It is empty when the window is full or nothing is left. */
-  next({ window, windowBytes, groupCommands, groupBytes }: GroupBounds): readonly OutstandingCommand[] {
+  next({ window, windowBytes, groupCommands, groupBytes }: ClientLimits): readonly OutstandingCommand[] {
     const from = Math.max(this.sentThrough + 1, this.firstSeq);
     const end = Math.min(this.lastSeq, this.firstSeq + window - 1, from + groupCommands - 1);
     const oldest = this.commands[this.first];
@@ -263,8 +241,7 @@ export class Outstanding {
 
   /** Removes everything. The next command is the first one of another session. */
   clear(): { readonly sent: readonly OutstandingCommand[]; readonly neverSent: readonly OutstandingCommand[] } {
-    const open = this.commands.slice(this.first).filter(({ seq }) => !this.settled.has(seq));
-    const { everSent } = this;
+    const { everSent, pending } = this;
     this.commands = [];
     this.first = 0;
     this.settled.clear();
@@ -274,7 +251,7 @@ export class Outstanding {
     this.sentThrough = 0;
     this.everSent = 0;
     const wasSent = ({ seq, before }: OutstandingCommand) => seq <= everSent || before !== undefined;
-    return { sent: open.filter(wasSent), neverSent: open.filter((each) => !wasSent(each)) };
+    return { sent: pending.filter(wasSent), neverSent: pending.filter((each) => !wasSent(each)) };
   }
 
   /** The oldest sequence number without an outcome. */

@@ -14,7 +14,7 @@ import { isService, nicksIn } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';
 import {
   type ClientLimits,
-  MAX_NAME_UNITS,
+  isSendableName,
   MAX_REMEMBERED_POSTS,
   MAX_SAVED_BYTES,
   MAX_SAVED_COMMANDS,
@@ -25,7 +25,7 @@ import { fromRow, SchemaError, toRow } from '../../lib/schema';
 import type { AckRun, WireEvent, WireRun } from '../../protocol/wire/client';
 import { countedFrames } from '../../protocol/wire/frames';
 import type { EffectQueue } from './effects';
-import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, UNCONFIRMED } from './events';
+import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, type Refusal, UNCONFIRMED } from './events';
 import { Outstanding, type OutstandingCommand, type SavedCommands } from './outstanding';
 import { Retry } from './retry';
 
@@ -69,7 +69,7 @@ export interface Delivery {
 }
 
 export class Posts {
-  private readonly outstanding = new Outstanding();
+  readonly outstanding: Readonly<Outstanding> = new Outstanding();
   private readonly again: Retry;
   /** The rate limiter for frames; undefined until the balancer has throttled this client. */
   private frames: TokenBucket | undefined;
@@ -80,8 +80,9 @@ export class Posts {
   /** Whether the command that ends the session has been queued. */
   hasClosed = false;
   /** The sequence number of the last command that is neither a post nor a read marker. Queries wait for its outcome. */
-  private lastChangeSeq = 0;
-  private openPosts = 0;
+  lastChange = 0;
+  /** How many posted messages have no outcome, including those abandoned when the session ended. */
+  unconfirmed = 0;
   /** Statistics of the latest acknowledged posts. A plain array, because every post appends to it and lookups are rare. */
   private deliveries: (Delivery & { readonly position: number })[] = [];
 
@@ -100,28 +101,11 @@ export class Posts {
   }
 
   restore(saved: SavedCommands): void {
-    const open = this.outstanding.restore(saved, bytesOf);
-    for (const { command, seq } of open) {
-      if (isPostCommand(command)) this.openPosts += 1;
-      if (isChange(command)) this.lastChangeSeq = seq;
-    }
-    const posts = open.filter(isPost).map(({ id, command, sends }) => ({ id, command, sent: sends > 0 }));
+    this.outstanding.restore(saved, bytesOf);
+    const { pending } = this.outstanding;
+    for (const { command, seq } of pending) this.onAdded(command, seq);
+    const posts = pending.filter(isPost).map(({ id, command, sends }) => ({ id, command, sent: sends > 0 }));
     if (posts.length > 0) this.out.emit({ type: 'restored', posts });
-  }
-
-  save(): SavedCommands {
-    return this.outstanding.save();
-  }
-
-  /** Changes whenever something has to be saved before the next send. */
-  get version(): string {
-    const { edits, sentSeq, size } = this.outstanding;
-    return `${edits} ${sentSeq} ${size === 0}`;
-  }
-
-  /** Treats all restored commands as sent, because another client has used the session and may have sent them. */
-  assumeSavedWereSent(): void {
-    this.outstanding.assumeSavedWereSent();
   }
 
   /** Statistics of the own post at this position; undefined if another process posted it, or if it has been evicted. */
@@ -135,36 +119,6 @@ export class Posts {
     this.deliveries = [];
   }
 
-  /** How many commands have no outcome yet. */
-  get size(): number {
-    return this.outstanding.size;
-  }
-
-  /** How many posted messages have no outcome, including those abandoned when the session ended. */
-  get unconfirmed(): number {
-    return this.openPosts;
-  }
-
-  /** The sequence number of the last command that is neither a post nor a read marker; 0 for none. */
-  get lastChange(): number {
-    return this.lastChangeSeq;
-  }
-
-  /** The last sequence number that was sent. */
-  get sentThrough(): number {
-    return this.outstanding.sentSeq;
-  }
-
-  /** All commands up to this sequence number have an outcome. */
-  get settledThrough(): number {
-    return this.outstanding.settledThrough;
-  }
-
-  /** The highest sequence number that has an outcome. Some below it may have none. */
-  get highestSettled(): number {
-    return this.outstanding.highestSettled;
-  }
-
   /** Whether the session is closing, and so accepts no more commands. */
   get isClosing(): boolean {
     return this.closing !== undefined;
@@ -176,12 +130,7 @@ export class Posts {
       return this.out.emitError('ended', 'the session is closing, so nothing more can be posted', origin);
     const refusal = this.refuseMore() ?? refusalOf(command, this.limits.textBytes);
     if (refusal) this.out.emitError(refusal.code, refusal.message, origin);
-    else this.take(command, origin, bytesOf(command), nowMs);
-  }
-
-  /** Whether an ended session may already have committed some pending commands. If so, nothing is sent until `resolve`. */
-  get isUncertain(): boolean {
-    return this.outstanding.isUncertain;
+    else this.take(command, origin, nowMs);
   }
 
   /**
@@ -201,18 +150,15 @@ export class Posts {
    * @returns the sequence numbers of the posts that will now be resent
    */
   resolve(): readonly number[] {
-    if (!this.isUncertain) return [];
-    return this.outstanding
-      .resolve()
-      .filter(isPost)
-      .map(({ seq }) => seq);
+    if (!this.outstanding.isUncertain) return [];
+    return postSeqsOf(this.outstanding.resolve());
   }
 
   /** Queues a read marker. Emits nothing. @returns false if it cannot be sent now */
   addReadMarker(room: string, index: number, nowMs: number): boolean {
     const command: Command = { type: 'read', room, index };
     if (this.closing || this.refuseMore() || refusalOf(command, this.limits.textBytes)) return false;
-    this.take(command, NO_ORIGIN, bytesOf(command), nowMs);
+    this.take(command, NO_ORIGIN, nowMs);
     return true;
   }
 
@@ -220,7 +166,7 @@ export class Posts {
   cancel(id: string): number {
     const cancelled = this.outstanding.cancel(id);
     if (!cancelled) return 0;
-    this.openPosts -= 1;
+    this.unconfirmed -= 1;
     this.onRemoved(cancelled.seq);
     this.out.emit({ type: 'cancelled', id });
     return cancelled.seq;
@@ -233,21 +179,22 @@ export class Posts {
 
   /** Ends a closing session if all commands have an outcome. */
   closeIfSettled(): void {
-    if (!this.closing || this.hasClosed || this.size > 0) return;
+    if (!this.closing || this.hasClosed || this.outstanding.size > 0) return;
     this.outstanding.add(this.closing, NO_ORIGIN, 0, undefined);
     this.hasClosed = true;
   }
 
   /** Sends as many commands as the window allows. */
   flush(nowMs: number): void {
-    if (this.isUncertain) return;
+    if (this.outstanding.isUncertain) return;
     if (!this.outstanding.awaiting) this.again.arm(nowMs);
     this.sendNext(nowMs);
   }
 
   /** Resends all pending commands to a new server. @returns the sequence numbers of the posts that had been sent before */
   flushAll(nowMs: number): readonly number[] {
-    const posts = this.outstanding.openSent.filter(isPost).map(({ seq }) => seq);
+    const { pending, everSent } = this.outstanding;
+    const posts = postSeqsOf(pending).filter((seq) => seq <= everSent);
     this.outstanding.sendAgain();
     this.flush(nowMs);
     return posts;
@@ -302,7 +249,7 @@ export class Posts {
   private onOutcome(settled: OutstandingCommand, position: number, round: number, nowMs: number): void {
     const { id, seq, command, sends, postedMs } = settled;
     if (isPostCommand(command)) {
-      this.openPosts -= 1;
+      this.unconfirmed -= 1;
       this.remember(position, settled, nowMs);
     } else if (id === '' || isSilent(settled)) return;
     const ack: AckEvent =
@@ -314,7 +261,7 @@ export class Posts {
 
   onFailed(seq: number, code: string, message: string, nowMs: number): void {
     for (const refused of this.outstanding.settle(seq, 1)) {
-      if (isPostCommand(refused.command)) this.openPosts -= 1;
+      if (isPostCommand(refused.command)) this.unconfirmed -= 1;
       if (!isSilent(refused)) this.out.emitError(code, message, refused);
       this.again.arm(nowMs);
     }
@@ -327,8 +274,8 @@ export class Posts {
    */
   restart(session: SessionId, rooms: readonly string[]): void {
     const again = joinsOf(rooms).map((command) => ({ command, bytes: bytesOf(command) }));
-    const open = this.outstanding.restart(session, again);
-    this.lastChangeSeq = open.findLast(({ command }) => isChange(command))?.seq ?? 0;
+    this.outstanding.restart(session, again);
+    this.lastChange = this.outstanding.pending.findLast(({ command }) => isChange(command))?.seq ?? 0;
   }
 
   /**
@@ -340,19 +287,17 @@ export class Posts {
    */
   restartUnknowing(sameCluster: boolean, rooms: readonly string[]): number {
     const { sent, neverSent } = this.outstanding.clear();
-    this.openPosts = 0;
-    this.lastChangeSeq = 0;
+    this.unconfirmed = 0;
+    this.lastChange = 0;
     // Joins are idempotent, so they are resent instead of being reported as lost.
     const isJoin = ({ command }: OutstandingCommand) => command.type === 'join';
-    const unknown = this.emitLost(
-      sent.filter((open) => !isJoin(open)),
-      MAYBE_POSTED,
-    );
-    for (const command of joinsOf(rooms)) this.take(command, NO_ORIGIN, bytesOf(command), undefined);
+    const lost = sent.filter((open) => !isJoin(open));
+    const unknown = this.emitLost(lost, MAYBE_POSTED);
+    for (const command of joinsOf(rooms)) this.take(command, NO_ORIGIN, undefined);
     for (const open of [...sent.filter(isJoin), ...neverSent]) {
       if (isSilent(open)) continue; // `ReadMarkers` sends its markers again itself.
       const isIntended = sameCluster || open.postedMs !== undefined || isJoin(open);
-      if (isIntended && open.command.type !== 'read') this.take(open.command, open, open.bytes, open.postedMs);
+      if (isIntended && open.command.type !== 'read') this.take(open.command, open, open.postedMs);
       else this.out.emitError(NOT_POSTED, isPost(open) ? FOR_OTHER_LOG : notDone(open.command), open);
     }
     return unknown;
@@ -365,9 +310,9 @@ export class Posts {
     return this.emitLost(sent, MAYBE_POSTED) + this.emitLost(neverSent, 'not sent');
   }
 
-  /** Adjusts `lastChangeSeq` after the command with this sequence number was removed and the later ones were renumbered. */
+  /** Adjusts `lastChange` after the command with this sequence number was removed and the later ones were renumbered. */
   private onRemoved(seq: number): void {
-    if (this.lastChangeSeq >= seq) this.lastChangeSeq -= 1;
+    if (this.lastChange >= seq) this.lastChange -= 1;
   }
 
   private remember(position: number, { sends, postedMs }: OutstandingCommand, nowMs: number): void {
@@ -376,22 +321,20 @@ export class Posts {
     this.deliveries.push({ position, resends: sends - 1, afterMs: Math.round(nowMs - postedMs) });
   }
 
-  private refuseMore(): { readonly code: string; readonly message: string } | undefined {
+  private refuseMore(): Refusal | undefined {
     const { size, bytes } = this.outstanding;
     const max = this.isSaved ? Math.min(this.limits.queue, MAX_SAVED_COMMANDS) : this.limits.queue;
-    if (size >= max)
-      return { code: 'queue-full', message: `more than ${max} messages are waiting to be sent; try again later` };
-    if (!this.isSaved || bytes < MAX_SAVED_BYTES) return undefined;
-    return {
-      code: 'queue-full',
-      message: `more than ${MAX_SAVED_BYTES} bytes of messages are waiting to be sent; try again later`,
-    };
+    if (size >= max) return queueFull(`${max} messages`);
+    return this.isSaved && bytes >= MAX_SAVED_BYTES ? queueFull(`${MAX_SAVED_BYTES} bytes of messages`) : undefined;
   }
 
-  private take(command: Command, origin: Origin, bytes: number, postedMs: number | undefined): void {
-    const seq = this.outstanding.add(command, origin, bytes, postedMs);
-    if (isPostCommand(command)) this.openPosts += 1;
-    if (isChange(command)) this.lastChangeSeq = seq;
+  private take(command: Command, origin: Origin, postedMs: number | undefined): void {
+    this.onAdded(command, this.outstanding.add(command, origin, bytesOf(command), postedMs));
+  }
+
+  private onAdded(command: Command, seq: number): void {
+    if (isPostCommand(command)) this.unconfirmed += 1;
+    if (isChange(command)) this.lastChange = seq;
   }
 
   private sendNext(nowMs: number): void {
@@ -403,7 +346,7 @@ export class Posts {
       const bytes = group.reduce((sum, open) => sum + open.bytes, GROUP_OVERHEAD_BYTES);
       this.owedFrames = countedFrames(bytes, this.limits.frameBytes);
       const commands = group.map(({ command }) => command);
-      this.submit(first.seq, this.settledThrough, commands);
+      this.submit(first.seq, this.outstanding.settledThrough, commands);
       const posts = group
         .filter((open) => isPost(open) && open.id !== '')
         .map(({ id, sends }) => ({ id, again: sends - 1 }));
@@ -427,6 +370,10 @@ export function acksIn(runs: readonly WireRun[], session: SessionId): readonly A
     .map(({ seq, texts, position, round }) => {
       return { firstSeq: seq, count: texts.count, firstPosition: position, round };
     });
+}
+
+function postSeqsOf(commands: readonly OutstandingCommand[]): readonly number[] {
+  return commands.filter(isPost).map(({ seq }) => seq);
 }
 
 function joinsOf(rooms: readonly string[]): readonly Command[] {
@@ -459,13 +406,10 @@ function notDone(command: Command): string {
 }
 
 /** Validates a command: returns why it cannot be sent, or undefined if it can. The servers check the rules of the chat. */
-export function refusalOf(
-  command: Command,
-  textBytes: number,
-): { readonly code: string; readonly message: string } | undefined {
+export function refusalOf(command: Command, textBytes: number): Refusal | undefined {
   if (command.type === 'once' || command.type === 'advance') return refusalOfCarrier(command, textBytes);
   if (WITH_LISTS.includes(command.type)) return refuseMalformed(command);
-  const name = namesIn(command).find((one) => one.length > MAX_NAME_UNITS || !one.isWellFormed());
+  const name = namesIn(command).find((one) => !isSendableName(one));
   if (name !== undefined) {
     const code = 'room' in command ? 'bad-room' : 'bad-nick';
     return { code, message: `${name.slice(0, 32).toWellFormed()}… is not a valid name` };
@@ -482,7 +426,7 @@ export function refusalOf(
   return isPlainMessage(command) ? undefined : refuseMalformed(command);
 }
 
-function refusalOfCarrier(command: CommandOf<'once' | 'advance'>, textBytes: number): ReturnType<typeof refusalOf> {
+function refusalOfCarrier(command: CommandOf<'once' | 'advance'>, textBytes: number): Refusal | undefined {
   const carried = carriedBy(command);
   const refusal = carried.map((one) => refusalOf(one, textBytes)).find(Boolean) ?? refuseMalformed(command);
   // The wrapped commands are sent in one frame, so their total size is limited too.
@@ -491,7 +435,7 @@ function refusalOfCarrier(command: CommandOf<'once' | 'advance'>, textBytes: num
 }
 
 /** Validates a command against its schema, because a server would refuse the whole group for one malformed command. */
-function refuseMalformed(command: Command): { readonly code: string; readonly message: string } | undefined {
+function refuseMalformed(command: Command): Refusal | undefined {
   try {
     fromRow(Command, toRow(Command, command), 'command');
     return undefined;
@@ -499,6 +443,10 @@ function refuseMalformed(command: Command): { readonly code: string; readonly me
     if (!(error instanceof SchemaError)) throw error;
     return { code: 'bad-text', message: error.message };
   }
+}
+
+function queueFull(limit: string): Refusal {
+  return { code: 'queue-full', message: `more than ${limit} are waiting to be sent; try again later` };
 }
 
 const NO_SERVICES = {

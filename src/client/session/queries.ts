@@ -7,8 +7,7 @@
  */
 
 import { eventsOf } from '../../chat/events';
-import type { RowOf } from '../../chat/queries';
-import { type ClientLimits, MAX_NAME_UNITS, MAX_QUERIES, MAX_THREAD_MESSAGES } from '../../config/client-limits';
+import { type ClientLimits, isSendableName, MAX_QUERIES, MAX_THREAD_MESSAGES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
 import {
@@ -25,17 +24,28 @@ import {
   type ErrorEvent,
   idOf,
   type MessageEvent,
-  NO_ORIGIN,
   type Origin,
+  type Refusal,
 } from './events';
+import type { Delivery } from './posts';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
 import type { SearchQuery } from './searches';
 
-type SentQuery = Extract<
-  ClientRequest,
-  { readonly type: 'history' | 'search' | 'query' | 'why' | 'cluster' | 'place' | 'chunk' | 'content' | 'pushes' }
->;
+/** The type of the server's reply to each type of query. */
+const REPLY_TYPES = {
+  history: 'history',
+  search: 'found',
+  query: 'answer',
+  why: 'why',
+  cluster: 'cluster',
+  place: 'place',
+  chunk: 'stored',
+  content: 'content',
+  pushes: 'pushes',
+} as const;
+
+type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPES }>;
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
 export type Query = PlainQuery | SearchQuery | ThreadQuery | { readonly type: 'inbox' };
@@ -45,49 +55,44 @@ type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'search' }>
 /** Fetches the thread of the message with this index; 0 means the room's last message. */
 type ThreadQuery = { readonly type: 'thread'; readonly room: string; readonly index: number };
 
-export type QueryReply = Extract<
+export type ReplyTo<Type extends SentQuery['type']> = Extract<
   ServerMessage,
-  { readonly type: 'history' | 'found' | 'answer' | 'why' | 'cluster' | 'place' | 'stored' | 'content' | 'pushes' }
+  { readonly type: (typeof REPLY_TYPES)[Type] }
 >;
+export type QueryReply = ReplyTo<SentQuery['type']>;
 type ErrorAnswer = Extract<ServerMessage, { readonly type: 'error' }>;
 
 /** A page of a room's history: the messages before an index, or the latest ones for index 0. */
-export type HistoryPage = Omit<Extract<Query, { readonly type: 'history' }>, 'type'>;
+type HistoryPage = Omit<Extract<Query, { readonly type: 'history' }>, 'type'>;
 
-/**
- * Fetches a page of a room's history.
- * @param onEvents receives the events, oldest first; an empty list if there are none, or if the server refuses
- * @returns the query's ID; undefined if the query could not be queued
- */
-export type QueryHistory = (page: HistoryPage, onEvents: OnEvents) => number | undefined;
 /** @param later the events that refer to the fetched messages, such as edits and reactions */
 type OnEvents = (events: readonly WireEvent[], later: readonly WireEvent[]) => void;
 
-/** Options for a query. */
 export interface QueryOptions {
   /** The query is held until the command with this sequence number has an outcome; 0 for none. */
   readonly after?: number;
-  readonly origin?: Origin;
-  /** If set, receives the answer, and no event is emitted. */
-  readonly onAnswer?: (answer: QueryReply) => void;
+  readonly origin?: Origin | undefined;
   /** If set, receives a failure, and no error event is emitted. */
   readonly onError?: (code: string, message: string) => void;
 }
 
 interface Pending extends QueryOptions {
   readonly query: SentQuery;
-  readonly origin: Origin;
+  readonly onAnswer: ((answer: never) => void) | undefined;
   after: number;
   /** Whether the query was sent to the current server. */
   isSent: boolean;
 }
 
-/** Client-side information that is used to filter and complete the server's answers. */
-export interface OwnKnowledge {
+/** What the queries need from the rest of the session. */
+interface QuerySession {
+  nowMs(): number;
+  /** @returns false if queries of this type cannot be sent now */
+  send(query: SentQuery): boolean;
   /** Whether this client includes the event in a page of history. */
   shows(event: WireEvent): boolean;
   /** The resend count and latency of this client's own post at a position. */
-  deliveryOf(position: number): { readonly resends: number; readonly afterMs: number } | undefined;
+  deliveryOf(position: number): Delivery | undefined;
 }
 
 export class Queries {
@@ -98,14 +103,11 @@ export class Queries {
   /** Commands up to this sequence number have an outcome. */
   private settledThrough = 0;
 
-  /** @param send returns false if queries of this kind cannot be sent now */
   constructor(
     { resendMs, resendMaxMs, queriesAtOnce }: ClientLimits,
     random: Random,
     private readonly out: EffectQueue,
-    private readonly nowMs: () => number,
-    private readonly send: (query: SentQuery) => boolean,
-    private readonly own: OwnKnowledge,
+    private readonly session: QuerySession,
   ) {
     this.again = new Retry(resendMs, resendMaxMs, random);
     this.atOnce = queriesAtOnce;
@@ -116,110 +118,82 @@ export class Queries {
   }
 
   /** Queues a query. @returns its ID; undefined if it is refused, in which case an error is emitted */
-  sendQuery(query: SingleQuery, { after = 0, origin = NO_ORIGIN, ...options }: QueryOptions = {}): number | undefined {
+  sendQuery<Sent extends SingleQuery>(
+    query: Sent,
+    { after = 0, ...options }: QueryOptions,
+    onAnswer?: (answer: ReplyTo<Sent['type']>) => void,
+  ): number | undefined {
     const refusal = this.refusalOf(query);
     if (refusal) {
-      this.out.emitError(refusal.code, refusal.message, origin);
+      this.out.emitError(refusal.code, refusal.message, options.origin);
       return undefined;
     }
     this.lastId += 1;
     const id = this.lastId;
-    this.pending.set(id, { ...options, query: Object.assign({}, query, { id }), after, origin, isSent: false });
-    this.again.arm(this.nowMs());
+    this.pending.set(id, { ...options, query: Object.assign({}, query, { id }), after, onAnswer, isSent: false });
+    this.again.arm(this.session.nowMs());
     this.sendNext();
     return id;
   }
 
-  /** Fetches a page of history for internal use: the result goes to the callback, and no event is emitted. */
-  queryHistory(page: HistoryPage, onEvents: OnEvents, after = 0): number | undefined {
-    const onAnswer = (answer: QueryReply) =>
-      answer.type === 'history' ? onEvents(eventsOf(answer.runs), eventsOf(answer.later)) : onEvents([], []);
-    return this.sendQuery({ type: 'history', ...page }, { after, onAnswer, onError: () => onEvents([], []) });
+  /** Fetches a page of history without emitting it. @param onEvents receives the events, oldest first; none if the query fails */
+  queryHistory(page: HistoryPage, onEvents: OnEvents): number | undefined {
+    return this.sendQuery({ type: 'history', ...page }, { onError: () => onEvents([], []) }, ({ runs, later }) =>
+      onEvents(eventsOf(runs), eventsOf(later)),
+    );
   }
 
-  /** Fetches the state of all servers for internal use. @param onServers receives an empty list if the query fails */
+  /** Fetches the state of all servers without emitting it. @param onServers receives an empty list if the query fails */
   queryServers(onServers: (servers: readonly ServerSummary[]) => void): void {
-    const onAnswer = (answer: QueryReply) => onServers(answer.type === 'cluster' ? answer.servers : []);
     if (this.pending.size >= MAX_QUERIES) onServers([]);
-    else this.sendQuery({ type: 'cluster' }, { onAnswer, onError: () => onServers([]) });
-  }
-
-  /** Queries which mentioned people are absent, and emits the answer if any are. @param name room and nicks, space-separated */
-  queryAbsent(name: string): void {
-    const onAnswer = (answer: QueryReply) => {
-      if (answer.type === 'answer' && answer.what === 'absent' && answer.rows.length > 0)
-        this.out.emit({ type: 'answer', what: 'absent', name, rows: answer.rows });
-    };
-    this.sendQuery({ type: 'query', what: 'absent', name }, { onAnswer, onError: () => {} });
-  }
-
-  queryUnread(
-    options: Pick<QueryOptions, 'after' | 'origin'>,
-    onRooms: (rooms: readonly RowOf<'unread'>[]) => void,
-  ): void {
-    const onAnswer = (answer: QueryReply) =>
-      onRooms(answer.type === 'answer' && answer.what === 'unread' ? answer.rows : []);
-    this.sendQuery({ type: 'query', what: 'unread', name: '' }, { ...options, onAnswer });
+    else this.sendQuery({ type: 'cluster' }, { onError: () => onServers([]) }, ({ servers }) => onServers(servers));
   }
 
   /** Fetches a thread one message at a time, breadth-first: each message lists its parent and its replies. */
-  thread({ room, index }: ThreadQuery, options: Pick<QueryOptions, 'after' | 'origin'>): void {
+  thread({ room, index }: ThreadQuery, options: QueryOptions): void {
+    const { origin } = options;
     const found: MessageEvent[] = [];
     const wanted = new Set([index]);
     const indexes = wanted.values();
-    const queryAt = (next: number) => {
-      const onAnswer = (answer: QueryReply) => {
-        const message = answer.type === 'history' ? lastMessageIn(answer) : undefined;
-        // The message may have expired from the room's history; the server then returns a different one or none.
-        if (message && (next === 0 || message.index === next) && !found.some((one) => one.index === message.index)) {
-          found.push(message);
-          for (const linked of [message.target ?? [], message.replies ?? []].flat()) wanted.add(linked);
-        }
-        const { done, value } = indexes.next();
-        if (!done && found.length < MAX_THREAD_MESSAGES) return queryAt(value);
-        if (found.length === 0)
-          return this.out.emitError('no-such-message', 'there is no such message', options.origin);
-        const messages = found.sort((a, b) => a.index - b.index);
-        this.out.emit({ type: 'thread', room, messages, more: !done, ...idOf(options.origin) });
-      };
-      const before = next && Math.min(next + 1, Number.MAX_SAFE_INTEGER);
-      this.sendQuery({ type: 'history', room, before, limit: 1 }, { ...options, onAnswer });
+    const onMessage = (message: MessageEvent | undefined): void => {
+      if (message && !found.some((one) => one.index === message.index)) {
+        found.push(message);
+        for (const linked of [message.target ?? [], message.replies ?? []].flat()) wanted.add(linked);
+      }
+      const { done, value } = indexes.next();
+      if (!done && found.length < MAX_THREAD_MESSAGES) return this.fetchMessage(room, value, options, onMessage);
+      if (found.length === 0) return this.out.emitError('no-such-message', 'there is no such message', origin);
+      const messages = found.sort((a, b) => a.index - b.index);
+      this.out.emit({ type: 'thread', room, messages, more: !done, ...idOf(origin) });
     };
-    queryAt(indexes.next().value as number);
+    this.fetchMessage(room, indexes.next().value as number, options, onMessage);
   }
 
-  /** Sends a query whose rows name messages, and then fetches these one at a time. Messages that are gone by then are left out. */
-  listMessages(
-    query: Extract<Query, { readonly type: 'query' }>,
-    options: Pick<QueryOptions, 'after' | 'origin'>,
-  ): void {
-    const onRows = (answer: QueryReply) => {
-      if (answer.type !== 'answer') return;
+  /** Sends a query that lists messages by index, such as a room's pins, then fetches each. Deleted messages are left out. */
+  listMessages(query: Extract<Query, { readonly type: 'query' }>, options: QueryOptions): void {
+    const { origin } = options;
+    this.sendQuery(query, options, ({ rows }) => {
       const messages: MessageEvent[] = [];
-      const rows = (answer.rows as readonly { readonly index: number }[]).values();
-      const fetchNext = (): void => {
-        const { done, value: row } = rows.next();
-        if (done)
-          return this.out.emit({
-            ...query,
-            type: 'answer',
-            rows: answer.rows,
-            messages,
-            ...idOf(options.origin),
-          } as AnswerEvent);
-        const onAnswer = (page: QueryReply) => {
-          const message = page.type === 'history' ? lastMessageIn(page) : undefined;
-          if (message?.index === row.index && !message.deleted) messages.push(message);
-          fetchNext();
-        };
-        this.sendQuery(
-          { type: 'history', room: query.name, before: row.index + 1, limit: 1 },
-          { origin: options.origin ?? NO_ORIGIN, onAnswer },
-        );
+      const remaining = (rows as readonly { readonly index: number }[]).values();
+      const fetchNext = (previous?: MessageEvent): void => {
+        if (previous && !previous.deleted) messages.push(previous);
+        const { done, value: row } = remaining.next();
+        if (done) this.out.emit({ ...query, type: 'answer', rows, messages, ...idOf(origin) } as AnswerEvent);
+        else this.fetchMessage(query.name, row.index, { origin }, fetchNext);
       };
       fetchNext();
-    };
-    this.sendQuery(query, { ...options, onAnswer: onRows });
+    });
+  }
+
+  /** Fetches one message, with its edits and reactions applied. @param index 0 for the room's last message */
+  private fetchMessage(room: string, index: number, options: QueryOptions, then: (found?: MessageEvent) => void): void {
+    const before = index && Math.min(index + 1, Number.MAX_SAFE_INTEGER);
+    this.sendQuery({ type: 'history', room, before, limit: 1 }, options, ({ runs, later }) => {
+      const events = eventsOf(runs).map(eventOf);
+      const message = events.findLast((event) => event?.type === 'message');
+      // The message may have expired from the room's history; the server then returns a different one or none.
+      then(message && (index === 0 || message.index === index) ? withLater(message, eventsOf(later)) : undefined);
+    });
   }
 
   /** Sends a query for a file transfer or push notifications. @param then receives the answer or error; no event is emitted */
@@ -227,21 +201,18 @@ export class Queries {
     const onError = (code: string, message: string) => then({ type: 'error', code, message });
     const refusal = this.refusalOf(query);
     if (refusal) onError(refusal.code, refusal.message);
-    else this.sendQuery(query, { onAnswer: then, onError });
-  }
-
-  /** Cancels a query whose answer is no longer needed. */
-  forget(id: number): void {
-    this.settle(id);
+    else this.sendQuery(query, { onError }, then);
   }
 
   onAnswer(answer: QueryReply): void {
     if (answer.id === 0 && answer.type === 'answer' && answer.what === 'levels') {
       return this.out.emit({ type: 'answer', what: 'levels', name: '', rows: answer.rows, isNews: true });
     }
-    const entry = this.settle(answer.id);
+    const entry = this.forget(answer.id);
     if (!entry) return;
-    if (entry.onAnswer) return entry.onAnswer(answer);
+    if (answer.type !== REPLY_TYPES[entry.query.type])
+      return entry.onError?.('bad-answer', 'the server sent the wrong type of response; try again');
+    if (entry.onAnswer) return entry.onAnswer(answer as never);
     const event = this.eventFor(entry.query, answer);
     if (event) this.out.emit(Object.assign({}, event, idOf(entry.origin)));
   }
@@ -249,7 +220,7 @@ export class Queries {
   /** Handles an error from the server. An error with ID 0 belongs to no query. */
   onError({ id, code, message }: ErrorAnswer): void {
     if (code === TOO_MANY_QUERIES) return; // The query stays pending and is retried later.
-    const entry = this.settle(id);
+    const entry = this.forget(id);
     if (entry?.onError) entry.onError(code, message);
     else if (entry || id === 0) this.out.emitError(code, message, entry?.origin);
   }
@@ -275,18 +246,19 @@ export class Queries {
 
   /** Resends all pending queries, because the client has a new server. */
   resendAll(): void {
-    this.again.arm(this.nowMs());
+    this.again.arm(this.session.nowMs());
     for (const entry of this.pending.values()) entry.isSent = false;
     this.sendNext();
   }
 
   tick(): void {
-    if (this.pending.size === 0 || !this.again.due(this.nowMs())) return;
+    if (this.pending.size === 0 || !this.again.due(this.session.nowMs())) return;
     for (const entry of this.pending.values()) entry.isSent = false;
     this.sendNext();
   }
 
-  private settle(id: number): Pending | undefined {
+  /** Removes a query that was answered, or whose answer is no longer needed. */
+  forget(id: number): Pending | undefined {
     const entry = this.pending.get(id);
     this.pending.delete(id);
     if (entry?.isSent) this.sendNext();
@@ -301,11 +273,11 @@ export class Queries {
         if (sent === this.atOnce || entry.after > this.settledThrough) continue;
         sent += 1;
       }
-      if (!entry.isSent) entry.isSent = this.send(entry.query);
+      if (!entry.isSent) entry.isSent = this.session.send(entry.query);
     }
   }
 
-  private refusalOf(query: SingleQuery): { readonly code: string; readonly message: string } | undefined {
+  private refusalOf(query: SingleQuery): Refusal | undefined {
     if (this.pending.size >= MAX_QUERIES) {
       return {
         code: TOO_MANY_QUERIES,
@@ -313,52 +285,41 @@ export class Queries {
       };
     }
     const name = nameIn(query);
-    if (name.length > MAX_NAME_UNITS || !name.isWellFormed()) {
+    if (!isSendableName(name)) {
       return { code: 'not-found', message: `there is no ${name.slice(0, 32).toWellFormed()}…` };
     }
     return undefined;
   }
 
-  /** Converts an answer to a client event; undefined if the answer's type does not match the query. */
+  /** Converts an answer to a client event. */
   private eventFor(query: SentQuery, answer: QueryReply): ClientEvent | undefined {
+    const name = nameIn(query);
     switch (answer.type) {
       case 'history': {
-        if (query.type !== 'history') return undefined;
         const later = eventsOf(answer.later);
         const messages = eventsOf(answer.runs)
-          .filter(this.own.shows)
+          .filter(this.session.shows)
           .flatMap((event) => eventOf(event) ?? [])
           .map((message) => (message.type === 'message' ? withLater(message, later) : message));
-        return { type: 'history', room: query.room, messages, more: answer.more };
+        return { type: 'history', room: name, messages, more: answer.more };
       }
       case 'answer': {
-        if (query.type !== 'query') return undefined;
         if (answer.what === 'markers') return { type: 'markers', markers: answer.rows };
-        return { type: 'answer', what: answer.what, name: query.name, rows: answer.rows } as AnswerEvent;
+        return { type: 'answer', what: answer.what, name, rows: answer.rows } as AnswerEvent;
       }
       case 'why': {
-        if (query.type !== 'why') return undefined;
         const { position, round, time, ballot } = answer.agreement;
-        return {
-          type: 'why',
-          room: query.room,
-          position,
-          round,
-          time,
-          ballot: ballotText(ballot),
-          leader: ballot.server,
-          ...this.own.deliveryOf(position),
-        };
+        const delivery = this.session.deliveryOf(position);
+        return { type: 'why', room: name, position, round, time, ...ballotFields(ballot), ...delivery };
       }
       case 'cluster': {
-        if (query.type !== 'cluster') return undefined;
         const { server, ballot, servers } = answer;
-        return { type: 'cluster', server, leader: ballot.server, ballot: ballotText(ballot), servers };
+        return { type: 'cluster', server, ...ballotFields(ballot), servers };
       }
       case 'place': {
         if (query.type !== 'place') return undefined;
         const { index, position } = answer;
-        return { type: 'place', room: query.room, time: query.time, index, ...(position > 0 && { position }) };
+        return { type: 'place', room: name, time: query.time, index, ...(position > 0 && { position }) };
       }
       case 'found': // Answers for searches, transfers and push notifications always go to a callback.
       case 'stored':
@@ -369,19 +330,12 @@ export class Queries {
   }
 }
 
-function lastMessageIn({ runs, later }: Extract<QueryReply, { readonly type: 'history' }>): MessageEvent | undefined {
-  const message = eventsOf(runs)
-    .map(eventOf)
-    .findLast((event) => event?.type === 'message');
-  return message && withLater(message, eventsOf(later));
-}
-
 /** The name of the room or person that a query is about; '' for none. */
 function nameIn(query: SingleQuery): string {
   return 'name' in query ? query.name : 'room' in query ? query.room : '';
 }
 
-/** Formats a ballot as `counter.server`; '' for no ballot. */
-function ballotText(ballot: Ballot): string {
-  return ballot.server === 0 ? '' : showBallot(ballot);
+/** A ballot as events report it: as `counter.server` ('' for no ballot), and the server that leads it. */
+function ballotFields(ballot: Ballot): { readonly ballot: string; readonly leader: number } {
+  return { ballot: ballot.server === 0 ? '' : showBallot(ballot), leader: ballot.server };
 }

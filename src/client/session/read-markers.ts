@@ -54,17 +54,15 @@ export class ReadMarkers {
 
   /** Posts the oldest unsent markers, at most `rooms` of them. @returns whether any marker was posted */
   private postFirst(rooms: number): boolean {
-    const first = [...this.unsent].slice(0, rooms);
-    return first.filter(([room, index]) => this.postOne(room, index)).length > 0;
-  }
-
-  private postOne(room: string, index: number): boolean {
-    if (!this.post(room, index)) return false;
-    this.unsent.delete(room);
-    this.sent.delete(room);
-    this.sent.set(room, index);
-    dropOldest(this.sent);
-    return true;
+    const before = this.unsent.size;
+    for (const [room, index] of [...this.unsent].slice(0, rooms)) {
+      if (!this.post(room, index)) continue;
+      this.unsent.delete(room);
+      this.sent.delete(room);
+      this.sent.set(room, index);
+      dropOldest(this.sent);
+    }
+    return this.unsent.size < before;
   }
 }
 

@@ -18,16 +18,21 @@ export interface LogReaderOut {
   read(after: number): void;
   /** Receives the next event. */
   take(event: WireEvent): void;
+  /** Called when the reader has caught up with the log. */
+  onLive(): void;
 }
 
 /** Decodes a delivery once for all clients of a gateway, which receive the same delivery one after the other. */
 const sharedEventsOf = rememberingLast((runs: readonly WireRun[]) => eventsOf(runs));
 
 export class LogReader {
-  private lastPosition = 0;
-  private lastEpoch = '';
+  /** The position of the last event taken, or of the end of the last page. */
+  position = 0;
+  /** The log's epoch at that position (chat/epochs.ts); '' if it is not known. */
+  epoch = '';
   private readonly again: Retry;
-  private isLive = false;
+  /** Whether the reader has caught up, so that the server now pushes new events. */
+  live = false;
   /** The highest position at which the log is known to have an event for this session. */
   private knownPosition = 0;
 
@@ -39,43 +44,28 @@ export class LogReader {
     this.again = new Retry(resendMs, resendMaxMs, random);
   }
 
-  /** Whether the reader has caught up, so that the server now pushes new events. */
-  get live(): boolean {
-    return this.isLive;
-  }
-
   /** Whether the reader is live and has no retry scheduled. */
   get isIdle(): boolean {
-    return this.isLive && !this.again.armed;
-  }
-
-  /** The position of the last event taken, or of the end of the last page. */
-  get position(): number {
-    return this.lastPosition;
-  }
-
-  /** The log's epoch at that position (chat/epochs.ts); '' if it is not known. */
-  get epoch(): string {
-    return this.lastEpoch;
+    return this.live && !this.again.armed;
   }
 
   /** Starts at this position, for a new session. */
   restart(position: number, epoch = ''): void {
-    this.lastPosition = position;
-    this.lastEpoch = epoch;
+    this.position = position;
+    this.epoch = epoch;
     this.knownPosition = 0;
   }
 
   /** Requests the events after the current position. */
   catchUp(nowMs: number): void {
-    this.isLive = false;
+    this.live = false;
     this.again.arm(nowMs);
-    this.out.read(this.lastPosition);
+    this.out.read(this.position);
   }
 
   /** Stops reading, because there is no server now. */
   pause(): void {
-    this.isLive = false;
+    this.live = false;
     this.again.disarm();
   }
 
@@ -86,29 +76,31 @@ export class LogReader {
    * @param isLate whether something that the server sent after the page has arrived before it
    */
   onPage({ after, through, live, epoch, runs }: Page, isLate: boolean, nowMs: number): void {
-    if (after > this.lastPosition) return;
-    const isNew = through > this.lastPosition;
+    if (after > this.position) return;
+    const isNew = through > this.position;
     this.takeAll(runs);
-    if (through >= this.lastPosition) {
-      this.lastPosition = through;
-      this.lastEpoch = epoch;
+    if (through >= this.position) {
+      this.position = through;
+      this.epoch = epoch;
     }
     if (!live || isLate) return isNew ? this.catchUp(nowMs) : undefined;
-    this.isLive = true;
+    const wasLive = this.live;
+    this.live = true;
     this.again.disarm();
     this.expectKnown(nowMs);
+    if (!wasLive) this.out.onLive();
   }
 
   /** Handles a live delivery. Deliveries are dropped during catch-up, because the pages contain the same events. */
   onDeliver({ epoch, runs }: Delivery, nowMs: number): void {
-    if (!this.isLive) return;
-    if (this.takeAll(runs)) this.lastEpoch = epoch;
+    if (!this.live) return;
+    if (this.takeAll(runs)) this.epoch = epoch;
     this.expectKnown(nowMs);
   }
 
   /** A message from the server was lost. It may have been a delivery, so this reads pages again. */
   onMissed(nowMs: number): void {
-    if (this.isLive) this.catchUp(nowMs);
+    if (this.live) this.catchUp(nowMs);
   }
 
   /**
@@ -117,28 +109,28 @@ export class LogReader {
    */
   onAcknowledged(position: number, nowMs: number): void {
     this.knownPosition = Math.max(this.knownPosition, position);
-    if (this.isLive) this.expectKnown(nowMs);
+    if (this.live) this.expectKnown(nowMs);
   }
 
   tick(nowMs: number): void {
     if (!this.again.due(nowMs)) return;
-    this.isLive = false;
-    this.out.read(this.lastPosition);
+    this.live = false;
+    this.out.read(this.position);
   }
 
   /** @returns whether any event was new */
   private takeAll(runs: readonly WireRun[]): boolean {
-    const before = this.lastPosition;
+    const before = this.position;
     for (const event of sharedEventsOf(runs)) {
-      if (event.position <= this.lastPosition) continue;
-      this.lastPosition = event.position;
+      if (event.position <= this.position) continue;
+      this.position = event.position;
       this.out.take(event);
     }
-    return this.lastPosition > before;
+    return this.position > before;
   }
 
   private expectKnown(nowMs: number): void {
-    if (this.knownPosition <= this.lastPosition) this.again.disarm();
+    if (this.knownPosition <= this.position) this.again.disarm();
     else if (!this.again.armed) this.again.arm(nowMs);
   }
 }

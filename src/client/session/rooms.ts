@@ -9,8 +9,9 @@ import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind, isPostedMess
 import { fold, isConversation } from '../../chat/names';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
+import type { EffectQueue } from './effects';
 import type { MessageEvent, RoomEvent } from './events';
-import type { QueryHistory } from './queries';
+import type { Queries } from './queries';
 
 /** A synthetic join: this client opens a room of which the user is already a member, so the log has no join event for it. */
 interface Entry {
@@ -76,25 +77,18 @@ export class Rooms {
   /** Rooms to rejoin of which the user is still a member. They were opened at the welcome, so the join's ack must not reopen them. */
   private readonly rejoined = new Set<string>();
   /** The log's time of the last event shown, milliseconds since the epoch. */
-  private lastTime = 0;
-  /** The value of `lastTime` when the log was replaced; newer messages have not been shown. 0 if it was never replaced. */
+  time = 0;
+  /** The value of `time` when the log was replaced; newer messages have not been shown. 0 if it was never replaced. */
   private seenTime = 0;
   /** Buffered events, in order. The first is a join that is waiting for its history, and it blocks the rest. */
   private delayed: DelayedEvent[] = [];
 
-  /** @param forget cancels a query whose answer is no longer needed */
   constructor(
     private readonly options: RoomsOptions,
-    private readonly queryHistory: QueryHistory,
-    private readonly forget: (queryId: number) => void,
-    private readonly emit: (event: MessageEvent | RoomEvent) => void,
-    private readonly me: () => { readonly session: string; readonly nick: string },
+    private readonly queries: Queries,
+    private readonly out: EffectQueue,
+    private readonly identity: { readonly session: string; readonly nick: string },
   ) {}
-
-  /** The log's time of the last event shown, milliseconds since the epoch. */
-  get time(): number {
-    return this.lastTime;
-  }
 
   /** The rooms that the person is in. */
   get names(): readonly string[] {
@@ -115,7 +109,7 @@ export class Rooms {
   /** Takes the user's list of rooms from a welcome. @param position where this client starts reading the log */
   onWelcome(rooms: readonly RoomState[], position: number, time: number): void {
     this.position = Math.max(this.position, position);
-    this.lastTime = Math.max(this.lastTime, time);
+    this.time = Math.max(this.time, time);
     this.joined.clear();
     for (const { name, messages } of rooms) {
       if (isConversation(name)) continue;
@@ -186,7 +180,7 @@ export class Rooms {
     const delayed: DelayedEvent = { event, queryId: undefined, earlier: [] };
     if (wanted > 0) {
       const page = { room: event.room, before: event.index + 1, limit: wanted };
-      delayed.queryId = this.queryHistory(page, (messages, later) =>
+      delayed.queryId = this.queries.queryHistory(page, (messages, later) =>
         this.onEarlier(Object.assign(delayed, { later }), messages),
       );
       if (delayed.queryId !== undefined) delayed.earlier = undefined;
@@ -220,7 +214,7 @@ export class Rooms {
     this.messages.clear();
     this.shown.clear();
     this.position = 0;
-    this.seenTime = this.lastTime;
+    this.seenTime = this.time;
     return [...this.rejoining];
   }
 
@@ -233,7 +227,7 @@ export class Rooms {
   private showFirstWithout(): void {
     const [first] = this.delayed;
     if (first?.queryId === undefined) return;
-    this.forget(first.queryId);
+    this.queries.forget(first.queryId);
     this.onEarlier(first, []);
   }
 
@@ -255,9 +249,9 @@ export class Rooms {
   }
 
   private showEntry({ room, position, index }: Entry): void {
-    const { session, nick } = this.me();
-    const entered = { event: 'join', text: '', time: this.lastTime, session, again: true } as const;
-    this.emit({ type: 'room-event', position, room, nick, index, ...entered });
+    const { session, nick } = this.identity;
+    const entered = { event: 'join', text: '', time: this.time, session, again: true } as const;
+    this.out.emit({ type: 'room-event', position, room, nick, index, ...entered });
   }
 
   /** @param later for a message from the history: the later events, such as edits, that refer to messages of its page */
@@ -270,8 +264,8 @@ export class Rooms {
     // Forget the old name, because another room may reuse it.
     if (event.kind === 'renamed' || event.kind === 'room-deleted') this.shown.delete(event.room);
     if (event.kind === 'renamed') this.shown.set(event.text, event.index);
-    this.lastTime = Math.max(this.lastTime, event.time);
-    this.emit(later && shown.type === 'message' ? { ...withLater(shown, later), earlier: true } : shown);
+    this.time = Math.max(this.time, event.time);
+    this.out.emit(later && shown.type === 'message' ? { ...withLater(shown, later), earlier: true } : shown);
   }
 }
 

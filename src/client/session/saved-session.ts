@@ -75,46 +75,37 @@ export interface Outbox {
   save(session: SavedSession | undefined): string;
 }
 
-/** The parts of a session that are saved. */
-export interface SavedParts {
-  readonly identity: Identity;
-  readonly posts: Posts;
-  readonly reader: LogReader;
-  readonly rooms: Rooms;
-}
-
 /** Saves the session: at once if something to be sent depends on the change, otherwise every few seconds. */
 export class SessionSaver {
   /** Fingerprints of the saved state. A change in `urgent` must be saved before the next send; a change in `other` can wait. */
   private urgent = '';
   private other = '';
   private savedMs = Number.NEGATIVE_INFINITY;
-  private isDone: boolean;
+  private isDone = false;
 
   constructor(
-    private readonly parts: SavedParts,
+    private readonly identity: Readonly<Identity>,
+    private readonly posts: Readonly<Posts>,
+    private readonly reader: Readonly<LogReader>,
+    private readonly rooms: Readonly<Rooms>,
     private readonly out: EffectQueue,
-    isSaved: boolean,
-  ) {
-    this.isDone = !isSaved;
-  }
+  ) {}
 
   restore(saved: SavedSession): void {
-    const { posts, reader, rooms } = this.parts;
-    reader.restart(saved.position, saved.epoch);
-    rooms.restore(saved.rooms);
-    posts.restore(saved);
+    this.reader.restart(saved.position, saved.epoch);
+    this.rooms.restore(saved.rooms);
+    this.posts.restore(saved);
   }
 
   /** To be called at the end of each step. */
   saveIfDue(nowMs: number): void {
     if (this.isDone) return;
-    const { identity, posts, reader } = this.parts;
+    const { identity, posts, reader } = this;
     // The session is closed only after all other commands have an outcome, so nothing is left to save.
     this.isDone = posts.hasClosed;
     if (this.isDone) return this.out.saveFirst(undefined);
-    const urgent = `${identity.session} ${identity.logId} ${posts.version}`;
-    const other = `${reader.position} ${posts.size}`;
+    const urgent = `${identity.session} ${identity.logId} ${posts.outstanding.version}`;
+    const other = `${reader.position} ${posts.outstanding.size}`;
     if (urgent === this.urgent && (other === this.other || nowMs - this.savedMs < SAVE_MS)) return;
     this.urgent = urgent;
     this.other = other;
@@ -129,9 +120,8 @@ export class SessionSaver {
   }
 
   private snapshot(): SavedSession {
-    const { identity, posts, reader, rooms } = this.parts;
-    const { device, nick, salt, logId } = identity;
-    const { position, epoch } = reader;
-    return { device, nick, salt, logId, position, epoch, rooms: rooms.names, ...posts.save() };
+    const { device, nick, salt, logId } = this.identity;
+    const { position, epoch } = this.reader;
+    return { device, nick, salt, logId, position, epoch, rooms: this.rooms.names, ...this.posts.outstanding.save() };
   }
 }

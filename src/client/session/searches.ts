@@ -5,7 +5,7 @@ import { ANYTHING, type ParsedQuery, parseQuery } from '../../chat/search-query'
 import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/search-words';
 import type { EffectQueue } from './effects';
 import { type FoundEvent, type FoundMessage, idOf } from './events';
-import type { Queries, QueryOptions, QueryReply } from './queries';
+import type { Queries, QueryOptions, ReplyTo } from './queries';
 import { eventOf } from './rooms';
 
 /** `text`: the search as typed, including filters. `room`: '' for all rooms. `before`: a log position; 0 for the end. */
@@ -38,8 +38,7 @@ export function findMessages(
   const terms = termsOf(query.text);
   const messages: FoundMessage[] = [];
   let indexed = 100;
-  const onAnswer = (answer: QueryReply) => {
-    if (answer.type !== 'found') return;
+  const onAnswer = (answer: ReplyTo<'search'>) => {
     for (const message of eventsOf(answer.runs).map(eventOf)) {
       if (message?.type === 'message')
         messages.push({ ...message, matches: apart(placesOf(terms, message.text).flat()) });
@@ -50,10 +49,7 @@ export function findMessages(
     else then({ messages, before, ...(indexed < 100 && { indexed }) });
   };
   const queryBefore = (before: number) =>
-    queries.sendQuery(
-      { type: 'search', ...query, before, limit: query.limit - messages.length },
-      { ...options, onAnswer },
-    );
+    queries.sendQuery({ type: 'search', ...query, before, limit: query.limit - messages.length }, options, onAnswer);
   queryBefore(query.before);
 }
 

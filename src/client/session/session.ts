@@ -15,7 +15,7 @@ import { type Command, toGroupCommands } from '../../chat/commands';
 import { changesTarget } from '../../chat/kinds';
 import { MAX_WATCHED } from '../../chat/limits';
 import { messageListOf } from '../../chat/queries';
-import { type ClientLimits, MAX_NAME_UNITS } from '../../config/client-limits';
+import { type ClientLimits, isSendableName } from '../../config/client-limits';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
@@ -30,9 +30,9 @@ import { isOtherLog, NO_ORIGIN, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from '
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
 import { Mentions } from './mentions';
-import { Outages, type Progress } from './outages';
+import { Outages } from './outages';
 import { acksIn, Posts } from './posts';
-import { Queries, type Query, type QueryHistory } from './queries';
+import { Queries, type Query } from './queries';
 import { ReadMarkers } from './read-markers';
 import { LogReader } from './reader';
 import { Retry } from './retry';
@@ -92,19 +92,20 @@ export class ClientSession {
   private ownerOfDevice = '';
 
   private readonly out = new EffectQueue();
-  private readonly identity: Identity;
-  private readonly connection: Connection;
+  private readonly identity: Readonly<Identity>;
+  private readonly connection: Readonly<Connection>;
   private readonly openAgain: Retry;
-  private readonly posts: Posts;
+  private readonly posts: Readonly<Posts>;
+  private readonly outstanding: Posts['outstanding'];
   private readonly markers: ReadMarkers;
-  private readonly reader: LogReader;
-  private readonly rooms: Rooms;
+  private readonly reader: Readonly<LogReader>;
+  private readonly rooms: Readonly<Rooms>;
   private readonly queries: Queries;
   private readonly gaps: GapDetector;
   private readonly outages: Outages;
   private readonly erasures: Erasures;
   private readonly mentions: Mentions;
-  private readonly saver: SessionSaver;
+  private readonly saver: SessionSaver | undefined;
 
   constructor(private readonly options: SessionOptions) {
     const { cluster, endpoint = '', nick, spareNicks = [], limits, random, outbox } = options;
@@ -112,66 +113,45 @@ export class ClientSession {
     const { out } = this;
     const isSaved = outbox !== undefined;
     const request = (requested: ClientRequest) => this.connection.request(requested, this.nowMs);
-    const queryHistory: QueryHistory = (page, onEvents) => this.queries.queryHistory(page, onEvents);
-    const forget = (queryId: number) => this.queries.forget(queryId);
+    const hasHeartbeat = Boolean(options.isOnSharedConnection || options.transportHasHeartbeat);
 
     this.spareNicks = [...spareNicks];
     this.after = options.after ?? Number.POSITIVE_INFINITY;
     this.identity = new Identity(nick, options, resumed);
-    this.connection = new Connection(
-      cluster,
-      endpoint,
-      limits,
-      random,
-      out,
-      options.isOnSharedConnection || options.transportHasHeartbeat,
-    );
+    this.connection = new Connection(cluster, endpoint, limits, random, out, hasHeartbeat);
     this.openAgain = new Retry(limits.resendMs, limits.resendMaxMs, random);
     this.posts = new Posts(limits, random, out, isSaved, (firstSeq, settled, commands) => {
       const { session } = this.identity;
       const group = encodeEntry({ type: 'group', session, firstSeq, settled, commands: toGroupCommands(commands) });
       request({ type: 'submit', group });
     });
+    this.outstanding = this.posts.outstanding;
     this.markers = new ReadMarkers((room, index) => this.posts.addReadMarker(room, index, this.nowMs));
     this.reader = new LogReader(limits, random, {
       read: (after) => request({ type: 'read', after, ...(this.watched && { watched: this.watched }) }),
       take: (event) => this.onEvent(event),
+      onLive: () => this.onLive(),
     });
-    this.queries = new Queries(
-      limits,
-      random,
-      out,
-      () => this.nowMs,
-      (query) => {
+    this.queries = new Queries(limits, random, out, {
+      nowMs: () => this.nowMs,
+      send: (query) => {
         // The cluster status can be queried before the session is open, so it works even when a server cannot open sessions.
-        const canQuery =
-          this.stage === 'reading' ||
-          (this.stage === 'opening' && (query.type === 'cluster' || !!options.withoutSession));
+        const needsSession = query.type !== 'cluster' && !options.withoutSession;
+        const canQuery = this.stage === 'reading' || (this.stage === 'opening' && !needsSession);
         if (canQuery) request(query);
         return canQuery;
       },
-      {
-        deliveryOf: (position) => this.posts.deliveryOf(position),
-        shows: (event) => options.tags === true || (event.kind !== 'tags' && !changesTarget(event.kind)),
-      },
-    );
-    this.rooms = new Rooms(
-      options,
-      queryHistory,
-      forget,
-      (event) => out.emit(event),
-      () => this.identity,
-    );
-    this.gaps = new GapDetector(queryHistory, forget, (event) => out.emit(event));
-    this.outages = new Outages(this.gaps, (event) => out.emit(event));
-    this.erasures = new Erasures(
-      (onServers) => this.queries.queryServers(onServers),
-      (event) => out.emit(event),
-    );
-    this.mentions = new Mentions(this.queries, (event) => out.emit(event));
-    const { identity, posts, reader, rooms } = this;
-    this.saver = new SessionSaver({ identity, posts, reader, rooms }, out, isSaved);
-    if (resumed) this.saver.restore(resumed);
+      deliveryOf: (position) => this.posts.deliveryOf(position),
+      shows: (event) => options.tags === true || (event.kind !== 'tags' && !changesTarget(event.kind)),
+    });
+    const { identity, posts, reader, queries } = this;
+    this.rooms = new Rooms(options, queries, out, identity);
+    this.gaps = new GapDetector(queries, out);
+    this.outages = new Outages(this.gaps, this.outstanding, out);
+    this.erasures = new Erasures(queries, out);
+    this.mentions = new Mentions(queries, out);
+    this.saver = outbox && new SessionSaver(identity, posts, reader, this.rooms, out);
+    if (resumed) this.saver?.restore(resumed);
     this.isRestored = identity.isWelcome;
   }
 
@@ -205,7 +185,7 @@ export class ClientSession {
 
   /** How many commands have no outcome yet. */
   get unconfirmed(): number {
-    return this.posts.size;
+    return this.outstanding.size;
   }
 
   /** How many posted messages have no outcome, including those abandoned when the session ended. */
@@ -229,8 +209,8 @@ export class ClientSession {
 
   /** Milliseconds from the last call until the next `tick` is due; may be Infinity. */
   get tickMs(): number {
-    const { stage, reader, posts, queries, erasures, markers } = this;
-    const isIdle = reader.isIdle && posts.size + queries.size === 0 && erasures.isIdle && markers.isIdle;
+    const { stage, reader, outstanding, queries, erasures, markers } = this;
+    const isIdle = reader.isIdle && outstanding.size + queries.size === 0 && erasures.isIdle && markers.isIdle;
     return stage === 'reading' && isIdle ? Math.max(TICK_MS, this.connection.idleMs(this.nowMs)) : TICK_MS;
   }
 
@@ -280,10 +260,7 @@ export class ClientSession {
   /** Subscribes to the presence of these people, even if they share no room with the user. */
   watch(nicks: readonly string[], nowMs: number): Effects {
     this.nowMs = nowMs;
-    this.watched = nicks
-      .filter((nick) => nick.length <= MAX_NAME_UNITS && nick.isWellFormed())
-      .slice(0, MAX_WATCHED)
-      .join();
+    this.watched = nicks.filter(isSendableName).slice(0, MAX_WATCHED).join();
     if (this.stage === 'reading') this.reader.catchUp(nowMs);
     return this.out.take();
   }
@@ -291,8 +268,7 @@ export class ClientSession {
   /** Starts or stops the user's typing indicator in a room. Dropped if the session has no server. */
   typing(room: string, on: boolean, nowMs: number): Effects {
     this.nowMs = nowMs;
-    const isName = room.length <= MAX_NAME_UNITS && room.isWellFormed();
-    if (this.stage === 'reading' && isName) this.connection.request({ type: 'typing', room, on }, nowMs);
+    if (this.stage === 'reading' && isSendableName(room)) this.connection.request({ type: 'typing', room, on }, nowMs);
     return this.out.take();
   }
 
@@ -319,7 +295,7 @@ export class ClientSession {
   sendQuery(query: Query, nowMs: number, origin = NO_ORIGIN): Effects {
     this.nowMs = nowMs;
     // A query for read markers waits for all sent commands, which may include markers left by the previous UI process.
-    const markers = query.type === 'query' && query.what === 'markers' ? this.posts.sentThrough : 0;
+    const markers = query.type === 'query' && query.what === 'markers' ? this.outstanding.everSent : 0;
     const options = { after: Math.max(this.posts.lastChange, markers), origin };
     if (query.type === 'search') search(this.queries, this.out, query, options);
     else if (query.type === 'thread') this.queries.thread(query, options);
@@ -344,7 +320,7 @@ export class ClientSession {
     this.nowMs = nowMs;
     if (this.ended) return [];
     if (!listening) this.connection.onHeard(nowMs);
-    if (this.connection.tick(nowMs)) this.onDisconnected();
+    if (this.connection.tick(nowMs)) this.onUnassigned(this.connection.goneSinceMs(nowMs));
     if (this.stage === 'opening' && this.openAgain.due(nowMs)) this.connection.request({ type: 'greet' }, nowMs);
     if (this.stage !== 'unassigned') this.queries.tick();
     if (this.stage === 'reading') {
@@ -376,7 +352,7 @@ export class ClientSession {
   }
 
   private finishStep(): Effects {
-    this.saver.saveIfDue(this.nowMs);
+    this.saver?.saveIfDue(this.nowMs);
     return this.out.take();
   }
 
@@ -388,11 +364,15 @@ export class ClientSession {
   // ---- The connection ---------------------------------------------------------------------------------------------
 
   /** @param message the payload of a `data` frame */
-  onFrame(received: ToClientFrame, message: ServerMessage | undefined, nowMs: number): Effects {
+  onFrame(frame: ToClientFrame, message: ServerMessage | undefined, nowMs: number): Effects {
     this.nowMs = nowMs;
     if (this.ended) return [];
-    const frame = this.connection.onFrame(received, nowMs);
-    switch (frame?.type) {
+    this.connection.onHeard(nowMs);
+    switch (frame.type) {
+      case 'pong':
+      case 'check':
+        this.connection.onToken(frame, nowMs);
+        break;
       case 'assigned':
         if (this.connection.onAssigned(frame)) {
           this.onServerLost();
@@ -431,41 +411,28 @@ export class ClientSession {
    */
   onSocket(state: ConnectionState, nowMs: number, refused?: RefusalReason): Effects {
     this.nowMs = nowMs;
-    if (!this.ended && this.connection.onSocket(state, nowMs, refused)) this.onDisconnected();
+    if (!this.ended && this.connection.onSocket(state, nowMs, refused))
+      this.onUnassigned(this.connection.goneSinceMs(nowMs));
     return this.out.take();
   }
 
   /** The balancer's rate limit was hit. Commands can be slowed down; if none are pending, the caller sends too many queries. */
   private onThrottled(framesPerSec: number): void {
-    if (this.posts.size > 0) this.posts.slowDown(framesPerSec, this.nowMs);
-    else
-      this.out.emitError(
-        'too-fast',
-        `more than ${framesPerSec} requests a second were sent, so some were dropped; send more slowly`,
-      );
+    if (this.outstanding.size > 0) return this.posts.slowDown(framesPerSec, this.nowMs);
+    const message = `more than ${framesPerSec} requests a second were sent, so some were dropped; send more slowly`;
+    this.out.emitError('too-fast', message);
   }
 
-  /** The balancer is gone. */
-  private onDisconnected(): void {
-    this.onServerLost(this.connection.goneSinceMs(this.nowMs));
-    this.onUnassigned();
-  }
-
-  private onUnassigned(): void {
-    this.onServerLost();
+  private onUnassigned(balancerGoneMs?: number): void {
+    this.onServerLost(balancerGoneMs);
     this.stage = 'unassigned';
     this.reader.pause();
   }
 
   /** @param balancerGoneMs when the balancer was lost; undefined if it is still connected and will report the reason */
   private onServerLost(balancerGoneMs?: number): void {
-    this.outages.onLost(this.servedBy, this.progress, this.nowMs, balancerGoneMs);
+    this.outages.onLost(this.servedBy, this.nowMs, balancerGoneMs);
     this.servedBy = 0;
-  }
-
-  private get progress(): Progress {
-    const { sentThrough, settledThrough } = this.posts;
-    return { sentThrough, settledThrough, lookedUp: this.gaps.unexplained };
   }
 
   // ---- Opening the session ----------------------------------------------------------------------------------------
@@ -483,33 +450,24 @@ export class ClientSession {
   private onChallenge({ nonce }: MessageOf<'challenge'>): void {
     if (this.stage !== 'opening') return; // A duplicate challenge, because the greeting was retried.
     const { position, epoch } = this.reader;
-    const seen = { position, epoch, settled: this.posts.highestSettled };
+    const seen = { position, epoch, settled: this.outstanding.highestSettled };
     this.connection.request(this.identity.open(nonce, this.connection.clusterName, seen), this.nowMs);
   }
 
   private onWelcome(welcome: MessageOf<'welcome'>): void {
     if (this.stage !== 'opening') return; // A duplicate welcome, because the open request was retried.
-    const { session, server, position, time, lastSeq, rooms } = welcome;
-    if (lastSeq > this.posts.sentThrough) {
+    const { session, server, person, position, time, lastSeq, rooms } = welcome;
+    if (lastSeq > this.outstanding.everSent) {
       return this.replaceSession(SESSION_SHARED, 'another client was using the same session');
     }
     const readsOn = this.identity.onWelcome(welcome);
-    this.identity.person = welcome.person;
     if (!readsOn) this.reader.restart(Math.min(position, this.after));
     this.after = Number.POSITIVE_INFINITY;
     const { nick } = this.identity;
     this.connection.onMajority(true, '');
     this.stage = 'reading';
     this.openAgain.disarm();
-    this.out.emit({
-      type: 'welcome',
-      session,
-      server,
-      nick,
-      person: welcome.person,
-      position,
-      rooms: rooms.map(({ name }) => name),
-    });
+    this.out.emit({ type: 'welcome', session, server, nick, person, position, rooms: rooms.map(({ name }) => name) });
     this.isRestored = false;
     this.rooms.onWelcome(rooms, this.reader.position, time);
     this.outages.onSentAgain(this.posts.flushAll(this.nowMs));
@@ -534,7 +492,7 @@ export class ClientSession {
     }
     if ((code === 'device-removed' || code === 'removed') && this.identity.useCode()) return this.open();
     // The balancer's key has changed, and the server or this client still has the old one. The open is retried later.
-    if (code === 'bad-proof') return this.connection.emitRefused(message);
+    if (code === 'bad-proof') return this.out.emitStatus('waiting', this.server, message);
     if (!isGone) return this.fail(code, message);
     // Replace the session only once. On a duplicate refusal, the replacement exists already and has not been welcomed yet.
     const { isWelcome, logId } = this.identity;
@@ -554,9 +512,10 @@ export class ClientSession {
     const sameLog = !isOtherLog(code);
     this.gaps.restart();
     this.outages.onRestart();
-    if (sameLog && code !== SESSION_SHARED) posts.restart(identity.session, this.rooms.takeLost(identity.isAnonymous));
+    if (sameLog && code !== SESSION_SHARED)
+      posts.restart(identity.session, this.rooms.takeLost(this.options.anonymous));
     else {
-      if (code === SESSION_SHARED) posts.assumeSavedWereSent();
+      if (code === SESSION_SHARED) this.outstanding.assumeSavedWereSent();
       const rooms = sameLog ? [] : this.rooms.restart();
       this.outages.onPostsLost(posts.restartUnknowing(code !== OTHER_LOG || !this.isRestored, rooms));
       this.out.emitError(code, `${message}; starting a new session`);
@@ -582,7 +541,7 @@ export class ClientSession {
   /** @param status the exit status. 0 (a normal end) becomes `EXIT.unconfirmed` if posts are left without an outcome */
   private end(status: number): void {
     this.stage = 'ended';
-    this.saver.finish(this.nowMs);
+    this.saver?.finish(this.nowMs);
     const lost = this.posts.giveUp();
     this.connection.bye();
     this.out.emit({ type: 'ended', status: lost > 0 && status === EXIT.ok ? EXIT.unconfirmed : status });
@@ -615,13 +574,13 @@ export class ClientSession {
         return this.onFailed(message);
       case 'deliver':
         this.onAcks(acksIn(message.runs, this.identity.session));
-        return this.read(() => this.reader.onDeliver(message, this.nowMs));
+        return this.reader.onDeliver(message, this.nowMs);
       case 'page':
         this.onAcks(acksIn(message.runs, this.identity.session));
-        return this.read(() => this.reader.onPage(message, order === 'late', this.nowMs));
+        return this.reader.onPage(message, order === 'late', this.nowMs);
       case 'history':
         this.queries.onAnswer(message);
-        this.outages.onProgress(this.progress);
+        this.outages.onProgress();
         return this.sendPosts();
       case 'found':
       case 'answer':
@@ -636,7 +595,7 @@ export class ClientSession {
       case 'error':
         if (message.code === 'not-open') return this.open();
         this.queries.onError(message);
-        return this.outages.onProgress(this.progress);
+        return this.outages.onProgress();
       case 'slowed':
         return this.connection.emitSlowed(message.perSecond);
       case 'presence':
@@ -657,26 +616,20 @@ export class ClientSession {
     if (deleted > 0) this.erasures.onDeleted(deleted, this.nowMs);
     this.rooms.onJoined(joined, position);
     if (this.reader.live) this.rooms.enter();
-    this.queries.onSettled(this.posts.settledThrough);
-    this.outages.onProgress(this.progress);
+    this.queries.onSettled(this.outstanding.settledThrough);
+    this.outages.onProgress();
     this.reader.onAcknowledged(position, this.nowMs);
     // The queue of posts has drained, so clear a possible `slowed` status.
-    if (this.posts.size === 0 && this.reader.live) this.connection.emitOnline();
+    if (this.outstanding.size === 0 && this.reader.live) this.connection.emitOnline();
     this.sendPosts();
   }
 
   private onFailed({ seq, code, message }: MessageOf<'failed'>): void {
     if (code === 'session-gone') return this.onRefused(code, message);
     this.posts.onFailed(seq, code, message, this.nowMs);
-    this.queries.onSettled(this.posts.settledThrough);
-    this.outages.onProgress(this.progress);
+    this.queries.onSettled(this.outstanding.settledThrough);
+    this.outages.onProgress();
     this.sendPosts();
-  }
-
-  private read(read: () => void): void {
-    const wasLive = this.reader.live;
-    read();
-    if (!wasLive && this.reader.live) this.onLive();
   }
 
   /** Called when the client has caught up with the log. */
@@ -687,7 +640,7 @@ export class ClientSession {
     this.rooms.enter();
     this.outages.onSentAgain(this.posts.resolve());
     this.sendPosts();
-    this.outages.onLive(this.servedBy, this.progress, this.nowMs);
+    this.outages.onLive(this.servedBy, this.nowMs);
     this.connection.emitOnline();
   }
 
@@ -724,16 +677,8 @@ export class ClientSession {
       if (before === this.identity.nick && nick !== before) this.onNewNick(nick, position);
       const event = !online ? 'offline' : text === '' ? 'online' : 'away';
       const renamed = before !== nick && { before };
-      this.out.emit({
-        type: 'room-event',
-        position,
-        nick,
-        author: person || undefined,
-        event,
-        text,
-        ...this.nowhere,
-        ...renamed,
-      });
+      const author = person || undefined;
+      this.out.emit({ type: 'room-event', position, nick, author, event, text, ...this.nowhere, ...renamed });
     }
   }
 

@@ -7,7 +7,7 @@
 import { idOfSecret } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { hexOf } from '../../lib/format';
-import type { AckEvent, ClientEvent, ErrorEvent, UploadEvent } from './events';
+import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';
 import type { QueryReply, QuietQuery } from './queries';
 
 export interface FileToSend {
@@ -51,7 +51,6 @@ interface Upload {
 /** Max chunks in flight. Kept low to leave room for the session's other queries. */
 const WINDOW = 3;
 const ID = 'transfer ';
-const ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session has ended' };
 
 /** The error with which a transfer fails. */
 export class TransferError extends Error {
@@ -121,7 +120,7 @@ export class Transfers {
   take(event: ClientEvent): boolean {
     if (event.type === 'ended') {
       this.hasEnded = true;
-      for (const give of [...this.waiting.values()]) give(ENDED);
+      for (const give of [...this.waiting.values()]) give(SESSION_ENDED);
     }
     if ((event.type !== 'ack' && event.type !== 'error') || !event.id?.startsWith(ID)) return false;
     this.waiting.get(event.id)?.(event);
@@ -216,7 +215,7 @@ export class Transfers {
     });
     // Avoid unhandled rejections: after one chunk fails, nothing awaits the other chunks in flight.
     result.catch(() => {});
-    if (this.hasEnded) this.waiting.get(id)?.(ENDED);
+    if (this.hasEnded) this.waiting.get(id)?.(SESSION_ENDED);
     else send(id);
     return result;
   }
