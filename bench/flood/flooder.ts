@@ -83,7 +83,7 @@ const client = new Client({
   machine: thisMachine,
   onEvent: (event) => {
     if (event.type === 'welcome') session = event.session;
-    if (event.type === 'ack' && !flooding && client.unconfirmed === 0) process.send?.('ready');
+    if (event.type === 'ack' && !flooding && client.state.unconfirmed === 0) process.send?.('ready');
   },
 });
 client.post({ type: 'join', room: ROOM });

@@ -67,7 +67,7 @@ export class Poster {
   }
 
   get settled(): boolean {
-    return this.client.unconfirmed === 0 && this.unmatched.size === 0;
+    return this.client.state.unconfirmed === 0 && this.unmatched.size === 0;
   }
 
   reset(): void {

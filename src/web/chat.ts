@@ -302,7 +302,7 @@ export class Chat {
       ({ key }) => key === 'preferences' && this.act((model) => ({ ...model, preferences: savedPreferences() })),
     );
     addEventListener('beforeunload', (event) => {
-      const isUnsaved = this.client.unconfirmedMessages > 0 && this.client.savedIn === '';
+      const isUnsaved = this.client.state.unconfirmedMessages > 0 && this.client.savedIn === '';
       if (isUnsaved || this.model.uploads.length > 0) event.preventDefault();
     });
     addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault());

@@ -44,7 +44,7 @@ async function post(count: number): Promise<void> {
     posted.push(`${posted.length} ${'x'.repeat(3000)}`);
     client.post(say('lobby', posted.at(-1) as string));
   }
-  await cluster.until('all is acknowledged', () => client.unconfirmed === 0);
+  await cluster.until('all is acknowledged', () => client.state.unconfirmed === 0);
 }
 
 function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajority = false, machine = hurried) {

@@ -91,9 +91,9 @@ export class GreedyMember {
     this.wanted ??= this.queryAccounts();
     for (const account of this.accounts) account.act();
     for (const client of this.clients) {
-      if (client.unconfirmed > 0) continue;
+      if (client.state.unconfirmed > 0) continue;
       const holdings = { rooms: [...this.rooms], nicks: this.nicks, consumers: this.consumers };
-      if (client.unanswered === 0) {
+      if (client.state.unanswered === 0) {
         client.sendQuery({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
         client.sendQuery({ type: 'query', what: 'rooms', name: '' });
         client.sendQuery({ type: 'query', what: 'consumers', name: '' });
@@ -206,7 +206,7 @@ export class CalmMember {
 
   /** Whether all that it did has an outcome. */
   get isServed(): boolean {
-    return this.client.unconfirmed === 0 && this.client.transfers.size === 0;
+    return this.client.state.unconfirmed === 0 && this.client.transfers.size === 0;
   }
 
   say(room = 'calm'): void {

@@ -124,7 +124,8 @@ export class Author {
     let step: 'post' | 'delete' | 'erase' | 'read' = 'post';
     this.isCalm = true;
     const isSettled = () =>
-      this.isReady && author.client.unanswered + reader.client.unanswered + author.client.transfers.size === 0;
+      this.isReady &&
+      author.client.state.unanswered + reader.client.state.unanswered + author.client.transfers.size === 0;
     const next = (act: () => void, then: typeof step) => {
       step = then;
       author.process.guard(act)();
@@ -204,7 +205,7 @@ export class Author {
 
   private get isReady(): boolean {
     return [this.author, this.reader].every(
-      ({ client, model }) => client.unconfirmed === 0 && model.current.people.length > 0,
+      ({ client, model }) => client.state.unconfirmed === 0 && model.current.people.length > 0,
     );
   }
 

@@ -123,7 +123,7 @@ export class Member {
 
   /** Everything that it said has an outcome, and every query an answer. */
   get isDone(): boolean {
-    return this.client.unconfirmed === 0 && this.client.unanswered === 0;
+    return this.client.state.unconfirmed === 0 && this.client.state.unanswered === 0;
   }
 
   /** The log ends at this position now. What was later was never said. */

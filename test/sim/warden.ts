@@ -81,7 +81,7 @@ export class Warden {
   }
 
   private act(): void {
-    if (this.client.unconfirmed > 0) return;
+    if (this.client.state.unconfirmed > 0) return;
     for (const who of this.awaited) this.client.post({ type: 'role', who, role: 'admin' }, who);
     const dice = this.isCalm ? 1 : this.random.next();
     if (dice < 0.2) this.invite('invite-person');
@@ -95,7 +95,7 @@ export class Warden {
     this.post({ type: 'say', room: VAULT, text: text(), kind: 'message' });
     this.post({ type: 'direct', nick: VISITOR, text: text(), kind: 'message' });
     for (const { client, process, hasEnded } of this.devices) {
-      if (!hasEnded && client.unanswered === 0)
+      if (!hasEnded && client.state.unanswered === 0)
         process.guard(() => client.sendQuery({ type: 'history', room: VAULT, before: 0, limit: 3 }))();
     }
   }

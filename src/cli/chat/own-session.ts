@@ -65,7 +65,7 @@ export async function withOwnSession(
     new Promise((resolve, reject) => {
       const giveUp = () => {
         const silence = `${endpoints.join(', ')}: no answer within ${seconds} s; is the cluster running?`;
-        if (session.unconfirmed === 0) reject(new ExitError(EXIT.unreachable, session.refusal || silence));
+        if (session.state.unconfirmed === 0) reject(new ExitError(EXIT.unreachable, session.state.refusal || silence));
         else
           reject(new ExitError(EXIT.unconfirmed, `not confirmed within ${seconds} s; see synod status, and try again`));
       };

@@ -159,7 +159,7 @@ class Headless {
       case 'help':
         return this.output.write(this.options.format.help(action.about));
       case 'window':
-        return this.output.write(this.options.format.windowCommand?.(action.command, this.client.nick) ?? '');
+        return this.output.write(this.options.format.windowCommand?.(action.command, this.client.state.nick) ?? '');
       case 'invite':
         return this.client.invite(action.invitation, origin);
       case 'quit':
@@ -188,9 +188,9 @@ class Headless {
 
   private readonly messagesIn = (room: string): DisplayedMessages => ({
     picked: undefined,
-    isPosting: this.client.unconfirmedMessages > 0,
+    isPosting: this.client.state.unconfirmedMessages > 0,
     last: () => this.recent.last(room)?.index,
-    lastOwn: () => this.recent.last(room, this.client.person),
+    lastOwn: () => this.recent.last(room, this.client.state.person),
   });
 
   /** At a terminal, marks a destructive command as confirmed only if the user has seen its warning and entered it again. */
@@ -208,7 +208,7 @@ class Headless {
     // Record the join before posting it, because the command may be refused synchronously.
     if (command.type === 'join') this.currentRoom.join(command.room, line);
     this.client.post(command, id, line);
-    if (this.client.unconfirmed >= MANY_POSTS) this.options.input.pause();
+    if (this.client.state.unconfirmed >= MANY_POSTS) this.options.input.pause();
   }
 
   private refuse(code: string, message: string, origin: Origin): void {
@@ -231,7 +231,7 @@ class Headless {
     if (event.type === 'ack') this.timeoutTimer?.refresh();
     if (event.type === 'error') this.onError(event);
     else this.print(event);
-    if (this.client.unconfirmed === 0) this.currentRoom.onSettled();
+    if (this.client.state.unconfirmed === 0) this.currentRoom.onSettled();
     this.maybeReadOn();
     this.maybeClose();
   }
@@ -252,7 +252,8 @@ class Headless {
 
   private noteState(event: ClientEvent): void {
     if (event.type === 'room-event' && event.event === 'renamed') this.currentRoom.onRenamed(event.room, event.text);
-    if (event.type === 'room-event' && event.event === 'join' && event.nick === this.client.nick) this.hasJoined = true;
+    if (event.type === 'room-event' && event.event === 'join' && event.nick === this.client.state.nick)
+      this.hasJoined = true;
     if (event.type !== 'status' || event.state === 'connecting') return;
     this.hasFoundBalancer = true;
     if (event.server !== 0 || (event.connected ?? 0) > 0) this.hasFoundServer = true;
@@ -299,11 +300,11 @@ class Headless {
 
   private maybeReadOn(): void {
     const { input } = this.options;
-    if (input.isPaused() && this.client.unconfirmed < MANY_POSTS / 2) input.resume();
+    if (input.isPaused() && this.client.state.unconfirmed < MANY_POSTS / 2) input.resume();
   }
 
   private maybeClose(): void {
-    if (!this.leaving || this.closing || this.client.unconfirmed > 0 || this.client.unanswered > 0) return;
+    if (!this.leaving || this.closing || this.client.state.unconfirmed > 0 || this.client.state.unanswered > 0) return;
     this.closing = true;
     this.client.close();
     // Everything is confirmed, so it does not matter much whether the end of the session reaches the log.
@@ -311,13 +312,13 @@ class Headless {
   }
 
   private onUnreachable(): void {
-    if (this.hasFoundServer || this.client.server !== 0) return;
+    if (this.hasFoundServer || this.client.state.server !== 0) return;
     const { endpoints, connectTimeoutMs } = this.options;
     const endpoint = endpoints.join(' or ');
     const silence = this.hasFoundBalancer
       ? `the balancer at ${endpoint} found no available server`
       : `nothing answers at ${endpoint}`;
-    const why = this.client.refusal || `${silence} in ${connectTimeoutMs / 1000} s`;
+    const why = this.client.state.refusal || `${silence} in ${connectTimeoutMs / 1000} s`;
     this.endWith(EXIT.unreachable, 'unreachable', `no server reachable: ${why}`);
   }
 
@@ -351,7 +352,7 @@ class Headless {
     this.closing = true;
     this.client.close();
     this.after(CLOSE_MS, () => {
-      if (this.client.unconfirmedMessages > 0) this.complain(this.formatOutstanding());
+      if (this.client.state.unconfirmedMessages > 0) this.complain(this.formatOutstanding());
       this.client.giveUp();
     });
   }
@@ -375,7 +376,7 @@ class Headless {
   private print(event: ClientEvent): void {
     const text = this.options.format.show(event, this.nick, this.recent);
     if (event.type === 'message' || event.type === 'room-event') this.recent.add(event);
-    this.nick = this.client.nick;
+    this.nick = this.client.state.nick;
     if (text === '') return;
     this.output.write(text);
     this.maybeNotify(event);

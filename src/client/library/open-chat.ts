@@ -324,7 +324,7 @@ class OpenChat implements Chat {
 
   private onUnreachable(): void {
     const { endpoints, timeoutMs } = this.options;
-    const why = this.session.refusal || `none answered at ${endpoints.join(' or ')} in ${timeoutMs / 1000} s`;
+    const why = this.session.state.refusal || `none answered at ${endpoints.join(' or ')} in ${timeoutMs / 1000} s`;
     this.refuse(new SynodError('unreachable', `no server reachable: ${why}`));
   }
 
@@ -361,7 +361,7 @@ class OpenChat implements Chat {
 }
 
 async function goodbye(session: ChatSession): Promise<void> {
-  await settledWithin(session.unconfirmed > 0 ? CLOSE_MS : GOODBYE_MS, session.close());
+  await settledWithin(session.state.unconfirmed > 0 ? CLOSE_MS : GOODBYE_MS, session.close());
   session.drop();
 }
 

@@ -4,7 +4,7 @@ import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import { deferred } from '../../lib/deferred';
-import type { Client, ConnectOptions } from './client';
+import type { Client, ConnectOptions, SessionState } from './client';
 import {
   type AckEvent,
   type ClientEvent,
@@ -53,38 +53,17 @@ export class ChatSession {
     this.client = connect({ ...hooks, onEvent: (event) => this.take(event) });
   }
 
+  get state(): SessionState {
+    return this.client.state;
+  }
+
   get nick(): string {
-    return this.client.nick;
+    return this.state.nick;
   }
 
   /** The user's numeric ID; 0 until the session is open. */
   get person(): number {
-    return this.client.person;
-  }
-
-  /** The timestamp of the log at the position that the session has read up to. */
-  get time(): number {
-    return this.client.time;
-  }
-
-  /** How many commands have no outcome yet. */
-  get unconfirmed(): number {
-    return this.client.unconfirmed;
-  }
-
-  /** Why a balancer refuses this client's connection; '' if none has refused it. */
-  get refusal(): string {
-    return this.client.refusal;
-  }
-
-  /** The names of the rooms that the person is in, as far as the session has read the log. */
-  get rooms(): readonly string[] {
-    return this.client.rooms;
-  }
-
-  /** How far the session has read the log. */
-  get position(): number {
-    return this.client.position;
+    return this.state.person;
   }
 
   /** @see ClientSession.watch */

@@ -40,6 +40,13 @@ export interface ConnectOptions
   readonly ready?: (() => Promise<void> | undefined) | undefined;
 }
 
+/** The read-only properties of a session, without its methods. */
+export type SessionState = {
+  readonly [Key in keyof ClientSession as ClientSession[Key] extends CallableFunction
+    ? never
+    : Key]: ClientSession[Key];
+};
+
 /** A connected client. It reports everything that happens through `onEvent`. */
 export class Client {
   readonly transfers: Transfers;
@@ -88,28 +95,8 @@ export class Client {
     machine.timers.soon(() => this.perform(this.session.start(this.now())));
   }
 
-  get nick(): string {
-    return this.session.nick;
-  }
-
-  /** The user's numeric ID; 0 before the first welcome. */
-  get person(): number {
-    return this.session.person;
-  }
-
-  /** The timestamp of the log at the position that this client has read up to. */
-  get time(): number {
-    return this.session.time;
-  }
-
-  /** The server that serves this client; 0 for none. */
-  get server(): number {
-    return this.session.server;
-  }
-
-  /** Why the balancer refuses the connection; '' if it does not. */
-  get refusal(): string {
-    return this.session.refusal;
+  get state(): SessionState {
+    return this.session;
   }
 
   /** Milliseconds until the next attempt to find a server or to send posts again; undefined if none is due. */
@@ -117,34 +104,9 @@ export class Client {
     return this.session.nextTryMs(this.now());
   }
 
-  /** How many commands have no outcome yet. */
-  get unconfirmed(): number {
-    return this.session.unconfirmed;
-  }
-
-  /** How many posted messages have no outcome, including those abandoned when the session ended. */
-  get unconfirmedMessages(): number {
-    return this.session.unconfirmedMessages;
-  }
-
   /** The file that keeps posts without an outcome for the next process; '' for none. */
   get savedIn(): string {
     return this.saveError === '' ? (this.options.outbox?.file ?? '') : '';
-  }
-
-  /** How many queries are unanswered, including those that fetch the history of a joined room. */
-  get unanswered(): number {
-    return this.session.unanswered;
-  }
-
-  /** The position up to which the log has been read. */
-  get position(): number {
-    return this.session.position;
-  }
-
-  /** The names of the user's rooms, as of the position read so far. */
-  get rooms(): readonly string[] {
-    return this.session.roomNames;
   }
 
   /** Posts a command. Commands from the same turn of the event loop are batched. @param line the input line number, for errors */
@@ -164,7 +126,7 @@ export class Client {
     const { type: what } = invitation;
     this.invited += 1;
     const id = origin.id || `invitation ${this.invited}`;
-    const [code, nick] = [newCode(what, machine), 'nick' in invitation ? invitation.nick : this.nick];
+    const [code, nick] = [newCode(what, machine), 'nick' in invitation ? invitation.nick : this.state.nick];
     const form = formOf(what, baseLink?.() ?? '', { join: code, nick, room });
     this.invitations.set(id, { type: 'invited', what, nick, code, ...form, id });
     this.post({ ...invitation, code: hashOfCode(code) }, id, origin.line);

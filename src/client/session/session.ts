@@ -219,6 +219,7 @@ export class ClientSession {
     return this.reader.position;
   }
 
+  /** The names of the user's rooms, as of the position read so far. */
   get roomNames(): readonly string[] {
     return this.rooms.names;
   }

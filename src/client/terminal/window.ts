@@ -30,8 +30,7 @@ import { view } from './view/view';
 
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
 export interface WindowClient extends SessionOfView {
-  /** The number of the user's messages that are neither confirmed nor refused yet. */
-  readonly unconfirmedMessages: number;
+  readonly state: Pick<Client['state'], 'unconfirmedMessages'>;
   /** Milliseconds until the next attempt to reconnect; undefined if none is scheduled. */
   readonly nextTryMs: number | undefined;
   /** The path of the outbox file, which keeps unconfirmed posts for the next run; '' if there is none. */
@@ -167,7 +166,8 @@ class ChatWindow {
     this.restore();
     unlisten();
     for (const timer of this.timers) clearTimeout(timer);
-    const { unconfirmedMessages: messages, savedIn } = this.client;
+    const { savedIn } = this.client;
+    const messages = this.client.state.unconfirmedMessages;
     this.client.dispose();
     if (ended === EXIT.unconfirmed || (savedIn !== '' && messages > 0)) complain(formatUnconfirmed(messages, savedIn));
     for (const { name } of this.unsent) complain(`${name} was not sent`);
@@ -305,7 +305,7 @@ class ChatWindow {
 
   /** Exits without waiting for confirmations. The exit status says whether all posts were committed. */
   private leave(): void {
-    this.finish(this.client.unconfirmedMessages > 0 ? EXIT.unconfirmed : EXIT.ok);
+    this.finish(this.client.state.unconfirmedMessages > 0 ? EXIT.unconfirmed : EXIT.ok);
   }
 
   /** Schedules a draw after `DRAW_MS`, coalescing all changes until then. */

@@ -401,12 +401,12 @@ export class Connection implements Handler, Recipient {
 
   /** Joins the client to its user's rooms and conversations, and replays missed messages. */
   private async showOwnRooms(opened: WelcomeEvent): Promise<void> {
-    const rooms = new Set([...this.session.rooms, ...opened.rooms.filter(isConversation)]);
+    const rooms = new Set([...this.session.state.roomNames, ...opened.rooms.filter(isConversation)]);
     const added = [...rooms].filter((room) => !this.rooms.has(fold(room)));
     const channels = added.filter((room) => !isTwoPersonConversation(room));
     for (const room of added) this.held.set(room, []);
     if (this.capabilities.has('draft/chathistory')) this.held.clear();
-    for (const room of channels) this.enterRoom(room, this.session.time, false);
+    for (const room of channels) this.enterRoom(room, this.session.state.time, false);
     for (const room of channels) await showRoom(this, room);
     await this.showMissed();
   }
@@ -419,7 +419,7 @@ export class Connection implements Handler, Recipient {
       const { events: loggedEvents, more } = await readMissed(this.session, room, this.cache.tagsGot(this.me, room));
       if (more) this.notice(`you missed more in ${targetOf(room)}: synod history shows all of it`);
       // Messages from this position on are among the held events, or will arrive as live events.
-      const end = events[0]?.position ?? this.session.position + 1;
+      const end = events[0]?.position ?? this.session.state.position + 1;
       const missed = loggedEvents.filter(({ position }) => position < end);
       for (const answer of missedAnswers(this, room, missed)) this.write(answer);
       for (const event of missed) if (event.type === 'message') this.onSent(event);
@@ -544,7 +544,7 @@ export class Connection implements Handler, Recipient {
   /** Joins the client to the channel that represents a group conversation (three or more people), unless it is in it already. */
   async enterGroup(room: string): Promise<void> {
     if (this.rooms.has(fold(room))) return;
-    this.enterRoom(room, this.session.time, true);
+    this.enterRoom(room, this.session.state.time, true);
     await showRoom(this, room);
   }
 

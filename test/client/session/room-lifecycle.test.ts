@@ -83,7 +83,7 @@ describe.each([
     if (alice === 'offline')
       expect(events.findLast(({ type }) => type === 'welcome')).toMatchObject({ rooms: ['lobby', 'new'] });
     expect([told(), troubles()]).toEqual([['old one', 'old two', 'next three', 'new four'], []]);
-    expect(client.rooms).toEqual(['lobby', 'new']);
+    expect(client.state.roomNames).toEqual(['lobby', 'new']);
     expect(story.rooms).toMatchObject([{ name: 'lobby' }, { name: 'new', draft: 'a draft', unread: 4 }]);
     expect(textsIn(story)).toEqual(['one', 'two', 'three', 'four']);
   });
@@ -96,7 +96,7 @@ describe.each([
     client.markRead('old', 2);
     meanwhile(alice, say('old', 'two'), end, { type: 'join', room: 'old', create: true });
     await until('it is closed', () => story.rooms.every(({ name }) => name !== 'old'));
-    expect(client.rooms).toEqual(['lobby', ...left]);
+    expect(client.state.roomNames).toEqual(['lobby', ...left]);
     await joins('old');
     story.press('M-1');
     bobDoes(say('old', 'anew'));

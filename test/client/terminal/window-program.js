@@ -40,7 +40,7 @@ function connect(onEvent) {
   process.on('SIGUSR2', () => say('said meanwhile', 0, 'bb'));
   let seq = 0;
   return {
-    unconfirmedMessages,
+    state: { unconfirmedMessages },
     savedIn: manner === 'never-ends' && kept === 'kept' ? 'outbox.json' : '',
     post(command, id) {
       seq += 1;

@@ -109,7 +109,7 @@ function confirmation(request: PendingRequest, { session }: Caller, content: str
   if (!/(?:^|&)wait=(?:true|1)(?:&|$)/i.test(queryOf(request))) return respond('ok', 'text/plain', 200, headers);
   const author = { id: String(session.person), username: session.nick, discriminator: '0000', avatar: null, bot: true };
   const message = { id: String(position), type: 0, channel_id: '0', author, content };
-  const times = { timestamp: toDate(session.time).toISOString(), edited_timestamp: null };
+  const times = { timestamp: toDate(session.state.time).toISOString(), edited_timestamp: null };
   const unused = { attachments: [], embeds: [], mentions: [], mention_roles: [] };
   return json({ ...message, ...times, ...unused, mention_everyone: false, pinned: false, tts: false }, headers);
 }

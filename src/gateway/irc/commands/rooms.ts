@@ -123,7 +123,7 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
   else {
     // The person was already in the room, so no join event will arrive. Answer the JOIN here.
     if (connection.unrequested.has(key))
-      connection.enterRoom(connection.rooms.get(key) ?? room, connection.session.time, true);
+      connection.enterRoom(connection.rooms.get(key) ?? room, connection.session.state.time, true);
     await showRoom(connection, await joined.promise, reply);
   }
   connection.joining.delete(key);
