@@ -161,7 +161,7 @@ export class Queries {
         for (const linked of [message.target ?? [], message.replies ?? []].flat()) wanted.add(linked);
       }
       const { done, value } = indexes.next();
-      if (!done && found.length < MAX_THREAD_MESSAGES) return this.fetchMessage(room, value, options, onMessage);
+      if (!done && found.length < MAX_THREAD_MESSAGES) return this.fetchMessage(room, value, { origin }, onMessage);
       if (found.length === 0) return this.out.emitError('no-such-message', 'there is no such message', origin);
       const messages = found.sort((a, b) => a.index - b.index);
       this.out.emit({ type: 'thread', room, messages, more: !done, ...idOf(origin) });

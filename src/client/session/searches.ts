@@ -48,9 +48,14 @@ export function findMessages(
     if (before > 0 && messages.length < query.limit) queryBefore(before);
     else then({ messages, before, ...(indexed < 100 && { indexed }) });
   };
-  const queryBefore = (before: number) =>
-    queries.sendQuery({ type: 'search', ...query, before, limit: query.limit - messages.length }, options, onAnswer);
-  queryBefore(query.before);
+  // Only the first request waits for earlier commands. By the next one, the commands may have been renumbered.
+  const queryBefore = (before: number, after = 0) =>
+    queries.sendQuery(
+      { type: 'search', ...query, before, limit: query.limit - messages.length },
+      { ...options, after },
+      onAnswer,
+    );
+  queryBefore(query.before, options.after);
 }
 
 /** Sorts ranges and merges those that overlap. */

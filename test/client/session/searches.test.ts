@@ -92,3 +92,23 @@ test('a text that cannot be sent is refused at once', () => {
     expect(requestsIn(effects, 'search')).toEqual([]);
   }
 });
+
+describe('a query of several steps continues in a new session, whose commands are numbered from 1 again', () => {
+  function interrupted(query: Parameters<Script['sendQuery']>[0]): Script {
+    const script = new Script().online().command({ type: 'leave', room: 'attic' }).flush().acks(1, 1, 1);
+    script.sendQuery(query).assigned(2, 'moved').refused('session-gone').welcome().look();
+    return script;
+  }
+
+  test('a search', () => {
+    const script = interrupted({ type: 'search', room: 'lobby', text: 'tea', before: 0, limit: 3 });
+    script.says({ type: 'found', id: 1, runs: [], before: 70, indexed: 100 });
+    expect(requestsIn(script.look(), 'search')).toMatchObject([{ before: 70 }]);
+  });
+
+  test('a thread', () => {
+    const script = interrupted({ type: 'thread', room: 'lobby', index: 8 });
+    script.says({ type: 'history', id: 1, runs: [runOf({ ...message(19, 8), target: 3 })], later: [], more: true });
+    expect(requestsIn(script.look(), 'history')).toMatchObject([{ before: 4 }]);
+  });
+});
