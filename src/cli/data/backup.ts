@@ -1,10 +1,10 @@
 /** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` creates a cluster from one. */
 
 import { existsSync } from 'node:fs';
-import { copyCluster } from '../../backup/copy';
 import { withBackup } from '../../backup/folder';
+import { copyCluster } from '../../backup/from-cluster';
+import { copyStopped } from '../../backup/from-data-folder';
 import { refuseUsedFolder, restoreServer } from '../../backup/restore';
-import { copyStopped } from '../../backup/stopped';
 import { originOf } from '../../chat/log-id';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { keyFileOf, serverHolder } from '../../config/keys/holders';

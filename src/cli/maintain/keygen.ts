@@ -1,7 +1,7 @@
 /** `synod keygen`: creates the keys of a cluster, all at once or one by one, or removes one. */
 import path from 'node:path';
+import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../../config/keys/generate';
 import { CLIENT, keyFileOf, partsOf, roleOf } from '../../config/keys/holders';
-import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../../config/keys/make';
 import { keygenCommand, publicKeysFile, readPublicKeys } from '../../config/keys/public-keys';
 import type { ClusterConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';

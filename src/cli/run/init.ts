@@ -4,8 +4,8 @@ import { access, readdir, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import { gatewayKeyOf, gatewaySecretFile, makeGatewaySecret, newGatewaySecret } from '../../config/keys/gateway-secret';
+import { makeKeys } from '../../config/keys/generate';
 import { BALANCER, serverHolder } from '../../config/keys/holders';
-import { makeKeys } from '../../config/keys/make';
 import { loadConfig } from '../../config/load';
 import { showPath } from '../../config/problems';
 import {

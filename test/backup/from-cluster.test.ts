@@ -1,8 +1,8 @@
 /** Backups of real servers in this process. The tests change what these are asked, and what they answer. */
 import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { copyCluster } from '../../src/backup/copy';
 import { withBackup } from '../../src/backup/folder';
+import { copyCluster } from '../../src/backup/from-cluster';
 import type { Client } from '../../src/client/session/client';
 import { EXIT } from '../../src/lib/exit';
 import { freshRandom, type Machine, systemClock, systemTimers, thisMachine } from '../../src/lib/machine';

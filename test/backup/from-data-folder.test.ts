@@ -1,6 +1,6 @@
 /** Backups from the data folder of a stopped server. */
 import { withBackup } from '../../src/backup/folder';
-import { copyStopped } from '../../src/backup/stopped';
+import { copyStopped } from '../../src/backup/from-data-folder';
 import { snapshotChunks } from '../../src/store/data-folder/snapshot-file';
 import { History } from '../../src/store/history/history';
 import { type Events, writeSegment } from '../../src/store/history/segment';
