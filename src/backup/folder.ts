@@ -85,7 +85,10 @@ export class Backup {
   label(): Label | undefined {
     const file = path.join(this.folder, LABEL);
     if (!existsSync(file)) return undefined;
-    const json = parseJson(file, inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')));
+    const json = parseJson(
+      file,
+      inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')),
+    );
     const { data } = Label.safeParse('value' in json ? translateBackupLabel(json.value) : undefined);
     if (!data) throw new ExitError(EXIT.data, `${file}: damaged, or of a later version of Synod; use another backup`);
     if (data.format >= OLDEST_FORMAT) return data;
@@ -161,11 +164,11 @@ export class Backup {
 export async function eraseAll(files: Storage, chat: ChatMachine, history: History): Promise<void> {
   history.onApplied({ runs: [], erasure: chat.takeErasure(0) });
   history.onRewritten(await finish(rewrite(history, history.owed, chat.position, chat.position), files));
-  // Reset the erasure state, because a server that starts from these files has nothing left to erase.
+  // Reset the record of purging deleted data, because a server that starts from these files has nothing left to erase.
   chat.lastErasure = NEVER_ERASED;
 }
 
-/** Writes a snapshot with the log size reset to 0, as the starting point of a new log. */
+/** Writes a snapshot whose count of applied log bytes is 0, as the starting point of a new log. */
 export function keepSnapshot(
   files: Storage,
   chat: ChatMachine,

@@ -28,12 +28,12 @@ import type { KeptFile } from '../store/journal/storage';
 import type { Backup } from './folder';
 
 const ANSWER_MS = 3000;
-/** The maximum number of attempts for a request while the server's response is empty (server/peers/peer-requests.ts). */
+/** Max attempts for one request. A server that has no answer ready sends an empty response, which asks for a retry. */
 const MAX_REPEATS = 10;
 /** The number of passes over all servers, and the pause between passes, which gives them time to elect a leader. */
 const PASSES = 4;
 const PASS_PAUSE_MS = 1000;
-/** The timeout for the marker to be committed, and the interval for polling the log for it. */
+/** The timeout for the backup's no-op marker entry to be committed, and the interval for polling the log for it. */
 const MARK_MS = 5000;
 const POLL_MS = 20;
 
@@ -87,7 +87,7 @@ function refuseTwoLogs(statuses: readonly ServerStatus[]): void {
     logId === withLogId[0]?.logId && !withLogId.some(({ id }) => differs.includes(id));
   if (withLogId.every(agrees)) return;
   const logs = withLogId.map(({ id, logId, applied }) => `server ${id} has ${applied} rounds of ${logId}`).join(', ');
-  const advice = 'stop those that you do not want, and run this again';
+  const advice = 'stop the servers whose log you do not want, and run this again';
   throw new ExitError(EXIT.data, `no backup was made, as the servers have different logs: ${logs}; ${advice}`);
 }
 
@@ -103,7 +103,7 @@ class SourceError extends Error {}
 class Copy {
   private fetchedBytes = 0;
   /** The files already verified, so that a retry need not read them again. */
-  private readonly whole = new Set<string>();
+  private readonly verified = new Set<string>();
 
   constructor(
     private readonly backup: Backup,
@@ -112,17 +112,17 @@ class Copy {
 
   async from(source: Source, { logId, leader }: ServerStatus): Promise<Copied> {
     const { withoutMajority } = this.options;
-    if (!hasLogId(logId)) throw new SourceError('has no log yet');
-    if (leader === 0 && !withoutMajority) throw new SourceError('has no leader');
+    if (!hasLogId(logId)) throw new SourceError('has no chat data to back up yet');
+    if (leader === 0 && !withoutMajority) throw new SourceError('is not connected to a cluster leader');
     const start = await this.latestSnapshot(source);
     const { chat = new ChatMachine(), segments = [], round: first = 0 } = start ?? {};
     // Fetch the rounds before the segments, because a busy server soon truncates its log.
     const values = withoutMajority ? [] : await this.valuesToMark(source, first);
     const { applied, digest } = await source.status();
-    if (applied < first + values.length) throw new SourceError('was restarted');
+    if (applied < first + values.length) throw new SourceError('was restarted during the backup');
     while (first + values.length < applied) {
       const page = await this.valuesFrom(source, first + values.length);
-      if (page.length === 0) throw new SourceError('was restarted');
+      if (page.length === 0) throw new SourceError('was restarted during the backup');
       values.push(...page);
     }
     const history = historyOf(start);
@@ -168,7 +168,7 @@ class Copy {
       if (machine.clock.monotonicMs() >= dueMs) end ??= (await source.status()).applied;
       await pause(machine, page.length === 0 ? POLL_MS : 0);
     }
-    throw new SourceError('cannot commit anything');
+    throw new SourceError('cannot commit anything to the replicated log');
   }
 
   private async valuesFrom(source: Source, from: number): Promise<readonly Buffer[]> {
@@ -182,18 +182,18 @@ class Copy {
   private async fetch(source: Source, file: KeptFile): Promise<void> {
     const { files } = this.backup;
     const { name } = file;
-    if (!this.whole.has(name) && !(await files.complete(file))) {
+    if (!this.verified.has(name) && !(await files.complete(file))) {
       for (let offset = 0; offset < file.bytes; ) {
         const { bytes, waitMs } = await source.sendRequest({ type: 'FetchChunk', name, offset }, 'FileChunk');
-        if (bytes.length === 0 && waitMs === 0) throw new SourceError(`does not have ${name}`);
+        if (bytes.length === 0 && waitMs === 0) throw new SourceError(`does not have the file ${name}`);
         if (bytes.length > 0) await files.receive(name, offset, bytes);
         offset += bytes.length;
         this.fetchedBytes += bytes.length;
         await pause(this.options.machine, waitMs);
       }
-      if (!(await files.complete(file))) throw new SourceError(`has a damaged ${name}`);
+      if (!(await files.complete(file))) throw new SourceError(`has a damaged copy of the file ${name}`);
     }
-    this.whole.add(name);
+    this.verified.add(name);
   }
 }
 
@@ -234,7 +234,7 @@ class Source {
         throw new SourceError('sent an invalid response');
       }
       this.logId ??= answer.logId;
-      if (answer.logId !== this.logId) throw new SourceError('was restarted');
+      if (answer.logId !== this.logId) throw new SourceError('was restarted during the backup');
       return answer.message as Extract<Message, { type: Type }>;
     }
     throw new SourceError('runs a version without backups, or its disk is stuck');

@@ -31,16 +31,16 @@ export interface StoppedServer {
 /** @param before copy only rounds below this one @throws ExitError, StorageError, RoundError; the previous backup stays valid */
 export async function copyStopped(backup: Backup, server: StoppedServer, before = Infinity): Promise<Snapshot> {
   const { id, dataDir, log } = server;
-  const noLog = new ExitError(EXIT.data, `${dataDir}: has no log yet; ${OTHER_SERVER}, or the last backup`);
+  const noLog = new ExitError(EXIT.data, `${dataDir}: has no chat data yet; ${OTHER_SERVER}, or the last backup`);
   if (!log) throw noLog;
   const start = await startOf(server, log, before);
   const { chat = new ChatMachine(), segments = [], round: first = 0 } = start ?? {};
   const history = historyOf(start);
   const values = new Map(log.accepted.map(({ round, value }) => [round, value]));
   let round = first;
-  withNote(backup, before, (note) => {
+  withProgressFile(backup, before, (recordRound) => {
     for (let value = values.get(round); value && round < before; value = values.get(round)) {
-      note(round);
+      recordRound(round);
       const batch = decodeBatch(value);
       try {
         if (!('bad' in batch)) history.onApplied(chat.apply(round, batch));
@@ -62,16 +62,16 @@ async function startOf(
   log: StoredState,
   before: number,
 ): Promise<Snapshot | undefined> {
-  const whole = new Set((await storage.list('history')).map(({ name }) => name));
+  const present = new Set((await storage.list('history')).map(({ name }) => name));
   for (const file of (await storage.list('snapshots')).toReversed()) {
     const snapshot = await openStored(storage, file);
     if ('bad' in snapshot || snapshot.round < log.first || snapshot.round > before) continue;
-    if (snapshot.segments.every(({ name }) => whole.has(name))) return snapshot;
+    if (snapshot.segments.every(({ name }) => present.has(name))) return snapshot;
   }
   if (log.first === 0) return undefined;
   if (before < log.first) {
     const what = `its log begins at round ${log.first}`;
-    throw new ExitError(EXIT.data, `${dataDir}: ${what}; name a later round, or use an earlier backup`);
+    throw new ExitError(EXIT.data, `${dataDir}: ${what}; give --before a later round, or use an earlier backup`);
   }
   throw new ExitError(EXIT.data, `${dataDir}: has no snapshot whose history files are complete; ${OTHER_SERVER}`);
 }
@@ -80,7 +80,11 @@ async function startOf(
  * Records in a file which round is being applied, so that the next run can report it. A round may end the process without an
  * exception: it may exhaust the memory, or take so long that the process is killed.
  */
-function withNote({ folder }: Backup, before: number, apply: (note: (round: number) => void) => void): void {
+function withProgressFile(
+  { folder }: Backup,
+  before: number,
+  apply: (recordRound: (round: number) => void) => void,
+): void {
   const file = path.join(folder, APPLYING);
   const last = inFolder(file, 'cannot be read', () => (existsSync(file) ? readFileSync(file, 'utf8') : ''));
   const fd = inFolder(file, 'cannot be written', () => openSync(file, 'w'));

@@ -22,7 +22,7 @@ import { type Backup, keepSnapshot } from './folder';
 
 /**
  * Fills the data folder of one server from a backup.
- * @param fenceAbove all new fencing numbers are greater than this
+ * @param fenceAbove the fencing tokens of all future locks are greater than this
  * @returns the snapshot that the server will start from
  * @throws ExitError, StorageError
  */

@@ -33,12 +33,12 @@ export function balancerLimits(clients: number, electionTimeoutMs: number) {
 }
 export type BalancerLimits = Readonly<ReturnType<typeof balancerLimits>>;
 
-/** ZeroMQ's memory overhead per message besides the payload, in bytes, for three parts and a routing frame. */
+/** ZeroMQ's memory overhead per message besides the payload, in bytes. It counts against a client's queue limit. */
 export const MESSAGE_BYTES = 256;
 /**
  * After this many dropped frames the balancer pauses reading from clients for `PAUSE_MS`. A large frame counts several
  * times, and causes a pause of up to `MAX_PAUSE_MS`. Dropping a frame is not free, because it has to be received and
- * decrypted first. The pauses limit that work, and others hardly notice them.
+ * decrypted first. The pauses limit that work, and other clients hardly notice them.
  */
 export const DROPS_BEFORE_PAUSE = 16;
 /** A large dropped frame counts several times: once more for every `DROPPED_BYTES` bytes of its payload. */

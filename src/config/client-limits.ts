@@ -3,7 +3,7 @@ import { FIRST_LIMITS } from '../chat/limits';
 
 export function clientLimits(textBytes: number, frameBytes: number) {
   return {
-    /** Max commands in flight (sent, with no outcome yet); the rest are queued. At most the servers' `sessionWindow`. */
+    /** Max commands in flight (sent but unanswered); the rest are queued. At most the servers' `sessionWindow`. */
     window: FIRST_LIMITS.sessionWindow / 2,
     /** Approximate max bytes of commands in flight. Each one costs memory and time in every part of the cluster. */
     windowBytes: 1024 * 1024,
@@ -48,11 +48,11 @@ export const MAX_SAVED_BYTES = 8 * 1024 * 1024;
  * commands stay in the list while an older one is pending, and a new session adds commands to rejoin its rooms.
  */
 export const MAX_LISTED_COMMANDS = 2 * MAX_SAVED_COMMANDS;
-/** Number of recent own posts whose resend count and latency are kept. The list grows to twice this before it is trimmed. */
+/** Number of the client's posts whose resend count and latency are kept. The list grows to twice this before it is trimmed. */
 export const MAX_REMEMBERED_POSTS = 4096;
 /** Interval between batches of read markers, in milliseconds. */
 export const READ_MARKER_MS = 15_000;
-/** Max read markers per batch. Markers count as posts for the limits, and must not delay real posts. */
+/** Max read markers per batch. Markers count against the rate limit for posts, so a large batch would delay messages. */
 export const READ_MARKERS_AT_ONCE = 64;
 /** Max rooms whose read markers the client remembers. Equal to the servers' limit per person. */
 export const MAX_READ_MARKERS = 256;

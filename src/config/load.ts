@@ -39,7 +39,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
   const missing = written.founders && written.members?.find((id) => !servers.some((server) => server.id === id));
   if (missing) {
     throw new ConfigError([
-      `${file}: servers: member ${missing} is missing; put it back, and remove it with synod members`,
+      `${file}: servers: member ${missing} is missing; list that server again, and use synod members to take it out of the cluster`,
     ]);
   }
   const { firstNick, ...people } = written.people;

@@ -19,7 +19,7 @@ import {
 } from './preferences';
 import { showProblem, showUnknownKey } from './problems';
 
-/** Far more than any preferences need. */
+/** The size limit for the preferences file, far above any real one. */
 const MAX_FILE_BYTES = 256 * 1024;
 const FILE_MODE = 0o600;
 const MAX_NAME_CHARS = 64;
@@ -27,7 +27,7 @@ const MAX_IGNORED = 200;
 const MAX_HIGHLIGHTS = 20;
 /** The maximum number of problems reported for one file. */
 const MAX_PROBLEMS = 8;
-/** Typed instead of a value, this restores the default. */
+/** A user who types this as the value of a preference resets it to its default. */
 const RESET = '-';
 
 /** How one preference is validated, and parsed from user input. */
@@ -142,7 +142,7 @@ function contentOf(file: string): Content {
   let text: string;
   try {
     if (statSync(file).size > MAX_FILE_BYTES)
-      return { problem: `${file}: larger than ${MAX_FILE_BYTES / 1024} KiB; are these preferences?` };
+      return { problem: `${file}: larger than ${MAX_FILE_BYTES / 1024} KiB, too large for a preferences file` };
     text = readFileSync(file, 'utf8');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

@@ -3,7 +3,7 @@
 /** The allowed values of the preferences that are a choice from a list. */
 export const PREFERENCE_CHOICES = {
   theme: ['dark', 'light', '16', 'none'],
-  /** What is shown before each message. */
+  /** The timestamp shown before each message; `position` shows its position in the log. */
   timestamps: ['off', 'time', 'seconds', 'position'],
   /** Which sidebars are shown if there is space: rooms and people (`on`), only rooms, or none. */
   panes: ['on', 'rooms', 'off'],

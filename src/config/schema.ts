@@ -23,7 +23,7 @@ const ADDRESS = /^tcp:\/\/(?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9_.-]+):([1-9]\d{0,4})$
 const LISTEN_ADDRESS = /^tcp:\/\/(?:\*|\[[0-9a-fA-F:.]+\]|\d{1,3}(?:\.\d{1,3}){3}):([1-9]\d{0,4})$/;
 const ALL_INTERFACES = /^tcp:\/\/(?:\*|0\.0\.0\.0|\[[0:]*\]):/;
 
-/** The text after "allowed:" in an error. */
+/** Each `error` below describes the valid values. It completes the message "KEY: found VALUE, allowed: …". */
 const AN_ADDRESS = { error: 'an address like tcp://127.0.0.1:7101' };
 const TO_CONNECT = {
   error: ({ input }: { readonly input?: unknown }) =>
@@ -206,15 +206,15 @@ export interface ClusterConfig {
   /** The path of the file from which the configuration was loaded. */
   readonly file: string;
   readonly cluster: string;
-  /** The servers that may connect, in the order of their ids. The log says which of them vote. */
+  /** The servers that may connect, in the order of their ids. The replicated log records which of them are voting members. */
   readonly servers: readonly ServerConfig[];
-  /** The ids that the cluster began with, ascending. */
+  /** The IDs of the cluster's initial servers, ascending. */
   readonly founders: readonly number[];
   /** The number of completed membership changes; undefined if none was ever started. */
   readonly generation?: number | undefined;
   /** The members after the last completed membership change; undefined if none was started. Other `servers` are joining. */
   readonly members?: readonly number[] | undefined;
-  /** In the order of the file. */
+  /** The balancers, in the order in which the file lists them. */
   readonly balancers: readonly [BalancerConfig, ...BalancerConfig[]];
   readonly storage: 'disk' | 'memory';
   /** The folder with the list of public keys and the secret keys of this host. An absolute path. */

@@ -1,4 +1,4 @@
-/** The limits and intervals of a server: for its clients, the balancer, the store, and peers that restore. */
+/** The limits and intervals of a server: for its clients, the balancer, the store, and peers that copy its data. */
 
 import { FIRST_LIMITS } from '../chat/limits';
 import type { PaxosLimits } from '../paxos/options';
@@ -57,13 +57,13 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     noMajorityAfterMs: Math.max(1000, 2 * paxos.electionTimeoutMs),
     /** A server that is more rounds than this behind the cluster takes no clients. */
     servingLagRounds: 16 * paxos.windowRounds,
-    /** The minimum time between two erasures, milliseconds. Each one takes a snapshot and rewrites segments. */
+    /** The minimum time between two purges of deleted messages from disk, milliseconds. Each rewrites history files. */
     erasePauseMs: 20_000,
     /** Uploads are refused if they would leave fewer free bytes than this on any server's disk. The reserve is for messages. */
     freeBytes: 256 * MIB,
     /** A snapshot and a history segment are written each time this many bytes of round values have been applied. */
     snapshotBytes: settings.snapshotBytes,
-    /** This many rounds, even empty ones, count as `snapshotBytes`. Both must be the same on all servers, to produce identical files. */
+    /** Max rounds between snapshots. This and `snapshotBytes` must be the same on all servers, so that their files are identical. */
     snapshotRounds: 16_384,
     /** The sustained rate of one session, in commands per second. */
     postsPerSecond: settings.postsPerSecond,

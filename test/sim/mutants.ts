@@ -232,7 +232,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('resumes-from-the-position-of-the-server', {
     path: 'src/client/session/session.ts',
-    from: 'if (!readsOn) this.reader.restart(Math.min(position, this.after));',
+    from: 'if (!resumes) this.reader.restart(Math.min(position, this.after));',
     to: 'this.reader.restart(position);',
   }),
   mutant('takes-the-messages-of-others-for-its-own', {

@@ -32,7 +32,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
     for (const run of runs.sort((a, b) => a.position - b.position)) {
       const kind = EXPORTED_MESSAGE_KINDS.find((one) => one === run.kind);
       if (!kind && !isExported(run.kind)) continue;
-      const happened = { room: roomOf(chat, run.room), time: iso(run.time), nick: chat.nickNow(run) ?? run.nick };
+      const eventFields = { room: roomOf(chat, run.room), time: iso(run.time), nick: chat.nickNow(run) ?? run.nick };
       const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
       for (const event of eventsOf([run])) {
         const { index, text, target = 0 } = event;
@@ -41,11 +41,11 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         const details = { ...decodeDetails(run.kind, run.details) };
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
         const file = attached && chat.table(Files).ofMessage(run.room, index);
-        if (file) yield* chunksOfFile(file, happened, history, backup);
+        if (file) yield* chunksOfFile(file, eventFields, history, backup);
         if (kind)
           yield {
             type: 'message',
-            ...happened,
+            ...eventFields,
             id: index - deleted,
             ...(target > deleted && { target: target - deleted }),
             kind,
@@ -56,7 +56,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         else
           yield {
             type: 'event',
-            ...happened,
+            ...eventFields,
             target: target - deleted,
             kind: run.kind,
             ...(text !== '' && { text }),
@@ -71,7 +71,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
 /** The chunk records of a file, which directly precede its message. Stops at the first chunk that was lost. */
 async function* chunksOfFile(
   { id: file, number, chunks, bytes, previewBytes, chunkBytes }: StoredFile,
-  happened: { readonly room: string | string[]; readonly time: string; readonly nick: string },
+  eventFields: { readonly room: string | string[]; readonly time: string; readonly nick: string },
   history: History,
   backup: Backup,
 ): AsyncIterable<WrittenRecord> {
@@ -79,7 +79,7 @@ async function* chunksOfFile(
     const chunk = await finish(readFileChunk(history, number, index), backup.files);
     if (!chunk) return;
     const data = Buffer.from(chunk).toString('base64');
-    yield { type: 'chunk', ...happened, file, bytes, previewBytes, chunkBytes, data };
+    yield { type: 'chunk', ...eventFields, file, bytes, previewBytes, chunkBytes, data };
   }
 }
 

@@ -15,7 +15,7 @@ import { PERSON_KEY } from '../../lib/signer';
 export const VERSION = 1;
 export const EXPORTED_MESSAGE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
 
-/** Whether a non-message event is exported: only those that add to a message. Deleted messages are omitted, so deletions are too. */
+/** Whether a non-message event is exported: edits, reactions and the like are. Deletions are omitted with their messages. */
 export function isExported(kind: string): boolean {
   return changesTarget(kind) && !outlivesTarget(kind);
 }
@@ -35,7 +35,7 @@ const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list o
 /** A list of people, each given by nick or by key. */
 const people = z.array(name).optional();
 
-const happened = {
+const eventFields = {
   room: z.union(
     [roomName, z.array(name).min(2).max(MAX_IN_CONVERSATION)],
     `expected a name, or a list of 2 to ${MAX_IN_CONVERSATION} people`,
@@ -45,12 +45,12 @@ const happened = {
 };
 
 // Unknown fields are refused: with a misspelt `options`, a private room would be open to all.
-// Only exports of format 14 have `access`, `closed` and rulings.
+// The fields `access` and `closed`, and `ruling` records (bans and mutes), occur only in exports from before version 0.2.0.
 export const ChatRecord = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('synod'),
     version: z.literal(VERSION),
-    // The bound leaves room for later fencing numbers below 2^53.
+    // The bound leaves room for the fencing tokens of future locks, which must stay below 2^53.
     fenceAbove: count.max(2 ** 52).optional(),
     access: z.enum(['open', 'listed']).optional(),
   }),
@@ -96,7 +96,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
   }),
   z.strictObject({
     type: z.literal('message'),
-    ...happened,
+    ...eventFields,
     id: count.optional(),
     target: count.optional(),
     kind: z.enum(EXPORTED_MESSAGE_KINDS).default('message'),
@@ -106,7 +106,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
   }),
   z.strictObject({
     type: z.literal('chunk'),
-    ...happened,
+    ...eventFields,
     file: fileId,
     bytes: count.min(1),
     previewBytes: count.max(MAX_STRING_BYTES).default(0),
@@ -116,7 +116,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
   z
     .strictObject({
       type: z.literal('event'),
-      ...happened,
+      ...eventFields,
       target: count,
       kind: z.enum([...KINDS.keys()].filter(isExported)),
       text: z.string().optional(),

@@ -74,7 +74,10 @@ export class Catalogue {
     }
     const { people, rooms } = this.limits;
     if (this.people.size > people || this.rooms.size > rooms || this.rulings.length > people) {
-      throw badInput(where, `the cluster allows ${people} people and ${rooms} rooms; import less`);
+      throw badInput(
+        where,
+        `the cluster allows ${people} people and ${rooms} rooms; import fewer, or raise its limits`,
+      );
     }
   }
 

@@ -36,7 +36,7 @@ export async function importFiles(input: string, backup: Backup, options: Import
     if (catalogue.isEmpty) throw badInput(input, 'found nothing to import; see docs/reference/export.md');
     const chat = new NewChat(catalogue, options);
     const history = new History([], 0);
-    let [bytes, strays] = [0, 0];
+    let [bytes, orphans] = [0, 0];
     const add = (record: RecordOf<'message' | 'event'>, key: number) => {
       const name = nameOfMessage(record, record.type === 'message' ? record.id : undefined);
       const target = record.target === undefined ? undefined : targets.get(nameOfMessage(record, record.target));
@@ -45,7 +45,7 @@ export async function importFiles(input: string, backup: Backup, options: Import
       const [first] = runs;
       if (record.type === 'message' && targets.has(name))
         targets.set(name, first && { index: first.index, author: first.author });
-      else if (record.type === 'event' && runs.length === 0) strays += 1;
+      else if (record.type === 'event' && runs.length === 0) orphans += 1;
       return runs;
     };
     for (const { key, item: record } of sorter.sorted()) {
@@ -56,8 +56,8 @@ export async function importFiles(input: string, backup: Backup, options: Import
       await backup.flush(history);
       bytes = 0;
     }
-    if (strays > 0)
-      options.tell(`left out ${counted(strays, 'event')}, whose target is not an earlier message of the same room`);
+    if (orphans > 0)
+      options.tell(`left out ${counted(orphans, 'event')}, whose target is not an earlier message of the same room`);
     return await backup.commit(chat.finish(), history, IMPORT_ROUND + 1);
   } finally {
     rmSync(scratch, { recursive: true, force: true });

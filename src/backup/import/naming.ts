@@ -18,12 +18,12 @@ export class Naming {
   constructor(
     private readonly limits: ChatLimits,
     private readonly origin: Origin,
-    private readonly tell: (text: string) => void,
+    private readonly report: (text: string) => void,
   ) {}
 
   /** The order in which to assign names: already valid names first, so that a corrected name cannot take one of them. */
   inOrder<One extends Named>(what: What, all: readonly One[]): readonly One[] {
-    const mustChange = ({ name }: One) => this.judge(what, name) !== name;
+    const mustChange = ({ name }: One) => this.validName(what, name) !== name;
     return [...all.filter((one) => !mustChange(one)), ...all.filter(mustChange)];
   }
 
@@ -31,12 +31,12 @@ export class Naming {
   give(what: What, { id, name: written }: Named, isFree: (name: string) => boolean): string {
     const stem = this.stemOf(what, written);
     for (let number = 1; ; number = Math.max(number, this.numbers.get(what + stem) ?? 1) + 1) {
-      const name = this.judge(what, this.numbered(stem, number));
+      const name = this.validName(what, this.numbered(stem, number));
       if (name === undefined || !isFree(name)) continue;
       if (number > 1) this.numbers.set(what + stem, number);
       // In a Slack export, only the ID distinguishes entries with the same name, so include it in the report.
       const from = number > 1 && this.origin.kind === 'slack' ? ` with the id ${shown(id)}` : '';
-      if (name !== written) this.tell(`the ${what} ${shown(written)}${from} becomes ${name}`);
+      if (name !== written) this.report(`the ${what} ${shown(written)}${from} becomes ${name}`);
       return name;
     }
   }
@@ -50,8 +50,8 @@ export class Naming {
         .replace(/^[ ._-]+/, '')
         .trimEnd()
         .replace(/ +/g, '-');
-    const isUsable = (stem: string) => [1, 2].some((number) => this.judge(what, this.numbered(stem, number)));
-    return this.judge(what, written) ?? [madeOf(NAME_CHARACTERS), madeOf(/[\w.-]/)].find(isUsable) ?? 'unnamed';
+    const isUsable = (stem: string) => [1, 2].some((number) => this.validName(what, this.numbered(stem, number)));
+    return this.validName(what, written) ?? [madeOf(NAME_CHARACTERS), madeOf(/[\w.-]/)].find(isUsable) ?? 'unnamed';
   }
 
   private numbered(stem: string, number: number): string {
@@ -61,7 +61,7 @@ export class Naming {
     return letters.slice(0, this.limits.nameChars - suffix.length).join('') + suffix;
   }
 
-  private judge(what: What, name: string): string | undefined {
+  private validName(what: What, name: string): string | undefined {
     return (what === 'nick' ? nickName : roomName)(name, this.limits);
   }
 }

@@ -49,8 +49,8 @@ export class NewChat {
   private readonly people = new Map<PersonEntry, PersonKey>();
   /** The nicks assigned to authors who get no account. */
   private readonly authors = new Map<PersonEntry, string>();
-  /** All assigned nicks. Unchanged nicks from a Synod export share one owner, so they do not conflict: they coexisted before. */
-  private readonly given = new Nicks();
+  /** All assigned nicks. Those kept from a Synod export are filed under one owner, so that existing look-alikes stay allowed. */
+  private readonly assignedNicks = new Nicks();
   /** The key assigned to each imported room. */
   private readonly rooms = new Map<RoomEntry, string>();
 
@@ -78,7 +78,7 @@ export class NewChat {
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
-      // A room without a record is made private if its name folds to that of a private room: its messages may belong there.
+      // A room without a record is made private if its name matches a private room's, ignoring case: they may be one room.
       this.addRoom(entry, privateNames.has(fold(entry.name)));
     }
     state.setAccess(access);
@@ -181,12 +181,12 @@ export class NewChat {
     }
     const nick = this.giveNick(entry, (one) => !isKeyText(one) && !state.nicks.conflictFor(one, key));
     const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
-    const muted = this.note(record.muted ?? '', `why ${nick} is muted`);
+    const muted = this.fitText(record.muted ?? '', `why ${nick} is muted`);
     const person = state.addPerson({ ...newPerson(key, nick), role, revoked, inviter, formerNicks, muted });
     for (const { key: device, name, since, lastUse = since } of devices) {
       state.addDevice(person, { key: device, name: freeDeviceName(person, clean(name)), since, lastUse });
     }
-    // Mark as active those whom an invitation link must not hand over: people with revoked devices, and bots (which get tokens).
+    // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
     if (record.removed) this.remove(person);
@@ -206,15 +206,19 @@ export class NewChat {
     const found = findPerson(this.state, key);
     if (!found || kind === 'admit') return;
     const person = this.state.editPerson(found.key);
-    if (kind === 'mute') person.muted = this.note(withReason(by, text), `why ${found.nick} is muted`);
+    if (kind === 'mute') person.muted = this.fitText(withReason(by, text), `why ${found.nick} is muted`);
     else this.remove(person);
   }
 
   private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean = () => true): string {
     const ownerOf = (nick: string) =>
-      this.catalogue.isExport && nick === entry.name ? 'export' : `${this.given.size}`;
-    const nick = this.naming.give('nick', entry, (one) => !this.given.conflictFor(one, ownerOf(one)) && mayHave(one));
-    this.given.add({ nick, key: ownerOf(nick) });
+      this.catalogue.isExport && nick === entry.name ? 'export' : `${this.assignedNicks.size}`;
+    const nick = this.naming.give(
+      'nick',
+      entry,
+      (one) => !this.assignedNicks.conflictFor(one, ownerOf(one)) && mayHave(one),
+    );
+    this.assignedNicks.add({ nick, key: ownerOf(nick) });
     return nick;
   }
 
@@ -240,7 +244,7 @@ export class NewChat {
     if (mayBePrivate && !entry.record) {
       this.options.tell(`#${name} is invite-only, as a private room has the same name`);
     }
-    room.topic = this.note(record.topic ?? '', `the topic of #${name}`);
+    room.topic = this.fitText(record.topic ?? '', `the topic of #${name}`);
     const has = (option: RoomOption) => record.options?.includes(option) || (option === 'archived' && record.closed);
     const mayStart = !has('invite-only') && !has('archived') && this.state.autoJoinRooms.length < MAX_AUTO_JOINED;
     this.state.setRoomOptions(
@@ -289,7 +293,7 @@ export class NewChat {
     return [...new Set(people.map((who) => this.keyOf(who)))];
   }
 
-  private note(text: string, what: string): string {
+  private fitText(text: string, what: string): string {
     const whole = clean(text);
     const note = shorten(whole, this.state.limits.topicBytes);
     if (note !== whole) this.options.tell(`left out the end of ${what}, as it is too long`);

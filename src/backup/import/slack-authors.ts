@@ -14,7 +14,7 @@ export const User = z.object({
 });
 export type User = z.infer<typeof User>;
 
-export const Signed = z.object({
+export const AuthorFields = z.object({
   subtype: maybeText,
   text: maybeText,
   user: maybeText,
@@ -25,7 +25,7 @@ export const Signed = z.object({
   bot_profile: named,
   username: maybeText,
 });
-type Signed = z.infer<typeof Signed>;
+type AuthorFields = z.infer<typeof AuthorFields>;
 
 /** Extracts an integration's ID and name from Slack's message that announces the integration. */
 const SERVICE_LINK = /\/services\/(\w+)\|([^<>]+)>/;
@@ -50,13 +50,13 @@ export class Authors {
   }
 
   /** Collects names from a message. Bots and users of other workspaces are not in users.json, and only some messages name them. */
-  learnFrom({ subtype, text, user, user_profile, bot_id, bot_link, bot_profile }: Signed): void {
+  learnFrom({ subtype, text, user, user_profile, bot_id, bot_link, bot_profile }: AuthorFields): void {
     const [, service, name] = (isAboutBot(subtype) && SERVICE_LINK.exec(bot_link ?? text ?? '')) || [];
     this.learn(bot_id ?? service, name ?? bot_profile?.name);
     this.learn(user, user_profile?.name);
   }
 
-  of({ user, comment, bot_id, bot_profile, username }: Signed): string {
+  of({ user, comment, bot_id, bot_profile, username }: AuthorFields): string {
     const sender = user ?? comment?.user;
     if (sender !== undefined && this.humans.has(sender)) return sender;
     const isBot = bot_id !== undefined && !this.names.has(sender ?? '');
@@ -66,7 +66,7 @@ export class Authors {
   }
 
   /** Whether a bot wrote the message. A message that an app posts on behalf of a user counts as that user's. */
-  isOfBot({ subtype, user = '', bot_id }: Signed): boolean {
+  isOfBot({ subtype, user = '', bot_id }: AuthorFields): boolean {
     return !this.humans.has(user) && (this.bots.has(user) || bot_id !== undefined || subtype === 'bot_message');
   }
 

@@ -12,7 +12,7 @@ import { pushTo } from '../../lib/multimap';
 import { badInput, type ChatRecord, parse, type RecordOf } from '../export/records';
 import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
-import { Authors, isAboutBot, maybeText, Signed, User } from './slack-authors';
+import { AuthorFields, Authors, isAboutBot, maybeText, User } from './slack-authors';
 
 /** The maximum size of a file in the export. Each file is read into memory at once. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
@@ -46,7 +46,7 @@ const Channel = z.object({
 type Channel = z.infer<typeof Channel> & { readonly isOpen: boolean; readonly isDirect: boolean };
 
 const Message = z.looseObject({
-  ...Signed.shape,
+  ...AuthorFields.shape,
   ts: z.coerce
     .string()
     .regex(/^\d{1,11}(?:\.\d+)?$/)
@@ -82,7 +82,7 @@ export class SlackExport {
   /** @throws ExitError */
   constructor(
     private readonly folder: string,
-    private readonly tell: (text: string) => void,
+    private readonly report: (text: string) => void,
   ) {
     this.users = listIn(path.join(folder, 'users.json'), User);
     this.active = new Set(this.users.filter(({ deleted }) => !deleted).map(({ id }) => id));
@@ -101,7 +101,8 @@ export class SlackExport {
   /** @throws ExitError */
   *records(): Iterable<ChatRecord> {
     const days = this.daysOfChannels();
-    for (const file of [...days.values()].flat()) for (const one of listIn(file, Signed)) this.authors.learnFrom(one);
+    for (const file of [...days.values()].flat())
+      for (const one of listIn(file, AuthorFields)) this.authors.learnFrom(one);
     for (const { id, is_bot } of this.users) yield { type: 'person', nick: id, ...(is_bot && { role: 'bot' }) };
     for (const channel of this.channels.values()) {
       const members = channel.isDirect ? (channel.members ?? []) : [];
@@ -112,7 +113,7 @@ export class SlackExport {
       for (const file of days.get(channel) ?? [])
         yield* this.messagesIn(file, channel, isConversation ? people : channel.id);
     }
-    for (const [what, { first, count }] of this.omissions) this.tell(`${first}: left out ${what}, ${count} in all`);
+    for (const [what, { first, count }] of this.omissions) this.report(`${first}: left out ${what}, ${count} in all`);
   }
 
   /** Counts content that is not imported. @param what its kind, in the singular, such as "a reaction" */
@@ -128,7 +129,7 @@ export class SlackExport {
     return {
       type: 'room',
       name: channel.id,
-      topic: plainMessage({ text }, this.seenFrom(channel, this.folder)),
+      topic: plainMessage({ text }, this.workspaceFor(channel, this.folder)),
       options: channel.isOpen ? [] : ['invite-only'],
       members: channel.is_archived ? [] : members,
       invited: channel.isOpen ? [] : members,
@@ -162,25 +163,25 @@ export class SlackExport {
     return days;
   }
 
-  /** Reports an unknown file as left out, unless it is empty, as the lists of canvases and the like usually are. */
+  /** Reports an unknown file as left out, unless it is empty, as Slack's files for unused features, such as canvases, are. */
   private skip(file: string): void {
     const isEmpty = reading(file, () => statSync(file).size < 16 && /^[\s[\]{}]*$/.test(readFileSync(file, 'utf8')));
-    if (!isEmpty) this.leaveOut('a file in a channel folder that is not named after a day', file);
+    if (!isEmpty) this.leaveOut('a file that is not a known part of a Slack export', file);
   }
 
   private *messagesIn(file: string, channel: Channel, room: RecordOf<'message'>['room']): Iterable<ChatRecord> {
-    const workspace = this.seenFrom(channel, file);
+    const workspace = this.workspaceFor(channel, file);
     for (const message of listIn(file, Message).sort((a, b) => Number(a.ts ?? 0) - Number(b.ts ?? 0))) {
       const { ts, thread_ts, subtype } = message;
       const why = refuse(message);
-      const said = why ? '' : plainMessage(message, workspace);
-      if (said === '') {
+      const body = why ? '' : plainMessage(message, workspace);
+      if (body === '') {
         this.leaveOut(why ?? 'a message without text', file);
         continue;
       }
       const isReply = Boolean(thread_ts) && thread_ts !== ts;
       const target = isReply ? this.threads.get(thread_ts) : undefined;
-      const text = isReply && !target ? REPLY + said : said;
+      const text = isReply && !target ? REPLY + body : body;
       const time = Math.floor(Number(`${ts}e3`));
       this.messages += 1;
       if (!isReply) this.threads.set(ts, this.messages);
@@ -211,7 +212,7 @@ export class SlackExport {
     }
   }
 
-  private seenFrom(here: Channel, file: string): Workspace {
+  private workspaceFor(here: Channel, file: string): Workspace {
     const mayQuote = (id: string) => id === here.id || this.channels.get(id)?.isOpen;
     return {
       mayQuote,

@@ -64,7 +64,7 @@ export function chatTargetOf(
   if (other) throw new ExitError(EXIT.usage, `--${other} and SYNOD_TOKEN: use only one of them`);
   const token = parseToken(text);
   if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy all that synod bot add has printed');
-  return { ...targetOf(flags, token.way), byToken: identityOfToken(token.secret) };
+  return { ...targetOf(flags, token.clientKey), byToken: identityOfToken(token.secret) };
 }
 
 /** @param linked the client key from a link or token; ignored with --config, --key or --insecure @throws ConfigError, ExitError */

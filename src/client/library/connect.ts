@@ -61,13 +61,13 @@ export async function connect(options: ConnectOptions): Promise<Chat> {
 
 function byToken(token: string): ReturnType<typeof identityOfToken> & ReturnType<typeof targetOfKey> {
   checkTexts({ token });
-  const { secret, way } = parseToken(token.trim()) ?? {};
-  if (!secret || !way)
+  const { secret, clientKey } = parseToken(token.trim()) ?? {};
+  if (!secret || !clientKey)
     throw new SynodError(
       'bad-token',
       'the token is incomplete: it lacks the address of the cluster; copy the whole token',
     );
-  return { ...targetOfKey('the token', way), ...identityOfToken(secret) };
+  return { ...targetOfKey('the token', clientKey), ...identityOfToken(secret) };
 }
 
 function byKey({ key, nick: requested, identity }: WithKey, { chat }: Limits) {

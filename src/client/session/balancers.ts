@@ -1,6 +1,6 @@
 /**
  * Client-side failover between balancers (ADR 24). The client uses one, chosen at random. While that one is down, silent or
- * without a server, the client probes all of them and switches to the first that is in a better state. The owner sees a single
+ * without a server, the client probes all of them and switches to the first that is in a better state. The caller sees a single
  * connection that closes and reopens.
  */
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
@@ -17,7 +17,7 @@ import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/
 
 /** Silence is measured in ticks, so that a pause of this process does not count. The timer stops while no reply is expected. */
 const TICK_MS = 250;
-/** Ticks of silence before the current balancer is probed. It answers a probe itself, which rules out slow servers as the cause. */
+/** Ticks of silence before the current balancer is probed. Probes involve no server, so a slow server causes no failover. */
 const PROBE_AFTER_TICKS = 2;
 /** Ticks of silence before the other balancers are probed. Doubles with each failover, as the client's own network may be slow. */
 const TIMEOUT_TICKS = 4;
@@ -47,7 +47,7 @@ export interface SharedConnection {
 
 type OnFrames = (frames: Frames) => Promise<void> | undefined;
 
-/** Like `connectDealer` of a transport. The owner says hello at the start, and whenever the connection opens again. */
+/** Connects to one of the balancers. The caller must send a `hello` frame at the start, and after each reconnect. */
 export function connectBalancers(
   balancers: Balancers,
   onFrames: OnFrames,
@@ -76,9 +76,9 @@ class Failover implements Dealer {
   private others: readonly Connection[] = [];
   /** Whether the current balancer last reported having a server; `unheard` if it has not reported on this connection. */
   private availability: 'unheard' | 'serves' | 'no-server' = 'unheard';
-  /** The connection state last reported to the owner. */
-  private told: ConnectionState | 'nothing' = 'nothing';
-  /** The owner's first hello, buffered until a connection opens. */
+  /** The connection state last reported to the client. */
+  private reportedState: ConnectionState | 'nothing' = 'nothing';
+  /** The client's first `hello` frame, buffered until a connection opens. */
   private hello: Frames | undefined;
   /** When the client last switched balancers, and the ticks since then. */
   private movedMs = 0;
@@ -86,26 +86,26 @@ class Failover implements Dealer {
   /** Ticks since the oldest send after which nothing has been received; undefined if no reply is awaited. */
   private silentTicks: number | undefined;
   private timeoutTicks = TIMEOUT_TICKS;
-  /** False while the owner applies backpressure. Silence is not counted during that time. */
+  /** False while the client applies backpressure. Silence is not counted during that time. */
   private isReading = true;
   private isClosed = false;
   private readonly alarm: Alarm;
 
   constructor(
     private readonly balancers: Balancers,
-    private readonly toOwner: OnFrames,
-    private readonly tellOwner: OnConnectionChange,
+    private readonly deliver: OnFrames,
+    private readonly onStateChange: OnConnectionChange,
   ) {
     const { endpoints, machine } = balancers;
     this.alarm = new Alarm(machine, () => this.tick());
     this.current = this.connect(endpoints[randomInt(freshRandom(machine), 0, endpoints.length)] as string);
-    this.wake();
+    this.scheduleTick();
   }
 
   send(frames: Frames): void {
     this.silentTicks ??= 0;
-    this.wake();
-    if (this.told === 'nothing') this.hello = frames;
+    this.scheduleTick();
+    if (this.reportedState === 'nothing') this.hello = frames;
     else sendIfUp(this.current, frames);
   }
 
@@ -120,13 +120,13 @@ class Failover implements Dealer {
     return (this.silentTicks ?? 0) >= this.timeoutTicks;
   }
 
-  private wake(): void {
+  private scheduleTick(): void {
     const isIdle = this.availability === 'serves' && this.silentTicks === undefined && this.others.length === 0;
     if (!isIdle && !this.isClosed) this.alarm.within(TICK_MS);
   }
 
   private tick(): void {
-    this.wake();
+    this.scheduleTick();
     if (!this.isReading) return;
     this.ticks += 1;
     if (this.balancers.machine.clock.monotonicMs() - this.movedMs >= SETTLED_MS) this.timeoutTicks = TIMEOUT_TICKS;
@@ -152,30 +152,30 @@ class Failover implements Dealer {
     connection.isUp = state === 'up';
     if (connection === this.current) {
       this.availability = 'unheard';
-      this.wake();
+      this.scheduleTick();
       if (state === 'down') this.probeOthers();
-      this.tell(state, refused);
-    } else if (refused && !this.current.isUp) this.tell('down', refused);
+      this.reportState(state, refused);
+    } else if (refused && !this.current.isUp) this.reportState('down', refused);
     else sendIfUp(connection, INFO_REQUEST);
   }
 
   private onFrames(connection: Connection, frames: Frames): Promise<void> | undefined {
     const frame = frames[0] && decodeToClient(frames[0]);
     if (connection !== this.current) {
-      if (frame?.type === 'info' && this.others.includes(connection)) this.onOffer(connection, frame.info);
+      if (frame?.type === 'info' && this.others.includes(connection)) this.onProbeReply(connection, frame.info);
       if (frame?.type === 'check')
         sendIfUp(connection, [encodeClient({ type: 'ping', assignment: 0, token: frame.token }), NO_PAYLOAD]);
       return undefined;
     }
-    // Drop a frame that was still buffered when the connection closed. The owner has already abandoned that assignment.
+    // Drop a frame that was still buffered when the connection closed. The client has already given up the server that sent it.
     if (!connection.isUp) return undefined;
     this.silentTicks = undefined;
     if (frame?.type === 'assigned') this.availability = 'serves';
     else if (frame?.type === 'wait') this.availability = 'no-server';
     else if (frame?.type === 'info') this.availability = availabilityOf(frame.info);
     if (this.availability === 'serves') this.stopProbing();
-    else this.wake();
-    const busy = this.toOwner(frames);
+    else this.scheduleTick();
+    const busy = this.deliver(frames);
     if (busy) this.isReading = false;
     return busy?.then(() => {
       this.isReading = true;
@@ -183,7 +183,7 @@ class Failover implements Dealer {
   }
 
   /** Switches to a probed balancer if it is better. One without a server beats a silent one, as it can report why clients wait. */
-  private onOffer(next: Connection, info: BalancerInfo): void {
+  private onProbeReply(next: Connection, info: BalancerInfo): void {
     const { cluster } = this.balancers;
     const isBetter = info.phase === 'serving' || !this.current.isUp || this.isSilent;
     if (!isBetter || !next.isUp || (cluster !== '' && info.cluster !== cluster)) return;
@@ -195,16 +195,16 @@ class Failover implements Dealer {
     this.movedMs = this.balancers.machine.clock.monotonicMs();
     this.ticks = 0;
     this.silentTicks = undefined;
-    this.tell('down');
-    this.tell('up');
+    this.reportState('down');
+    this.reportState('up');
   }
 
-  private tell(state: ConnectionState, refused?: RefusalReason): void {
-    if (this.isClosed || (state === 'down' && this.told !== 'up' && !refused)) return;
-    this.told = state;
+  private reportState(state: ConnectionState, refused?: RefusalReason): void {
+    if (this.isClosed || (state === 'down' && this.reportedState !== 'up' && !refused)) return;
+    this.reportedState = state;
     if (this.hello) this.send(this.hello);
     this.hello = undefined;
-    this.tellOwner(state, refused);
+    this.onStateChange(state, refused);
   }
 
   private probeOthers(): void {

@@ -31,11 +31,11 @@ export class ChatSession {
   readonly opened = this.opening.promise;
   /** Resolves with the reason when the session has ended. */
   readonly ended = this.ending.promise;
-  /** Resolves when the latest `markRead` has an outcome. */
+  /** Resolves when the latest `markRead` has been confirmed or refused. */
   marked: Promise<void> = Promise.resolve();
   private readonly client: Client;
   private readonly requests = new Requests(() => this.client);
-  /** Callbacks waiting for an own message to be read back from the log: keyed by post ID until the ack, then by position. */
+  /** Callbacks that wait for a message posted with `say` to be delivered: by request ID until its ack, then by log position. */
   private readonly posted = new Map<string, OnOwnMessage>();
   private readonly awaited = new Map<number, (message: MessageEvent) => void>();
   /** Progress callbacks, by upload ID. */
@@ -45,12 +45,12 @@ export class ChatSession {
   /** The last error that did not belong to a command or query. */
   problem: ErrorEvent = SESSION_ENDED;
 
-  /** @param hooks its `onEvent` receives all events except outcomes and the own messages posted with `say` */
+  /** @param hooks its `onEvent` receives all events, except replies to requests and the messages posted with `say` */
   constructor(
     connect: (hooks: SessionHooks) => Client,
     private readonly hooks: SessionHooks,
   ) {
-    this.client = connect({ ...hooks, onEvent: (event) => this.take(event) });
+    this.client = connect({ ...hooks, onEvent: (event) => this.onEvent(event) });
   }
 
   get state(): SessionState {
@@ -66,7 +66,7 @@ export class ChatSession {
     return this.state.person;
   }
 
-  /** @see ClientSession.watch */
+  /** Subscribes to the online status of these people, even if they share no room with the user. */
   watch(nicks: readonly string[]): void {
     this.client.watch(nicks);
   }
@@ -96,7 +96,7 @@ export class ChatSession {
     return outcome.finally(() => signal?.removeEventListener('abort', cancel));
   }
 
-  /** @see Transfers.download */
+  /** Streams a file's content, chunk by chunk. @throws TransferError */
   download({ id, bytes }: Pick<Attachment, 'id' | 'bytes'>): AsyncGenerator<Uint8Array> {
     return this.client.transfers.download(id, 0, bytes);
   }
@@ -147,7 +147,7 @@ export class ChatSession {
     this.client.giveUp();
   }
 
-  private take(event: ClientEvent): void {
+  private onEvent(event: ClientEvent): void {
     if (event.type === 'upload') {
       this.uploading.get(event.id)?.(event);
       if (event.isOver) this.uploading.delete(event.id);

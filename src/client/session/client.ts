@@ -19,7 +19,7 @@ import { Transfers } from './transfers';
 
 const NO_PAYLOAD = new Uint8Array(0);
 
-// The clients of a gateway get the same payload, one after the other. It is decoded once.
+// A gateway passes the same payload to many clients in turn, so cache the last result to decode it only once.
 const codecOf = rememberingLast(createClientCodec);
 const messageOf = rememberingLast((payload: Uint8Array, codec: ClientCodec) => codec.decodeMessage(payload));
 
@@ -32,9 +32,9 @@ export interface ConnectOptions
   /** A connection that this client shares with others. */
   readonly sharedConnection?: SharedConnection;
   readonly onEvent: (event: ClientEvent) => void;
-  /** The cluster's base link (config/keys/invitation-link.ts). Without it, invitations are bare codes and files have no `url`. */
+  /** The web app's URL with the cluster's connection details. Without it, invitations are bare codes and files have no `url`. */
   readonly baseLink?: () => string;
-  /** Saves the session for the next process. Without it, posts that have no outcome are lost when this process ends. */
+  /** Saves the session for the next process. Without it, unconfirmed posts are lost when this process ends. */
   readonly outbox?: Outbox;
   /** Backpressure: if this returns a promise, nothing more is read from the cluster until the promise resolves. */
   readonly ready?: (() => Promise<void> | undefined) | undefined;
@@ -58,7 +58,7 @@ export class Client {
   private flushing = false;
   /** The `invited` events to emit once their commands are acknowledged, by command ID. */
   private readonly invitations = new Map<string, InvitedEvent>();
-  private invited = 0;
+  private invitationCount = 0;
   /** Why the last attempt to save the session failed; '' if it did not. */
   private saveError = '';
   /** False while reading from the cluster is paused by backpressure. */
@@ -69,7 +69,7 @@ export class Client {
     const endpoint = endpoints.join(' or ');
     const newSalt = () => machine.randomBytes(SALT_BYTES);
     const balancerKey = () => balancerKeyOf(options);
-    // The spread must not come first, or V8 gives each session's options a hidden class (findings/node-spread-classes.sh).
+    // If the spread came first, V8 would spend memory on a new hidden class for each session (findings/node-spread-classes.sh).
     this.session = new ClientSession({
       endpoint,
       ...options,
@@ -104,7 +104,7 @@ export class Client {
     return this.session.nextTryMs(this.now());
   }
 
-  /** The file that keeps posts without an outcome for the next process; '' for none. */
+  /** The file that keeps unconfirmed posts for the next process; '' for none. */
   get savedIn(): string {
     return this.saveError === '' ? (this.options.outbox?.file ?? '') : '';
   }
@@ -124,8 +124,8 @@ export class Client {
   invite(invitation: Invitation, origin = NO_ORIGIN, room?: string): void {
     const { machine, baseLink } = this.options;
     const { type: what } = invitation;
-    this.invited += 1;
-    const id = origin.id || `invitation ${this.invited}`;
+    this.invitationCount += 1;
+    const id = origin.id || `invitation ${this.invitationCount}`;
     const [code, nick] = [newCode(what, machine), 'nick' in invitation ? invitation.nick : this.state.nick];
     const form = formOf(what, baseLink?.() ?? '', { join: code, nick, room });
     this.invitations.set(id, { type: 'invited', what, nick, code, ...form, id });
@@ -140,10 +140,10 @@ export class Client {
   /** Marks a room as read up to this index. The marker is synced to the user's other clients. */
   markRead(room: string, index: number): void {
     this.session.markRead(room, index);
-    this.wake();
+    this.scheduleTick();
   }
 
-  /** @see ClientSession.watch */
+  /** Subscribes to the online status of these people, even if they share no room with the user. */
   watch(nicks: readonly string[]): void {
     this.perform(this.session.watch(nicks, this.now()));
   }
@@ -153,12 +153,12 @@ export class Client {
     this.perform(this.session.typing(room, on, this.now()));
   }
 
-  /** @see ClientSession.active */
+  /** Reports whether the user is active on this device. Push notifications are held back while they are. */
   active(on = true): void {
     this.perform(this.session.active(on, this.now()));
   }
 
-  /** @see Queries.queryQuietly */
+  /** Sends a query whose answer or error goes to a callback, instead of being emitted as an event. */
   queryQuietly(...args: Parameters<Queries['queryQuietly']>): void {
     this.perform(this.session.queryQuietly(this.now(), ...args));
   }
@@ -169,26 +169,26 @@ export class Client {
   }
 
   /**
-   * Ends the session once all earlier commands have an outcome, then emits `ended`. Only an anonymous user leaves their rooms.
+   * Ends the session once all earlier commands are answered, then emits `ended`. Only an anonymous user leaves their rooms.
    * @param text an anonymous user's parting message to their rooms
    */
   close(text = ''): void {
     this.perform(this.session.close(this.now(), text));
   }
 
-  /** Ends the session at once, with an error for each post without an outcome, and then emits `ended`. */
+  /** Ends the session at once, with an error for each unconfirmed post, and then emits `ended`. */
   giveUp(): void {
     this.perform(this.session.giveUp(this.now()));
   }
 
-  /** Closes the socket and stops the clock. */
+  /** Closes the socket and stops the timer. */
   dispose(): void {
     this.isDisposed = true;
     this.alarm.clear();
     this.dealer.close();
   }
 
-  private wake(): void {
+  private scheduleTick(): void {
     if (!this.isDisposed) this.alarm.within(this.session.tickMs);
   }
 
@@ -219,7 +219,7 @@ export class Client {
       else if (effect.type === 'send') this.send(effect.frame, effect.request);
       else void effect.request.then((request) => this.send(effect.frame, request));
     }
-    this.wake();
+    this.scheduleTick();
   }
 
   private emit(event: ClientEvent): void {

@@ -22,7 +22,7 @@ type FrameOf<Type extends ToClientFrame['type']> = Extract<ToClientFrame, { read
 export type PayloadOrder = 'next' | 'gap' | 'late';
 
 /** `tick` is called at least once a second. A process in which nothing ran for this long was suspended. */
-const STOPPED_MS = 2000;
+const SUSPENDED_MS = 2000;
 
 export class Connection {
   private phase: 'connecting' | 'waiting' | 'assigned' = 'connecting';
@@ -32,26 +32,26 @@ export class Connection {
   /** The cluster's name. If the client did not specify one, it is the name that the balancer reported. */
   clusterName: string;
   private hasMajority = true;
-  /** The number of the last payload in the current assignment. */
+  /** The sequence number of the last payload received from the current server. */
   private lastPayload = 0;
   /** When a server last sent something. */
   lastPayloadMs = 0;
   /** When the client first sent something that the balancer has not answered yet; undefined: everything was answered. */
   private unansweredMs: number | undefined;
-  /** The server last assigned, which the next hello reports to the balancer. */
-  private previous = 0;
+  /** The server last assigned, which the next `hello` frame reports to the balancer. */
+  private previousServer = 0;
   private heardMs = 0;
   /** When this process was last seen running. */
   private awakeMs = 0;
   private pingedMs = 0;
-  /** The last token received from the balancer. The next ping echoes it, to show how far this client has read. */
+  /** The last flow-control token from the balancer. The next ping echoes it, to show how far this client has read. */
   private token: Token = 0;
   private helloMs = 0;
-  /** The state that the socket's monitor reports. While it is `down`, a hello would only wait in the socket's queue. */
+  /** The socket's last reported state. While it is `down`, a `hello` frame would only wait in the socket's queue. */
   private socket: 'new' | 'up' | 'down' = 'new';
   /** Why the balancer refuses the connection; '' if it does not. */
   refusal = '';
-  private readonly helloAgain: Retry;
+  private readonly helloRetry: Retry;
 
   /** @param endpoint the balancer's address for messages; '' if it is not known */
   constructor(
@@ -64,12 +64,12 @@ export class Connection {
     private readonly transportHasHeartbeat: boolean,
   ) {
     this.clusterName = cluster;
-    this.helloAgain = new Retry(limits.silenceMs, limits.resendMaxMs, random);
+    this.helloRetry = new Retry(limits.silenceMs, limits.resendMaxMs, random);
   }
 
   /** Milliseconds until the next attempt to reach the balancer; undefined if none is due. */
   nextTryMs(nowMs: number): number | undefined {
-    return this.phase === 'connecting' ? this.helloAgain.leftMs(nowMs) : undefined;
+    return this.phase === 'connecting' ? this.helloRetry.leftMs(nowMs) : undefined;
   }
 
   /** Estimates when the balancer was lost: the time of the first unanswered send, or when this process was suspended, or else now. */
@@ -80,11 +80,11 @@ export class Connection {
 
   /** Detects that this process was suspended. The balancer may have failed meanwhile, so its silence counts from the suspension. */
   private onAwake(nowMs: number): void {
-    if (!this.transportHasHeartbeat && nowMs - this.awakeMs > STOPPED_MS) this.unansweredMs ??= this.awakeMs;
+    if (!this.transportHasHeartbeat && nowMs - this.awakeMs > SUSPENDED_MS) this.unansweredMs ??= this.awakeMs;
     this.awakeMs = nowMs;
   }
 
-  isOf(assignment: Assignment): boolean {
+  isCurrent(assignment: Assignment): boolean {
     return this.phase === 'assigned' && assignment === this.assignment;
   }
 
@@ -118,10 +118,10 @@ export class Connection {
 
   /** @returns whether this is a new assignment rather than a duplicate of the current one */
   onAssigned({ assignment, server, reason, cluster }: FrameOf<'assigned'>): boolean {
-    if (this.isOf(assignment)) return false;
+    if (this.isCurrent(assignment)) return false;
     if (this.cluster === '') this.clusterName = cluster;
-    if (this.previous !== 0 && server !== this.previous) {
-      this.out.emitStatus('rerouted', server, `was on server ${this.previous}, now on server ${server}`);
+    if (this.previousServer !== 0 && server !== this.previousServer) {
+      this.out.emitStatus('rerouted', server, `was on server ${this.previousServer}, now on server ${server}`);
     } else if (reason === 'lagged') {
       this.out.emitStatus('rerouted', server, 'this client fell behind and is catching up');
     }
@@ -129,8 +129,8 @@ export class Connection {
     this.assignment = assignment;
     this.lastPayload = 0;
     this.server = server;
-    this.previous = server;
-    this.helloAgain.disarm();
+    this.previousServer = server;
+    this.helloRetry.disarm();
     return true;
   }
 
@@ -154,7 +154,7 @@ export class Connection {
   /** Handles the balancer's notice that no server is available for this client yet. */
   onWait({ reason, connected, needed }: FrameOf<'wait'>): void {
     this.unassign('waiting');
-    this.helloAgain.disarm();
+    this.helloRetry.disarm();
     if (reason === 'starting') {
       const more = connected < needed ? '' : '; they are starting';
       this.out.emitStatus('waiting', 0, `${connected} of ${needed} servers connected${more}`, connected);
@@ -167,7 +167,7 @@ export class Connection {
     else this.out.emitStatus('waiting', 0, `no server can take clients yet (${count})`, connected);
   }
 
-  /** The balancer does not know this client's assignment, so request a new one. @returns false if that is already under way */
+  /** Asks for a server again, because the balancer has forgotten this client. @returns false if that is already under way */
   onUnknown(nowMs: number): boolean {
     // A hello is already in flight, so this frame is a stale reply to an earlier one.
     if (this.phase === 'connecting') return false;
@@ -179,7 +179,7 @@ export class Connection {
   /**
    * Called when the socket connects or disconnects.
    * @param refused why the balancer refused the connection
-   * @returns whether the assignment is lost
+   * @returns whether the client has lost its server
    */
   onSocket(state: ConnectionState, nowMs: number, refused?: RefusalReason): boolean {
     const before = this.socket;
@@ -191,7 +191,7 @@ export class Connection {
       return false;
     }
     this.unassign('connecting');
-    this.helloAgain.arm(nowMs);
+    this.helloRetry.arm(nowMs);
     const refusal = refused && { address: this.endpoint || 'the balancer', bound: false, why: refused };
     this.refusal = refusal ? formatRefusal(refusal, 'this client') : '';
     this.out.emitStatus('connecting', 0, this.refusal || 'the connection to the balancer is lost');
@@ -202,14 +202,14 @@ export class Connection {
   idleMs(nowMs: number): number {
     if (this.transportHasHeartbeat) return Number.POSITIVE_INFINITY;
     const dueMs = Math.min(this.pingedMs + this.limits.pingMs, this.heardMs + this.limits.silenceMs);
-    return Math.min(Math.ceil(dueMs - nowMs), STOPPED_MS / 2);
+    return Math.min(Math.ceil(dueMs - nowMs), SUSPENDED_MS / 2);
   }
 
-  /** Sends pings and retries the hello when they are due. @returns whether the assignment is lost */
+  /** Sends pings and retries the hello when they are due. @returns whether the client has lost its server */
   tick(nowMs: number): boolean {
     this.onAwake(nowMs);
     if (this.phase === 'connecting') {
-      if (this.helloAgain.due(nowMs)) this.onNoAnswer(nowMs);
+      if (this.helloRetry.due(nowMs)) this.onNoAnswer(nowMs);
       return false;
     }
     if (this.transportHasHeartbeat) return false;
@@ -243,8 +243,8 @@ export class Connection {
   /** Retries the hello, but not while the socket is down: the socket would queue the retries and send them all at once. */
   private onNoAnswer(nowMs: number): void {
     this.emitNoAnswer();
-    // The socket's monitor may be wrong, so after a while the hello is repeated anyway.
-    if (this.socket === 'up' || nowMs - this.helloMs >= this.limits.resendMaxMs) this.sayHello(nowMs);
+    // The reported socket state may be stale, so after `resendMaxMs` the `hello` frame is resent even if the socket seems down.
+    if (this.socket === 'up' || nowMs - this.helloMs >= this.limits.resendMaxMs) this.sendHello(nowMs);
   }
 
   private emitNoAnswer(): void {
@@ -254,14 +254,14 @@ export class Connection {
   }
 
   private hello(nowMs: number): void {
-    this.helloAgain.arm(nowMs);
-    this.sayHello(nowMs);
+    this.helloRetry.arm(nowMs);
+    this.sendHello(nowMs);
   }
 
-  private sayHello(nowMs: number): void {
+  private sendHello(nowMs: number): void {
     this.helloMs = nowMs;
     this.pingedMs = nowMs;
-    this.out.send({ type: 'hello', version: OLDEST_VERSION, cluster: this.cluster, previous: this.previous });
+    this.out.send({ type: 'hello', version: OLDEST_VERSION, cluster: this.cluster, previous: this.previousServer });
   }
 
   private unassign(phase: 'connecting' | 'waiting'): void {

@@ -1,4 +1,4 @@
-/** The side effects that a session returns to its owner: frames to send, events to emit and state to save. */
+/** The side effects that a session returns to its caller: frames to send, events to emit and state to save. */
 import type { ClientRequest } from '../../protocol/wire/client';
 import type { ClientFrame } from '../../protocol/wire/frames';
 import { type ClientEvent, type ConnectionState, idOf, NO_ORIGIN } from './events';
@@ -6,7 +6,7 @@ import type { SavedSession } from './saved-session';
 
 /** `client.ts` performs these effects in order. */
 export type SessionEffect =
-  /** A routing frame, with the request that is its payload. */
+  /** Sends a frame to the balancer, which forwards `request`, if there is one, to the client's server. */
   | { readonly type: 'send'; readonly frame: ClientFrame; readonly request?: ClientRequest }
   /** Like `send`, but the frame is sent once the request has been signed asynchronously. */
   | { readonly type: 'send-signed'; readonly frame: ClientFrame; readonly request: Promise<ClientRequest> }

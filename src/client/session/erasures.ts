@@ -25,7 +25,7 @@ export class Erasures {
     this.awaited = { position, sinceMs: nowMs };
   }
 
-  /** Stops waiting for the erasure. Called when the log was replaced. */
+  /** Stops waiting for the erasure. Called when the cluster was restored or recreated, which invalidates log positions. */
   forget(): void {
     this.awaited = undefined;
   }

@@ -144,11 +144,11 @@ export interface OutageEvent {
   readonly to: number;
   /** Milliseconds from the last sign of life of the old server until the client had caught up. */
   readonly afterMs: number;
-  /** How many messages in the client's rooms were not delivered, plus own messages whose outcome is unknown. */
+  /** How many messages in the client's rooms were not delivered, plus its posts that may or may not have been committed. */
   readonly lost: number;
-  /** How many own messages were resent. */
+  /** How many of this client's messages were resent. */
   readonly resent: number;
-  /** How many own messages are in the log twice. */
+  /** How many of this client's messages were committed twice. */
   readonly doubled: number;
 }
 
@@ -302,7 +302,7 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<QueryResul
   readonly type: 'answer';
   /** The room or person that was queried; '' for all. */
   readonly name: string;
-  /** For a query that lists messages: those that its rows name, as they are now. */
+  /** For a query that lists messages: the current content of the messages that `rows` refers to. */
   readonly messages?: readonly MessageEvent[];
   /** Set if the server pushed this answer without a query, because the result changed. */
   readonly isNews?: true;
@@ -319,7 +319,7 @@ export interface WhyEvent extends Reply {
   readonly time: number;
   /** The ballot in which the value was chosen, as `counter.server`; '' if the server no longer knows. */
   readonly ballot: string;
-  /** The server of that ballot; 0 if it is not known. */
+  /** The ID of the server that led that ballot; 0 if unknown. */
   readonly leader: number;
   /** How often the message was resent. Only set if this client posted it recently. */
   readonly resends?: number;
@@ -373,7 +373,7 @@ export interface MarkersEvent extends Reply {
 /** An invitation or credential was created, with which a new device can log in. */
 export interface InvitedEvent {
   readonly type: 'invited';
-  /** The command that created it. */
+  /** The type of the command that created the invitation or credential. */
   readonly what: Invitation['type'];
   readonly nick: string;
   /** The secret that the new device must present; for `add-password`, the password. */
@@ -389,7 +389,7 @@ export interface InvitedEvent {
 /** The session is over. */
 export interface EndedEvent {
   readonly type: 'ended';
-  /** The exit status: 0 if it ended as asked and nothing was lost. */
+  /** The exit status: 0 if the session was closed on request and nothing was lost. */
   readonly status: number;
 }
 

@@ -19,13 +19,13 @@ export class GapDetector {
   /** IDs of the pending history queries that check gaps. */
   private readonly queryIds = new Set<number>();
   /** The highest sequence number seen on this session's own messages, which arrive in sequence order. */
-  private ownSeq = 0;
-  /** The round of that message. A consumer's replies are posted as one command, so a repeat in the same round is no duplicate. */
-  private ownRound = 0;
+  private lastPostSeq = 0;
+  /** The Paxos round of `lastPostSeq`. One command can post several messages, so a repeat within that round is no duplicate. */
+  private lastPostRound = 0;
   /** How many messages exist but were not delivered. */
   missing = 0;
   /** How many of this session's own messages are in the log twice. */
-  doubled = 0;
+  duplicates = 0;
 
   constructor(
     private readonly queries: Queries,
@@ -33,7 +33,7 @@ export class GapDetector {
   ) {}
 
   /** How many gaps are still being checked against the server's history. */
-  get unexplained(): number {
+  get pendingChecks(): number {
     return this.queryIds.size;
   }
 
@@ -49,14 +49,14 @@ export class GapDetector {
     if (event.kind === 'renamed' || event.kind === 'room-deleted') this.lastIndexes.delete(event.room);
     if (event.kind === 'renamed') this.lastIndexes.set(event.text, event.index);
     if (!isOfSession || !isPostedMessage(event)) return;
-    if (event.seq > this.ownSeq) [this.ownSeq, this.ownRound] = [event.seq, event.round];
-    else if (event.seq < this.ownSeq || event.round !== this.ownRound) this.doubled += 1;
+    if (event.seq > this.lastPostSeq) [this.lastPostSeq, this.lastPostRound] = [event.seq, event.round];
+    else if (event.seq < this.lastPostSeq || event.round !== this.lastPostRound) this.duplicates += 1;
   }
 
   /** Resets the detector after the session was replaced by a new one. */
   restart(): void {
     this.lastIndexes.clear();
-    this.ownSeq = 0;
+    this.lastPostSeq = 0;
     for (const queryId of this.queryIds) this.queries.forget(queryId);
     this.queryIds.clear();
   }
@@ -67,11 +67,11 @@ export class GapDetector {
     // Messages from before the user's join are never delivered, so a join is not a gap.
     const isFirst = last === undefined || (isOwn && event.kind === 'join');
     if (!isFirst && !isPostedMessage(event)) return;
-    if (!isFirst && index > last + 1) this.explain({ room, after: last, before: index });
+    if (!isFirst && index > last + 1) this.checkGap({ room, after: last, before: index });
     this.lastIndexes.set(room, isFirst ? index : Math.max(index, last));
   }
 
-  private explain(gap: Gap): void {
+  private checkGap(gap: Gap): void {
     const { room, after, before } = gap;
     const messages = before - after - 1;
     const limit = Math.min(messages, MAX_PAGE_MESSAGES);

@@ -24,7 +24,7 @@ export interface IdentityOptions {
   readonly named?: boolean;
   /** Whether a new user is anonymous, and so is forgotten soon after leaving. */
   readonly anonymous?: boolean;
-  /** Set if the session has a purpose other than chatting. */
+  /** Set if the session is not for chatting, as in a one-off CLI command. It decides how servers treat an unknown device. */
   readonly visit?: Visit;
   readonly onFirstWelcome?: () => void;
   /** The device's name, visible to its user and to admins. */
@@ -38,26 +38,26 @@ export interface IdentityOptions {
 }
 
 export class Identity {
-  /** The user's numeric ID; 0 before the first welcome. */
+  /** The user's numeric ID; 0 until a server has opened the session. */
   person = 0;
   salt: Uint8Array;
   session: SessionId;
-  /** The id of the log that this client reads; '' before the first welcome. */
+  /** The id of the log that this client reads; '' until a server has opened the session. */
   logId: string;
-  /** Whether a server has welcomed this session, which means that the session is recorded in the log. */
-  isWelcome: boolean;
+  /** Whether a server has accepted this session, which means that the session is recorded in the log. */
+  isOpened: boolean;
   private signer: DeviceKey;
   /** The user's nick at the position read so far. It identifies the user's own events. */
   nick: string;
   /** The user's latest known nick, which may be ahead of the position read so far. */
-  private nickNow: string;
-  /** The log position as of which the last welcome reported `nickNow`. */
-  private toldAt = 0;
-  /** A restored session sends the invitation code only if its device was removed. After a welcome the code is used up. */
+  private latestNick: string;
+  /** The log position as of which the server's last `welcome` message reported `latestNick`. */
+  private welcomePosition = 0;
+  /** The invitation code works once. A restored session keeps it `spare`, and sends it only if its device was removed. */
   private codeState: 'spare' | 'needed' | 'used' = 'spare';
 
   /**
-   * @param nick the nick to ask for; the welcome replaces it with that of the person
+   * @param nick the nick to ask for; if the device already belongs to a user, the server returns that user's nick instead
    * @param saved the session to resume
    */
   constructor(
@@ -66,13 +66,13 @@ export class Identity {
     saved?: Pick<SavedSession, 'device' | 'salt' | 'logId' | 'nick'>,
   ) {
     this.nick = saved?.nick ?? nick;
-    this.nickNow = this.nick;
+    this.latestNick = this.nick;
     const isOther = saved !== undefined && saved.device !== keyText(options.signer.key);
     this.signer = (isOther && options.otherSigner?.()) || options.signer;
     this.salt = saved?.salt ?? options.newSalt();
     this.session = sessionOf(this.signer.key, this.salt);
     this.logId = saved?.logId ?? '';
-    this.isWelcome = this.logId !== '';
+    this.isOpened = this.logId !== '';
   }
 
   get device(): PersonKey {
@@ -85,7 +85,7 @@ export class Identity {
     cluster: string,
     seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>,
   ): OpenRequest | Promise<OpenRequest> {
-    const { signer, salt, nick, session, logId, isWelcome: resume } = this;
+    const { signer, salt, nick, session, logId, isOpened: resume } = this;
     const { device, code = '', named = false, anonymous = false, balancerKey } = this.options;
     const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
     const isNew = logId === '';
@@ -109,43 +109,43 @@ export class Identity {
 
   /** @returns true if the client must resume at its previous position, false if it is new to this log */
   onWelcome({ logId, nick, person, position }: Extract<ServerMessage, { readonly type: 'welcome' }>): boolean {
-    const readsOn = this.logId !== '';
+    const resumes = this.logId !== '';
     this.logId = logId;
     this.person = person;
-    this.isWelcome = true;
+    this.isOpened = true;
     if (this.codeState !== 'used') this.options.onFirstWelcome?.();
     this.codeState = 'used';
-    this.nickNow = nick;
-    this.toldAt = position;
-    if (!readsOn) this.nick = nick;
-    return readsOn;
+    this.latestNick = nick;
+    this.welcomePosition = position;
+    if (!resumes) this.nick = nick;
+    return resumes;
   }
 
   /** Switches to another nick for the next open request, because the previous one is taken. */
   useNick(nick: string): void {
     this.nick = nick;
-    this.nickNow = nick;
+    this.latestNick = nick;
   }
 
   /** Records that the user's nick changed at this position. */
   onNick(nick: string, position: number): void {
     if (this.signer !== this.options.signer && nick !== this.nick) this.options.onOtherNick?.(this.nick, nick);
     this.nick = nick;
-    if (position >= this.toldAt) this.nickNow = nick;
+    if (position >= this.welcomePosition) this.latestNick = nick;
   }
 
   /** Called when the client has caught up. @returns the previous nick, if it changed without an event that reported it */
   onLive(): string | undefined {
     const before = this.nick;
-    this.nick = this.nickNow;
-    return before === this.nickNow ? undefined : before;
+    this.nick = this.latestNick;
+    return before === this.latestNick ? undefined : before;
   }
 
   /** Starts another session of the same person. @param sameLog whether it goes on reading the same log */
   replace(sameLog: boolean): void {
     this.salt = this.options.newSalt();
     this.session = sessionOf(this.signer.key, this.salt);
-    this.isWelcome = false;
+    this.isOpened = false;
     if (!sameLog) this.logId = '';
   }
 

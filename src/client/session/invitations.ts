@@ -11,7 +11,7 @@ export type Invitation = WithoutCode<
 
 /** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */
 const ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';
-/** A code for the user's own device is short so that it can be typed. It expires in ten minutes, and guesses are rate-limited. */
+/** A code for the user's invitation device is short so that it can be typed. It expires in ten minutes, and guesses are rate-limited. */
 const SHORT_CHARS = 8;
 const LONG_CHARS = 24;
 const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){5}[2-9A-HJ-NP-Z]{4}$/;
@@ -28,7 +28,7 @@ export function isMadePassword(password: string): boolean {
   return PASSWORD.test(password);
 }
 
-/** Formats a new code as a link or a token. @param baseLink the cluster's base link (config/keys/invitation-link.ts); '' if unknown */
+/** Formats a new code as a link or a token. @param baseLink the web app's URL with the cluster's connection details; '' if unknown */
 export function formOf(
   what: Invitation['type'],
   baseLink: string,
@@ -36,19 +36,19 @@ export function formOf(
 ): Pick<InvitedEvent, 'link' | 'token'> {
   const secret = invited.join.replaceAll('-', '').toLowerCase();
   if (what === 'add-bot' || what === 'add-token') {
-    const way = btoa(baseLink).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-    return { token: `synod_${secret}${way && `.${way}`}` };
+    const connection = btoa(baseLink).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+    return { token: `synod_${secret}${connection && `.${connection}`}` };
   }
   if (what === 'add-webhook') return { link: `${baseLink.replace(/\/?(#.*)?$/, '')}/hooks/${secret}` };
   return what === 'add-password' || baseLink === '' ? {} : { link: linkOf(baseLink, invited) };
 }
 
-/** Builds an invitation link. @param baseLink the cluster's base link (config/keys/invitation-link.ts) */
+/** Builds an invitation link. @param baseLink the web app's URL with the cluster's connection details */
 export function linkOf(
   baseLink: string,
   { join, nick, room }: { join: string; nick: string; room?: string | undefined },
 ): string {
   const [page, rest] = baseLink.split('#');
-  const own = new URLSearchParams({ join: join.replaceAll('-', ''), nick, ...(room !== undefined && { room }) });
-  return `${page}#${String(own).replaceAll('&', '/')}${rest ? `/${rest}` : ''}`;
+  const invitation = new URLSearchParams({ join: join.replaceAll('-', ''), nick, ...(room !== undefined && { room }) });
+  return `${page}#${String(invitation).replaceAll('&', '/')}${rest ? `/${rest}` : ''}`;
 }

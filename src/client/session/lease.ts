@@ -37,7 +37,7 @@ export class Lease {
   /** Resolves with the fencing token once the lock is held, or with the error that prevents it. */
   readonly granted = this.outcome.promise;
   private state: 'requesting' | 'held' | 'over' = 'requesting';
-  /** The ID of the claim; '' if there is no claim to withdraw. */
+  /** The ID of this client's request for the lock (its claim); '' if there is none to withdraw. */
   private claim = '';
   /** When the latest confirmed `lock` or `renew` was first sent. */
   private sinceMs = 0;
@@ -55,7 +55,7 @@ export class Lease {
     void this.run();
   }
 
-  /** When the work has to stop, on the monotonic clock. */
+  /** When the work that the lock protects has to stop, on the monotonic clock. */
   get stopMs(): number {
     return this.sinceMs + STOP_SHARE * this.options.leaseMs;
   }
@@ -65,7 +65,7 @@ export class Lease {
     return this.sinceMs + this.options.leaseMs;
   }
 
-  /** To be called with each event of the session. */
+  /** Watches for changes of the lock. Must be called with each event of the session. */
   onEvent(event: ClientEvent): void {
     if (event.type === 'error' && isOtherLog(event.code)) {
       // The replaced log may not contain this claim, so the lock may be granted to somebody else at any moment.
@@ -129,11 +129,12 @@ export class Lease {
       this.hasUpdate = false;
       const rows = await this.session.query('locks', this.options.name);
       const [holder] = rows ?? [];
-      const own = rows?.find(({ claim }) => claim === this.claim);
-      if (this.isOver || (rows && !own)) return;
+      const ownClaim = rows?.find(({ claim }) => claim === this.claim);
+      if (this.isOver || (rows && !ownClaim)) return;
       // Do not start the work on a lease whose renewal is long overdue. Renew it first.
-      if (own?.holds && this.leftUntilRenewalMs > -RENEW_SHARE * this.options.leaseMs) return this.hold(own.fence);
-      if (holder && holder !== own && holder.fence !== this.holderFence) {
+      if (ownClaim?.holds && this.leftUntilRenewalMs > -RENEW_SHARE * this.options.leaseMs)
+        return this.hold(ownClaim.fence);
+      if (holder && holder !== ownClaim && holder.fence !== this.holderFence) {
         this.holderFence = holder.fence;
         this.options.onWait?.({ nick: holder.nick, why: holder.text });
       }
@@ -144,12 +145,12 @@ export class Lease {
 
   private hold(fence: number): void {
     this.state = 'held';
-    this.watchTime();
+    this.scheduleStop();
     this.outcome.resolve(fence);
   }
 
-  private watchTime(): void {
-    const message = `the lease of ${this.options.name} was not renewed in time`;
+  private scheduleStop(): void {
+    const message = `the lease of the lock ${this.options.name} was not renewed in time`;
     this.cancelStop();
     this.cancelStop = this.machine.timers.after(this.stopMs - this.nowMs, () =>
       this.stop({ type: 'error', code: LEASE_OVER, message }),
@@ -160,7 +161,7 @@ export class Lease {
     if (this.isOver) return undefined;
     const refusal = await this.confirm({ type: 'renew', name: this.options.name, claim: this.claim });
     if (refusal || this.state !== 'held') return refusal;
-    this.watchTime();
+    this.scheduleStop();
     this.options.onRenewed?.();
     return undefined;
   }

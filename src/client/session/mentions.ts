@@ -14,7 +14,7 @@ import { findMessages } from './searches';
 const AT_NICK = /(?<![\p{L}\p{N}/_.-])@([\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127})/gu;
 
 /** Min interval between two warnings that the same mentioned person is absent from a room, in milliseconds. */
-const AGAIN_MS = 5 * 60_000;
+const WARNING_INTERVAL_MS = 5 * 60_000;
 const MAX_REMEMBERED = 64;
 /** Max search results scanned to build the inbox, and max messages in the inbox. */
 const INBOX_FOUND = 400;
@@ -29,10 +29,10 @@ export class Mentions {
     private readonly out: EffectQueue,
   ) {}
 
-  /** Called when an own message is committed. Emits an `absent` answer if a person it mentions will not read it now. */
+  /** After the user posts a message, warns them with an `absent` event if somebody they @mentioned will not see it now. */
   onOwnMessage({ room, text }: Pick<MessageEvent, 'room' | 'text'>, nowMs: number): void {
     if (!text.includes('@')) return;
-    for (const [key, atMs] of this.requested) if (nowMs - atMs > AGAIN_MS) this.requested.delete(key);
+    for (const [key, atMs] of this.requested) if (nowMs - atMs > WARNING_INTERVAL_MS) this.requested.delete(key);
     const named = Array.from(withoutCode(text).matchAll(AT_NICK), ([, nick = '']) => fold(nick.replace(/\.+$/, '')));
     const nicks = [...new Set(named)]
       .filter((nick) => nick !== 'here' && !this.requested.has(`${room} ${nick}`))
@@ -56,7 +56,7 @@ export class Mentions {
         .map(({ name, messages, read }) => ({ room: name, unread: messages - read }));
       const readIn = new Map(all.map(({ name, read }) => [name, read]));
       const query = { ...ANYTHING, text: `"${nick}"`, onlyJoined: true, before: 0, limit: INBOX_FOUND };
-      const tell = (found: readonly FoundMessage[]) => {
+      const emitInbox = (found: readonly FoundMessage[]) => {
         const mentions = found
           .filter(
             (message) =>
@@ -67,7 +67,7 @@ export class Mentions {
           );
         this.out.emit({ type: 'inbox', conversations, messages: latestOf(mentions), ...idOf(options.origin) });
       };
-      findMessages(queries, query, { onError: () => tell([]) }, ({ messages }) => tell(messages));
+      findMessages(queries, query, { onError: () => emitInbox([]) }, ({ messages }) => emitInbox(messages));
     });
   }
 }

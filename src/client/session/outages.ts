@@ -8,7 +8,7 @@ import type { OutageReason } from './events';
 import type { GapDetector } from './gaps';
 import type { Outstanding } from './outstanding';
 
-/** Maps the balancer's reason for assigning a new server to an outage reason; undefined where the cause is unknown to it. */
+/** Maps the balancer's reason for assigning a new server to an outage reason; undefined where the balancer knows no cause. */
 const REASONS: Readonly<Record<AssignReason, OutageReason | undefined>> = {
   lost: 'lost',
   left: 'left',
@@ -32,10 +32,10 @@ interface Outage {
   sinceMs: number;
   /** The counts of missing and duplicated messages before the outage. */
   readonly missing: number;
-  readonly doubled: number;
+  readonly duplicates: number;
   /** The summary waits until all commands up to this sequence number have an outcome. */
   sentThrough: number;
-  /** The sequence numbers of own messages that were resent. */
+  /** The sequence numbers of this client's messages that were resent. */
   readonly resent: Set<number>;
   lostPosts: number;
   /** The server that ended the outage, and when; undefined while the outage lasts. */
@@ -65,7 +65,7 @@ export class Outages {
       return;
     }
     if (from === 0) return;
-    const { missing, doubled } = this.gaps;
+    const { missing, duplicates } = this.gaps;
     this.outage = {
       from,
       reason: balancerGoneMs === undefined ? undefined : 'connection',
@@ -73,7 +73,7 @@ export class Outages {
       noticedMs: nowMs,
       sinceMs: balancerGoneMs ?? nowMs,
       missing,
-      doubled,
+      duplicates,
       sentThrough: this.outstanding.everSent,
       resent: new Set(),
       lostPosts: 0,
@@ -96,14 +96,14 @@ export class Outages {
     else outage.sinceMs = outage.noticedMs - unservedMs;
   }
 
-  /** Records that own messages were resent. Each message is counted once. */
+  /** Records that this client's messages were resent. Each message is counted once. */
   onSentAgain(sequences: readonly number[]): void {
     if (!this.outage) return;
     for (const seq of sequences) this.outage.resent.add(seq);
     this.outage.sentThrough = Math.max(this.outage.sentThrough, ...sequences);
   }
 
-  /** The session was replaced, so its commands get other sequence numbers. */
+  /** Forgets the recorded sequence numbers, because a new session has taken over the commands and renumbered them. */
   onRestart(): void {
     if (!this.outage) return;
     this.outage.sentThrough = 0;
@@ -115,7 +115,7 @@ export class Outages {
     this.outage = undefined;
   }
 
-  /** @param posts how many own posts are not in the log, or have an outcome that can never be determined */
+  /** @param posts how many of this client's posts were lost, or may have been */
   onPostsLost(posts: number): void {
     if (this.outage) this.outage.lostPosts += posts;
   }
@@ -129,7 +129,7 @@ export class Outages {
   /** Emits the summary once the outage is over, the commands in flight have an outcome, and all gaps have been checked. */
   onProgress(): void {
     const { outage } = this;
-    if (!outage?.end || this.outstanding.settledThrough < outage.sentThrough || this.gaps.unexplained > 0) return;
+    if (!outage?.end || this.outstanding.settledThrough < outage.sentThrough || this.gaps.pendingChecks > 0) return;
     this.outage = undefined;
     const { from, fallbackReason, reason = fallbackReason, end, resent } = outage;
     this.out.emit({
@@ -140,7 +140,7 @@ export class Outages {
       afterMs: Math.round(end.atMs - outage.sinceMs),
       lost: outage.lostPosts + this.gaps.missing - outage.missing,
       resent: resent.size,
-      doubled: this.gaps.doubled - outage.doubled,
+      doubled: this.gaps.duplicates - outage.duplicates,
     });
   }
 }

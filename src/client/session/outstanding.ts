@@ -1,6 +1,6 @@
 /**
- * A session's pending commands (those with no outcome yet), in sequence order. Some are in flight, and the others are queued
- * because the send window is full.
+ * A session's pending commands (neither confirmed nor refused yet), in sequence order. Some are in flight, and the others are
+ * queued because the send window is full.
  */
 import type { Command } from '../../chat/commands';
 import type { SessionId } from '../../chat/ids';
@@ -24,11 +24,11 @@ export interface OutstandingCommand {
   /** How many times the command has been sent. */
   sends: number;
   /** Set if a session that has since ended sent the command, which may therefore be in the log already. */
-  readonly before: EarlierPlace | undefined;
+  readonly before: EarlierSend | undefined;
 }
 
 /** The session ID and sequence number under which an ended session sent a command. */
-export interface EarlierPlace {
+export interface EarlierSend {
   readonly session: SessionId;
   readonly seq: number;
 }
@@ -61,7 +61,7 @@ export class Outstanding {
     return `${this.editCount} ${this.everSent} ${this.size === 0}`;
   }
 
-  /** The approximate size of all commands without an outcome, in bytes. */
+  /** The approximate size of all pending commands, in bytes. */
   get bytes(): number {
     const oldest = this.commands[this.first];
     return oldest ? this.bytesThrough - oldest.bytesThrough + oldest.bytes : 0;
@@ -71,17 +71,17 @@ export class Outstanding {
     return this.commands.length - this.first - this.settled.size;
   }
 
-  /** Whether a command was sent and has no outcome. */
+  /** Whether a command was sent to the current server and is still unanswered. */
   get awaiting(): boolean {
     return this.size > 0 && this.firstSeq <= this.sentThrough;
   }
 
-  /** All commands up to this sequence number have an outcome. */
+  /** All commands up to this sequence number have been confirmed or refused. */
   get settledThrough(): number {
     return this.firstSeq - 1;
   }
 
-  /** The highest sequence number that has an outcome. Some below it may have none. */
+  /** The highest sequence number that was confirmed or refused. Lower ones may still be pending. */
   get highestSettled(): number {
     return Math.max(this.settledThrough, ...this.settled);
   }
@@ -112,7 +112,7 @@ export class Outstanding {
   }
 
   /** Removes a command that an earlier session turns out to have committed. @returns it; undefined if it is not pending here */
-  find({ session, seq }: EarlierPlace): OutstandingCommand | undefined {
+  removeCommitted({ session, seq }: EarlierSend): OutstandingCommand | undefined {
     const found = this.remove(({ before }) => before?.seq === seq && before.session === session);
     if (found) this.uncertain -= 1;
     return found;
@@ -142,9 +142,9 @@ export class Outstanding {
     for (const { seq, before, ...each } of pending) {
       this.lastSeq += 1;
       this.bytesThrough += each.bytes;
-      const place = seq <= everSent ? { session, seq } : before;
-      if (place) this.uncertain += 1;
-      this.commands.push({ ...each, seq: this.lastSeq, bytesThrough: this.bytesThrough, before: place });
+      const earlier = seq <= everSent ? { session, seq } : before;
+      if (earlier) this.uncertain += 1;
+      this.commands.push({ ...each, seq: this.lastSeq, bytesThrough: this.bytesThrough, before: earlier });
     }
   }
 
@@ -157,7 +157,7 @@ export class Outstanding {
     this.lastSeq -= 1;
     this.bytesThrough -= removed.bytes;
     this.commands.splice(at, 1);
-    // The commands after it were not sent either, so their sequence numbers may change.
+    // The commands after the removed one were not sent either, so their sequence numbers may change.
     for (let next = at; next < this.commands.length; next += 1) {
       const each = this.commands[next] as OutstandingCommand;
       each.seq -= 1;
@@ -176,9 +176,9 @@ export class Outstanding {
   restore({ settled, sent, done, commands, earlier }: SavedCommands, bytesOf: (command: Command) => number): void {
     this.lastSeq = settled;
     for (const command of commands) this.add(command, NO_ORIGIN, bytesOf(command), undefined);
-    const places = new Map(earlier.map(({ at, session, seq }) => [at, { session, seq }]));
+    const earlierSends = new Map(earlier.map(({ at, session, seq }) => [at, { session, seq }]));
     this.commands = this.commands.map((each) => {
-      const before = places.get(each.seq);
+      const before = earlierSends.get(each.seq);
       return { ...each, id: `restored ${each.seq}`, sends: each.seq <= sent || before ? 1 : 0, before };
     });
     this.uncertain = earlier.length;
@@ -213,12 +213,12 @@ export class Outstanding {
     return fresh;
   }
 
-  /** Makes `next` start again at the oldest command without an outcome. */
+  /** Rewinds the send position, so that `next` resends everything from the oldest pending command. */
   sendAgain(): void {
     this.sentThrough = Math.min(this.sentThrough, this.firstSeq - 1);
   }
 
-  /** Takes the next group to send. It is empty when the window is full or nothing is left. */
+  /** Takes the next batch of commands to send. It is empty when the send window is full or nothing is left. */
   next({ window, windowBytes, groupCommands, groupBytes }: ClientLimits): readonly OutstandingCommand[] {
     const from = Math.max(this.sentThrough + 1, this.firstSeq);
     const end = Math.min(this.lastSeq, this.firstSeq + window - 1, from + groupCommands - 1);
@@ -254,7 +254,7 @@ export class Outstanding {
     return { sent: pending.filter(wasSent), neverSent: pending.filter((each) => !wasSent(each)) };
   }
 
-  /** The oldest sequence number without an outcome. */
+  /** The sequence number of the oldest pending command. */
   private get firstSeq(): number {
     return this.commands[this.first]?.seq ?? this.lastSeq + 1;
   }

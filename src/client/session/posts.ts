@@ -31,19 +31,19 @@ import { Retry } from './retry';
 
 /** The message of the error `unconfirmed`. */
 export const MAYBE_POSTED = 'not confirmed: the message may or may not have been posted';
-const FOR_OTHER_LOG = 'the cluster has been restored or recreated since it was written';
+const CLUSTER_REPLACED = 'the cluster has been restored or recreated since you wrote this';
 /** About how many UTF-16 units of a command an error quotes. */
 const MAX_QUOTED_UNITS = 80;
 /** Bytes that a command takes on the wire in addition to its text. */
 const COMMAND_OVERHEAD_BYTES = 16;
 /** Bytes that a `once` or `advance` command takes in addition to the commands that it wraps. */
-const CARRIER_BYTES = 96;
-/** Bytes that a group takes in addition to its commands. */
+const WRAPPER_BYTES = 96;
+/** Bytes that a group (a batch of commands) takes on the wire in addition to its commands. */
 const GROUP_OVERHEAD_BYTES = 128;
 /** The fraction of the balancer's rate limit that commands may use. The rest is reserved for queries and pings. */
 const COMMANDS_SHARE = 0.9;
 /** Commands with nested data. Their size cannot be estimated from their top-level strings, and their schema bounds it. */
-const WITH_LISTS: readonly Command['type'][] = ['subscribe', 'add-notification', 'pushed'];
+const NESTED_COMMANDS: readonly Command['type'][] = ['subscribe', 'add-notification', 'pushed'];
 const DELETING: readonly Command['type'][] = ['delete', 'delete-room', 'erase-person'];
 
 export type PostCommand = Extract<Command, { readonly type: 'say' | 'direct' }>;
@@ -51,7 +51,7 @@ export type Post = OutstandingCommand & { readonly command: PostCommand };
 
 /** What a batch of acknowledgements means for the rest of the session. */
 export interface Acknowledged {
-  /** The command that ends the session is in the log. */
+  /** Whether the command that closes the session was acknowledged. */
   readonly closed: boolean;
   /** The highest position of the commands that were acknowledged now; 0 for none. */
   readonly position: number;
@@ -70,13 +70,13 @@ export interface Delivery {
 
 export class Posts {
   readonly outstanding: Readonly<Outstanding> = new Outstanding();
-  private readonly again: Retry;
+  private readonly retry: Retry;
   /** The rate limiter for frames; undefined until the balancer has throttled this client. */
-  private frames: TokenBucket | undefined;
-  /** The cost of the last group, in frames. The next group waits until the rate limiter has that many tokens. */
+  private rateLimiter: TokenBucket | undefined;
+  /** The rate-limit tokens that the last batch of commands cost. The next batch waits until they have been paid. */
   private owedFrames = 0;
   /** The command that will end the session. Once it is set, no more commands are accepted. */
-  private closing: CommandOf<'close' | 'depart'> | undefined;
+  closing: CommandOf<'close' | 'depart'> | undefined;
   /** Whether the command that ends the session has been queued. */
   hasClosed = false;
   /** The sequence number of the last command that is neither a post nor a read marker. Queries wait for its outcome. */
@@ -97,7 +97,7 @@ export class Posts {
     private readonly isSaved: boolean,
     private readonly submit: (firstSeq: number, settled: number, commands: readonly Command[]) => void,
   ) {
-    this.again = new Retry(limits.resendMs, limits.resendMaxMs, random);
+    this.retry = new Retry(limits.resendMs, limits.resendMaxMs, random);
   }
 
   restore(saved: SavedCommands): void {
@@ -108,29 +108,24 @@ export class Posts {
     if (posts.length > 0) this.out.emit({ type: 'restored', posts });
   }
 
-  /** Statistics of the own post at this position; undefined if another process posted it, or if it has been evicted. */
+  /** Statistics of this client's post at a log position; undefined if another process posted it, or if it has been evicted. */
   deliveryOf(position: number): Delivery | undefined {
     const found = this.deliveries.findLast((delivery) => delivery.position === position);
     return found && { resends: found.resends, afterMs: found.afterMs };
   }
 
-  /** To be called when the log was replaced: positions of the old one are no longer valid. */
+  /** Drops the delivery statistics after the cluster was restored or recreated, which invalidates their log positions. */
   forgetDeliveries(): void {
     this.deliveries = [];
-  }
-
-  /** Whether the session is closing, and so accepts no more commands. */
-  get isClosing(): boolean {
-    return this.closing !== undefined;
   }
 
   /** Queues a command, or emits an error if it cannot be sent. */
   add(command: Command, origin: Origin, nowMs: number): void {
     if (this.closing)
       return this.out.emitError('ended', 'the session is closing, so nothing more can be posted', origin);
-    const refusal = this.refuseMore() ?? refusalOf(command, this.limits.textBytes);
+    const refusal = this.refuseIfFull() ?? refusalOf(command, this.limits.textBytes);
     if (refusal) this.out.emitError(refusal.code, refusal.message, origin);
-    else this.take(command, origin, nowMs);
+    else this.enqueue(command, origin, nowMs);
   }
 
   /**
@@ -138,7 +133,8 @@ export class Posts {
    * @returns the command's sequence number in this session, which passes to the next command; 0 if there is no match
    */
   onEvent({ session, seq, position, round }: WireEvent, nowMs: number): number {
-    const found = this.outstanding.isUncertain && seq > 0 ? this.outstanding.find({ session, seq }) : undefined;
+    const found =
+      this.outstanding.isUncertain && seq > 0 ? this.outstanding.removeCommitted({ session, seq }) : undefined;
     if (!found) return 0;
     this.onRemoved(found.seq);
     this.onOutcome({ ...found, seq }, position, round, nowMs);
@@ -157,8 +153,8 @@ export class Posts {
   /** Queues a read marker. Emits nothing. @returns false if it cannot be sent now */
   addReadMarker(room: string, index: number, nowMs: number): boolean {
     const command: Command = { type: 'read', room, index };
-    if (this.closing || this.refuseMore() || refusalOf(command, this.limits.textBytes)) return false;
-    this.take(command, NO_ORIGIN, nowMs);
+    if (this.closing || this.refuseIfFull() || refusalOf(command, this.limits.textBytes)) return false;
+    this.enqueue(command, NO_ORIGIN, nowMs);
     return true;
   }
 
@@ -172,12 +168,12 @@ export class Posts {
     return cancelled.seq;
   }
 
-  /** Ends the session after all other commands have an outcome. */
+  /** Refuses further commands, and closes the session once the pending ones are answered. */
   close(command: CommandOf<'close' | 'depart'>): void {
     this.closing = command;
   }
 
-  /** Ends a closing session if all commands have an outcome. */
+  /** Queues the command that closes the session, if a close was requested and no other command is pending. */
   closeIfSettled(): void {
     if (!this.closing || this.hasClosed || this.outstanding.size > 0) return;
     this.outstanding.add(this.closing, NO_ORIGIN, 0, undefined);
@@ -187,7 +183,7 @@ export class Posts {
   /** Sends as many commands as the window allows. */
   flush(nowMs: number): void {
     if (this.outstanding.isUncertain) return;
-    if (!this.outstanding.awaiting) this.again.arm(nowMs);
+    if (!this.outstanding.awaiting) this.retry.arm(nowMs);
     this.sendNext(nowMs);
   }
 
@@ -203,16 +199,16 @@ export class Posts {
   /** Called when the balancer has throttled this client. Resends all pending commands, and stays below the limit from now on. */
   slowDown(framesPerSec: number, nowMs: number): void {
     const perSecond = Math.max(1, COMMANDS_SHARE * framesPerSec);
-    this.frames = new TokenBucket(perSecond, perSecond / 2, nowMs);
+    this.rateLimiter = new TokenBucket(perSecond, perSecond / 2, nowMs);
     // Overdraw the bucket to pause for half a second, while the balancer drops the frames that are still in flight.
-    this.frames.take(perSecond, nowMs);
+    this.rateLimiter.take(perSecond, nowMs);
     this.owedFrames = 1;
     this.outstanding.sendAgain();
   }
 
   /** Milliseconds until commands are sent again; undefined if no sent command waits for an outcome. */
   nextTryMs(nowMs: number): number | undefined {
-    return this.outstanding.awaiting ? this.again.leftMs(nowMs) : undefined;
+    return this.outstanding.awaiting ? this.retry.leftMs(nowMs) : undefined;
   }
 
   /**
@@ -220,7 +216,7 @@ export class Posts {
    * servers refuse every command that follows a lost one.
    */
   tick(nowMs: number): void {
-    if (this.outstanding.awaiting && this.again.due(nowMs)) {
+    if (this.outstanding.awaiting && this.retry.due(nowMs)) {
       this.outstanding.sendAgain();
       this.sendNext(nowMs);
     } else if (this.owedFrames > 0) this.flush(nowMs);
@@ -239,7 +235,7 @@ export class Posts {
         if (DELETING.includes(command.type)) deleted = Math.max(deleted, at);
         position = Math.max(position, at);
         this.onOutcome(settled, at, round, nowMs);
-        this.again.arm(nowMs);
+        this.retry.arm(nowMs);
       }
     }
     return { closed, position, joined, deleted };
@@ -250,7 +246,7 @@ export class Posts {
     const { id, seq, command, sends, postedMs } = settled;
     if (isPostCommand(command)) {
       this.unconfirmed -= 1;
-      this.remember(position, settled, nowMs);
+      this.recordDelivery(position, settled, nowMs);
     } else if (id === '' || isSilent(settled)) return;
     const ack: AckEvent =
       postedMs === undefined
@@ -263,7 +259,7 @@ export class Posts {
     for (const refused of this.outstanding.settle(seq, 1)) {
       if (isPostCommand(refused.command)) this.unconfirmed -= 1;
       if (!isSilent(refused)) this.out.emitError(code, message, refused);
-      this.again.arm(nowMs);
+      this.retry.arm(nowMs);
     }
   }
 
@@ -285,7 +281,7 @@ export class Posts {
    * @param rooms the rooms to rejoin first
    * @returns how many posts have an unknown outcome
    */
-  restartUnknowing(sameCluster: boolean, rooms: readonly string[]): number {
+  restartDroppingSent(sameCluster: boolean, rooms: readonly string[]): number {
     const { sent, neverSent } = this.outstanding.clear();
     this.unconfirmed = 0;
     this.lastChange = 0;
@@ -293,17 +289,17 @@ export class Posts {
     const isJoin = ({ command }: OutstandingCommand) => command.type === 'join';
     const lost = sent.filter((open) => !isJoin(open));
     const unknown = this.emitLost(lost, MAYBE_POSTED);
-    for (const command of joinsOf(rooms)) this.take(command, NO_ORIGIN, undefined);
+    for (const command of joinsOf(rooms)) this.enqueue(command, NO_ORIGIN, undefined);
     for (const open of [...sent.filter(isJoin), ...neverSent]) {
       if (isSilent(open)) continue; // `ReadMarkers` sends its markers again itself.
       const isIntended = sameCluster || open.postedMs !== undefined || isJoin(open);
-      if (isIntended && open.command.type !== 'read') this.take(open.command, open, open.postedMs);
-      else this.out.emitError(NOT_POSTED, isPost(open) ? FOR_OTHER_LOG : notDone(open.command), open);
+      if (isIntended && open.command.type !== 'read') this.enqueue(open.command, open, open.postedMs);
+      else this.out.emitError(NOT_POSTED, isPost(open) ? CLUSTER_REPLACED : formatDropped(open.command), open);
     }
     return unknown;
   }
 
-  /** Gives up all commands without an outcome, because the session ends. @returns how many of them are posts */
+  /** Gives up all pending commands, because the session ends. @returns how many of them are posts */
   giveUp(): number {
     const { sent, neverSent } = this.outstanding.clear();
     this.closing ??= { type: 'close' };
@@ -315,20 +311,20 @@ export class Posts {
     if (this.lastChange >= seq) this.lastChange -= 1;
   }
 
-  private remember(position: number, { sends, postedMs }: OutstandingCommand, nowMs: number): void {
+  private recordDelivery(position: number, { sends, postedMs }: OutstandingCommand, nowMs: number): void {
     if (postedMs === undefined) return; // An earlier process posted the command, so its latency and resend count are unknown.
     if (this.deliveries.length >= 2 * MAX_REMEMBERED_POSTS) this.deliveries.splice(0, MAX_REMEMBERED_POSTS);
     this.deliveries.push({ position, resends: sends - 1, afterMs: Math.round(nowMs - postedMs) });
   }
 
-  private refuseMore(): Refusal | undefined {
+  private refuseIfFull(): Refusal | undefined {
     const { size, bytes } = this.outstanding;
     const max = this.isSaved ? Math.min(this.limits.queue, MAX_SAVED_COMMANDS) : this.limits.queue;
     if (size >= max) return queueFull(`${max} messages`);
     return this.isSaved && bytes >= MAX_SAVED_BYTES ? queueFull(`${MAX_SAVED_BYTES} bytes of messages`) : undefined;
   }
 
-  private take(command: Command, origin: Origin, postedMs: number | undefined): void {
+  private enqueue(command: Command, origin: Origin, postedMs: number | undefined): void {
     this.onAdded(command, this.outstanding.add(command, origin, bytesOf(command), postedMs));
   }
 
@@ -338,7 +334,7 @@ export class Posts {
   }
 
   private sendNext(nowMs: number): void {
-    while (this.frames?.take(this.owedFrames, nowMs) ?? true) {
+    while (this.rateLimiter?.take(this.owedFrames, nowMs) ?? true) {
       this.owedFrames = 0;
       const group = this.outstanding.next(this.limits);
       const [first] = group;
@@ -399,16 +395,16 @@ function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
 }
 
 /** The error text for a dropped command of an earlier process. It quotes the command, which the user can no longer see. */
-function notDone(command: Command): string {
+function formatDropped(command: Command): string {
   const text = Object.values(command).join(' ').trimEnd();
   const quoted = text.length > MAX_QUOTED_UNITS ? `${text.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : text;
-  return `not sent, because ${FOR_OTHER_LOG}: ${quoted}`;
+  return `not sent, because ${CLUSTER_REPLACED}: ${quoted}`;
 }
 
 /** Validates a command: returns why it cannot be sent, or undefined if it can. The servers check the rules of the chat. */
 export function refusalOf(command: Command, textBytes: number): Refusal | undefined {
-  if (command.type === 'once' || command.type === 'advance') return refusalOfCarrier(command, textBytes);
-  if (WITH_LISTS.includes(command.type)) return refuseMalformed(command);
+  if (command.type === 'once' || command.type === 'advance') return refusalOfWrapper(command, textBytes);
+  if (NESTED_COMMANDS.includes(command.type)) return refuseMalformed(command);
   const name = namesIn(command).find((one) => !isSendableName(one));
   if (name !== undefined) {
     const code = 'room' in command ? 'bad-room' : 'bad-nick';
@@ -426,7 +422,7 @@ export function refusalOf(command: Command, textBytes: number): Refusal | undefi
   return isPlainMessage(command) ? undefined : refuseMalformed(command);
 }
 
-function refusalOfCarrier(command: CommandOf<'once' | 'advance'>, textBytes: number): Refusal | undefined {
+function refusalOfWrapper(command: CommandOf<'once' | 'advance'>, textBytes: number): Refusal | undefined {
   const carried = carriedBy(command);
   const refusal = carried.map((one) => refusalOf(one, textBytes)).find(Boolean) ?? refuseMalformed(command);
   // The wrapped commands are sent in one frame, so their total size is limited too.
@@ -455,9 +451,9 @@ const NO_SERVICES = {
 };
 
 function bytesOf(command: Command): number {
-  if (WITH_LISTS.includes(command.type)) return utf8Length(JSON.stringify(command));
+  if (NESTED_COMMANDS.includes(command.type)) return utf8Length(JSON.stringify(command));
   if (command.type === 'once' || command.type === 'advance')
-    return carriedBy(command).reduce((sum, one) => sum + bytesOf(one), CARRIER_BYTES);
+    return carriedBy(command).reduce((sum, one) => sum + bytesOf(one), WRAPPER_BYTES);
   return [...namesIn(command), ...textsIn(command)].reduce(
     (sum, text) => sum + utf8Length(text),
     COMMAND_OVERHEAD_BYTES,
@@ -468,7 +464,7 @@ function isPlainMessage(command: Command): command is CommandOf<'say'> {
   return command.type === 'say' && (command.tags ?? command.target) === undefined;
 }
 
-/** All strings of a command besides its type and its names. */
+/** All strings of a command besides its type, room name and nicks. */
 function textsIn(command: Command): readonly string[] {
   if (isPlainMessage(command)) return [command.text];
   const others = Object.entries(command).filter(([field]) => !['type', 'room', 'nick', 'who'].includes(field));

@@ -97,10 +97,10 @@ interface QuerySession {
 
 export class Queries {
   private readonly pending = new Map<number, Pending>();
-  private readonly again: Retry;
-  private readonly atOnce: number;
+  private readonly retry: Retry;
+  private readonly maxInFlight: number;
   private lastId = 0;
-  /** Commands up to this sequence number have an outcome. */
+  /** Commands up to this sequence number have been confirmed or refused. */
   private settledThrough = 0;
 
   constructor(
@@ -109,8 +109,8 @@ export class Queries {
     private readonly out: EffectQueue,
     private readonly session: QuerySession,
   ) {
-    this.again = new Retry(resendMs, resendMaxMs, random);
-    this.atOnce = queriesAtOnce;
+    this.retry = new Retry(resendMs, resendMaxMs, random);
+    this.maxInFlight = queriesAtOnce;
   }
 
   get size(): number {
@@ -131,7 +131,7 @@ export class Queries {
     this.lastId += 1;
     const id = this.lastId;
     this.pending.set(id, { ...options, query: Object.assign({}, query, { id }), after, onAnswer, isSent: false });
-    this.again.arm(this.session.nowMs());
+    this.retry.arm(this.session.nowMs());
     this.sendNext();
     return id;
   }
@@ -225,7 +225,7 @@ export class Queries {
     else if (entry || id === 0) this.out.emitError(code, message, entry?.origin);
   }
 
-  /** Commands up to this sequence number have an outcome now. */
+  /** Sends the queries that waited for commands up to this sequence number, which have now been confirmed or refused. */
   onSettled(through: number): void {
     if (through === this.settledThrough) return;
     this.settledThrough = through;
@@ -246,13 +246,13 @@ export class Queries {
 
   /** Resends all pending queries, because the client has a new server. */
   resendAll(): void {
-    this.again.arm(this.session.nowMs());
+    this.retry.arm(this.session.nowMs());
     for (const entry of this.pending.values()) entry.isSent = false;
     this.sendNext();
   }
 
   tick(): void {
-    if (this.pending.size === 0 || !this.again.due(this.session.nowMs())) return;
+    if (this.pending.size === 0 || !this.retry.due(this.session.nowMs())) return;
     for (const entry of this.pending.values()) entry.isSent = false;
     this.sendNext();
   }
@@ -270,7 +270,7 @@ export class Queries {
     let sent = 0;
     for (const entry of this.pending.values()) {
       if (entry.query.type !== 'cluster') {
-        if (sent === this.atOnce || entry.after > this.settledThrough) continue;
+        if (sent === this.maxInFlight || entry.after > this.settledThrough) continue;
         sent += 1;
       }
       if (!entry.isSent) entry.isSent = this.session.send(entry.query);
@@ -286,7 +286,7 @@ export class Queries {
     }
     const name = nameIn(query);
     if (!isSendableName(name)) {
-      return { code: 'not-found', message: `there is no ${name.slice(0, 32).toWellFormed()}…` };
+      return { code: 'not-found', message: `there is no room or user named ${name.slice(0, 32).toWellFormed()}…` };
     }
     return undefined;
   }

@@ -26,11 +26,11 @@ export interface LogReaderOut {
 const sharedEventsOf = rememberingLast((runs: readonly WireRun[]) => eventsOf(runs));
 
 export class LogReader {
-  /** The position of the last event taken, or of the end of the last page. */
+  /** The log position up to which all events have been read. */
   position = 0;
-  /** The log's epoch at that position (chat/epochs.ts); '' if it is not known. */
+  /** The log's epoch at `position`, with which servers detect that the log was rolled back (chat/epochs.ts); '' if unknown. */
   epoch = '';
-  private readonly again: Retry;
+  private readonly retry: Retry;
   /** Whether the reader has caught up, so that the server now pushes new events. */
   live = false;
   /** The highest position at which the log is known to have an event for this session. */
@@ -41,12 +41,12 @@ export class LogReader {
     random: Random,
     private readonly out: LogReaderOut,
   ) {
-    this.again = new Retry(resendMs, resendMaxMs, random);
+    this.retry = new Retry(resendMs, resendMaxMs, random);
   }
 
   /** Whether the reader is live and has no retry scheduled. */
   get isIdle(): boolean {
-    return this.live && !this.again.armed;
+    return this.live && !this.retry.armed;
   }
 
   /** Starts at this position, for a new session. */
@@ -59,14 +59,14 @@ export class LogReader {
   /** Requests the events after the current position. */
   catchUp(nowMs: number): void {
     this.live = false;
-    this.again.arm(nowMs);
+    this.retry.arm(nowMs);
     this.out.read(this.position);
   }
 
   /** Stops reading, because there is no server now. */
   pause(): void {
     this.live = false;
-    this.again.disarm();
+    this.retry.disarm();
   }
 
   /**
@@ -86,8 +86,8 @@ export class LogReader {
     if (!live || isLate) return isNew ? this.catchUp(nowMs) : undefined;
     const wasLive = this.live;
     this.live = true;
-    this.again.disarm();
-    this.expectKnown(nowMs);
+    this.retry.disarm();
+    this.retryIfBehind(nowMs);
     if (!wasLive) this.out.onLive();
   }
 
@@ -95,10 +95,10 @@ export class LogReader {
   onDeliver({ epoch, runs }: Delivery, nowMs: number): void {
     if (!this.live) return;
     if (this.takeAll(runs)) this.epoch = epoch;
-    this.expectKnown(nowMs);
+    this.retryIfBehind(nowMs);
   }
 
-  /** A message from the server was lost. It may have been a delivery, so this reads pages again. */
+  /** Called when a message from the server was lost. It may have carried events, so the reader catches up from its position. */
   onMissed(nowMs: number): void {
     if (this.live) this.catchUp(nowMs);
   }
@@ -109,11 +109,11 @@ export class LogReader {
    */
   onAcknowledged(position: number, nowMs: number): void {
     this.knownPosition = Math.max(this.knownPosition, position);
-    if (this.live) this.expectKnown(nowMs);
+    if (this.live) this.retryIfBehind(nowMs);
   }
 
   tick(nowMs: number): void {
-    if (!this.again.due(nowMs)) return;
+    if (!this.retry.due(nowMs)) return;
     this.live = false;
     this.out.read(this.position);
   }
@@ -129,8 +129,8 @@ export class LogReader {
     return this.position > before;
   }
 
-  private expectKnown(nowMs: number): void {
-    if (this.knownPosition <= this.position) this.again.disarm();
-    else if (!this.again.armed) this.again.arm(nowMs);
+  private retryIfBehind(nowMs: number): void {
+    if (this.knownPosition <= this.position) this.retry.disarm();
+    else if (!this.retry.armed) this.retry.arm(nowMs);
   }
 }

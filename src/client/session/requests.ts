@@ -1,4 +1,4 @@
-/** Turns a client's commands and queries into promises. The owner must forward the events that settle them. */
+/** Turns a client's commands and queries into promises. The caller must pass the client's reply events to `settle`. */
 
 import type { Command } from '../../chat/commands';
 import type { Client } from './client';

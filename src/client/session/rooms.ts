@@ -14,17 +14,17 @@ import type { MessageEvent, RoomEvent } from './events';
 import type { Queries } from './queries';
 
 /** A synthetic join: this client opens a room of which the user is already a member, so the log has no join event for it. */
-interface Entry {
+interface SyntheticJoin {
   readonly kind: 'entry';
   readonly room: string;
-  /** The position up to which the log had been read at that time. */
+  /** The position up to which the log had been read when the room was opened. */
   readonly position: number;
   readonly index: number;
 }
 
 /** An event that is buffered until the history for its own join, or for an earlier one, has arrived. */
 interface DelayedEvent {
-  readonly event: WireEvent | Entry;
+  readonly event: WireEvent | SyntheticJoin;
   /** The ID of the history query for a join; undefined for other events. */
   queryId: number | undefined;
   /** The messages before a join; undefined until they have arrived. */
@@ -71,14 +71,14 @@ export class Rooms {
   private entering: string[] = [];
   /** The index of the last message shown in each room, including rooms that were left. */
   private readonly shown = new Map<string, number>();
-  /** Rooms to rejoin because the log was replaced. Their history is shown back to the time of the replacement. */
+  /** Rooms to rejoin after the cluster was restored or recreated. The messages posted since then are shown on rejoining. */
   private readonly rejoining = new Set<string>();
   private isReplaced = false;
-  /** Rooms to rejoin of which the user is still a member. They were opened at the welcome, so the join's ack must not reopen them. */
+  /** Rooms in `rejoining` that still had the user as a member, and were reopened at once. Their join's ack must not repeat that. */
   private readonly rejoined = new Set<string>();
   /** The log's time of the last event shown, milliseconds since the epoch. */
   time = 0;
-  /** The value of `time` when the log was replaced; newer messages have not been shown. 0 if it was never replaced. */
+  /** The time of the last event shown before the cluster was restored or recreated; 0 if that never happened. */
   private seenTime = 0;
   /** Buffered events, in order. The first is a join that is waiting for its history, and it blocks the rest. */
   private delayed: DelayedEvent[] = [];
@@ -95,7 +95,7 @@ export class Rooms {
     return [...this.joined];
   }
 
-  /** Notes the rooms that an earlier process was in. */
+  /** Restores the user's rooms from a saved session. */
   restore(rooms: readonly string[]): void {
     for (const room of rooms) this.joined.add(room);
   }
@@ -106,7 +106,7 @@ export class Rooms {
     if (command.type === 'leave') this.requested.delete(keyOf(command.room));
   }
 
-  /** Takes the user's list of rooms from a welcome. @param position where this client starts reading the log */
+  /** Takes the user's list of rooms from the server's `welcome`. @param position where this client starts reading the log */
   onWelcome(rooms: readonly RoomState[], position: number, time: number): void {
     this.position = Math.max(this.position, position);
     this.time = Math.max(this.time, time);
@@ -123,7 +123,7 @@ export class Rooms {
     this.enter();
   }
 
-  /** Notes that these joins are in the log, at or before this position. */
+  /** Records that the joins of these rooms were committed, at or before this log position. */
   onJoined(rooms: readonly string[], position: number): void {
     for (const requested of rooms) {
       const room = [...this.joined].find((name) => keyOf(name) === keyOf(requested));
@@ -138,7 +138,7 @@ export class Rooms {
       if (!this.requested.has(keyOf(room)) && this.options.onlyJoined) continue;
       this.entered.add(room);
       const event = { kind: 'entry', room, position: this.position, index: this.messages.get(room) ?? 0 } as const;
-      this.takeTurn(event, this.countWantedBefore(event));
+      this.showInOrder(event, this.historyToFetch(event));
     }
   }
 
@@ -147,13 +147,13 @@ export class Rooms {
     const { kind, room, position, index } = event;
     this.position = position;
     if (isOwn) for (const [requested, through] of this.joining) if (through <= position) this.joining.delete(requested);
-    if (isConversation(room)) return this.takeTurn(event, 0);
+    if (isConversation(room)) return this.showInOrder(event, 0);
     this.messages.set(room, index);
     const isJoin = isOwn && kind === 'join';
     if (isJoin) this.joined.add(room);
     if (isJoin && this.requested.has(keyOf(room))) this.entered.add(room);
     if (this.entered.has(room) || !this.options.onlyJoined) {
-      this.takeTurn(event, isJoin ? this.countWantedBefore(event) : 0);
+      this.showInOrder(event, isJoin ? this.historyToFetch(event) : 0);
     }
     if (kind === 'renamed') this.onRenamed(room, event.text);
     if ((isOwn && (kind === 'leave' || kind === 'quit' || kind === 'kick')) || kind === 'room-deleted') {
@@ -164,7 +164,7 @@ export class Rooms {
   }
 
   private onRenamed(before: string, name: string): void {
-    // A welcome may already have listed the room under its new name, so the old name need not be in `joined`.
+    // The server may already have listed the room under its new name, so the old name need not be in `joined`.
     this.joined.delete(before);
     this.joined.add(name);
     if (this.entered.delete(before)) this.entered.add(name);
@@ -175,19 +175,19 @@ export class Rooms {
   }
 
   /** Emits an event, or buffers it behind earlier ones. @param wanted how many messages of history to fetch and emit first */
-  private takeTurn(event: WireEvent | Entry, wanted: number): void {
+  private showInOrder(event: WireEvent | SyntheticJoin, wanted: number): void {
     if (wanted === 0 && this.delayed.length === 0) return this.show(event);
     const delayed: DelayedEvent = { event, queryId: undefined, earlier: [] };
     if (wanted > 0) {
       const page = { room: event.room, before: event.index + 1, limit: wanted };
       delayed.queryId = this.queries.queryHistory(page, (messages, later) =>
-        this.onEarlier(Object.assign(delayed, { later }), messages),
+        this.onHistory(Object.assign(delayed, { later }), messages),
       );
       if (delayed.queryId !== undefined) delayed.earlier = undefined;
       else if (this.delayed.length === 0) return this.show(event);
     }
     this.delayed.push(delayed);
-    if (this.delayed.length > MAX_DELAYED_EVENTS) this.showFirstWithout();
+    if (this.delayed.length > MAX_DELAYED_EVENTS) this.skipFirstHistory();
   }
 
   /**
@@ -210,7 +210,7 @@ export class Rooms {
     this.entered.clear();
     this.joining.clear();
     this.entering = [];
-    while (this.delayed.length > 0) this.showFirstWithout();
+    while (this.delayed.length > 0) this.skipFirstHistory();
     this.messages.clear();
     this.shown.clear();
     this.position = 0;
@@ -218,23 +218,23 @@ export class Rooms {
     return [...this.rejoining];
   }
 
-  private onEarlier(join: DelayedEvent, messages: readonly WireEvent[]): void {
+  private onHistory(join: DelayedEvent, messages: readonly WireEvent[]): void {
     join.earlier = messages;
     while (this.delayed[0]?.earlier) this.showDelayed(this.delayed.shift() as DelayedEvent);
   }
 
   /** Gives up on the history for the first buffered join, and emits the join without it. */
-  private showFirstWithout(): void {
+  private skipFirstHistory(): void {
     const [first] = this.delayed;
     if (first?.queryId === undefined) return;
     this.queries.forget(first.queryId);
-    this.onEarlier(first, []);
+    this.onHistory(first, []);
   }
 
-  private countWantedBefore({ kind, room, index }: WireEvent | Entry): number {
+  private historyToFetch({ kind, room, index }: WireEvent | SyntheticJoin): number {
     const unseen = Math.max(0, index - (this.shown.get(room) ?? 0));
     const max = this.rejoining.has(room) ? MAX_PAGE_MESSAGES : this.options.history;
-    // Only a real join ends the rejoining. It may follow a synthetic one, and the messages between the two must be shown too.
+    // Keep the room in `rejoining` until the log has its join event, so that all messages posted before that event are fetched.
     if (kind === 'join') this.rejoining.delete(room);
     return Math.min(unseen, max);
   }
@@ -248,15 +248,15 @@ export class Rooms {
     this.show(event);
   }
 
-  private showEntry({ room, position, index }: Entry): void {
+  private showSyntheticJoin({ room, position, index }: SyntheticJoin): void {
     const { session, nick } = this.identity;
     const entered = { event: 'join', text: '', time: this.time, session, again: true } as const;
     this.out.emit({ type: 'room-event', position, room, nick, index, ...entered });
   }
 
   /** @param later for a message from the history: the later events, such as edits, that refer to messages of its page */
-  private show(event: WireEvent | Entry, later?: readonly WireEvent[]): void {
-    if (event.kind === 'entry') return this.showEntry(event);
+  private show(event: WireEvent | SyntheticJoin, later?: readonly WireEvent[]): void {
+    if (event.kind === 'entry') return this.showSyntheticJoin(event);
     const shown = this.options.isOnSharedConnection ? sharedEventOf(event) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
     // Direct conversations are not tracked, because strangers could start any number of them and grow this map without bound.
@@ -305,8 +305,8 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
   if (kind === 'deleted') return { ...message, ...more, deleted: true };
   // Object.assign, because with spreads V8 would give each event a hidden class of its own (findings/node-spread-classes.sh).
   if (ALL_MESSAGE_KINDS.has(kind)) return Object.assign(message, more, marksOf(kind));
-  const happened = { type: 'room-event', position, room, nick, author, event: kind, text, time, session, index };
-  return details && (Object.assign(happened, more) as RoomEvent);
+  const roomEvent = { type: 'room-event', position, room, nick, author, event: kind, text, time, session, index };
+  return details && (Object.assign(roomEvent, more) as RoomEvent);
 }
 
 /** Applies to a message those of the later events that refer to it, such as edits, reactions and replies. */

@@ -36,17 +36,17 @@ export const SavedSession = checked(
       (digits): Uint8Array => Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16)),
       hexOf,
     ),
-    /** The id of the log that has the session; '' before the first welcome, when nothing has been sent yet. */
+    /** The id of the log that has the session; '' until a server has opened the session, before which no command is sent. */
     logId: LogId,
     /** The last position seen, and its epoch (chat/epochs.ts); '' when the epoch is not known. */
     position: count,
     epoch: Name,
     rooms: listOf(Name, MAX_ROOMS),
-    /** All commands up to this sequence number have an outcome. */
+    /** All commands up to this sequence number have been confirmed or refused. */
     settled: count,
     /** All commands up to this sequence number may have been sent. */
     sent: count,
-    /** The sequence numbers above `settled` that have an outcome. */
+    /** The sequence numbers above `settled` whose commands were confirmed or refused out of order. */
     done: listOf(count, MAX_LISTED_COMMANDS),
     /** All commands above `settled`, in order. */
     commands: listOf(SavedCommand, MAX_LISTED_COMMANDS),
@@ -97,7 +97,7 @@ export class SessionSaver {
     this.posts.restore(saved);
   }
 
-  /** To be called at the end of each step. */
+  /** Queues a save if the state has changed. Called after the session has handled a frame, a tick or a flush. */
   saveIfDue(nowMs: number): void {
     if (this.isDone) return;
     const { identity, posts, reader } = this;

@@ -41,7 +41,7 @@ export function findMessages(
   const onAnswer = (answer: ReplyTo<'search'>) => {
     for (const message of eventsOf(answer.runs).map(eventOf)) {
       if (message?.type === 'message')
-        messages.push({ ...message, matches: apart(placesOf(terms, message.text).flat()) });
+        messages.push({ ...message, matches: mergeRanges(placesOf(terms, message.text).flat()) });
     }
     const { before } = answer;
     indexed = Math.min(indexed, answer.indexed);
@@ -59,7 +59,7 @@ export function findMessages(
 }
 
 /** Sorts ranges and merges those that overlap. */
-function apart(ranges: readonly Range[]): readonly Range[] {
+function mergeRanges(ranges: readonly Range[]): readonly Range[] {
   const joined: Range[] = [];
   for (const [from, to] of ranges.toSorted((a, b) => a[0] - b[0])) {
     const last = joined.at(-1);

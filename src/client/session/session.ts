@@ -78,23 +78,23 @@ export class ClientSession {
   private nowMs = 0;
   /** The server with which the session was last up to date; 0 if it has none now. */
   private servedBy = 0;
-  /** Whether the session was restored from an earlier process and has not been welcomed by a server since. */
+  /** Whether the session was restored from an earlier process and no server has accepted it since. */
   private isRestored: boolean;
   private readonly spareNicks: string[];
-  /** The option `after`. Only the first welcome uses it, because a later welcome may belong to a different log. */
+  /** The log position to replay from (`options.after`). Used only once, because it is invalid if the cluster is later restored. */
   private after: number;
   private watched: string | undefined;
-  /** When the user was last active on this device; -Infinity if they have put it away. */
+  /** When the user was last active on this device; -Infinity if they have left the app. */
   private activeMs = Number.NEGATIVE_INFINITY;
   /** The latest batch of presence updates, for deduplication: a person who shares several rooms is reported once per room. */
-  private news: { readonly first: MessageOf<'presence'>; told?: Set<string> } | undefined;
+  private presence: { readonly first: MessageOf<'presence'>; reported?: Set<string> } | undefined;
   /** The servers' error message when they refused this device's default key; '' if they did not. */
-  private ownerOfDevice = '';
+  private defaultKeyError = '';
 
   private readonly out = new EffectQueue();
   private readonly identity: Readonly<Identity>;
   private readonly connection: Readonly<Connection>;
-  private readonly openAgain: Retry;
+  private readonly openRetry: Retry;
   private readonly posts: Readonly<Posts>;
   private readonly outstanding: Posts['outstanding'];
   private readonly markers: ReadMarkers;
@@ -119,7 +119,7 @@ export class ClientSession {
     this.after = options.after ?? Number.POSITIVE_INFINITY;
     this.identity = new Identity(nick, options, resumed);
     this.connection = new Connection(cluster, endpoint, limits, random, out, hasHeartbeat);
-    this.openAgain = new Retry(limits.resendMs, limits.resendMaxMs, random);
+    this.openRetry = new Retry(limits.resendMs, limits.resendMaxMs, random);
     this.posts = new Posts(limits, random, out, isSaved, (firstSeq, settled, commands) => {
       const { session } = this.identity;
       const group = encodeEntry({ type: 'group', session, firstSeq, settled, commands: toGroupCommands(commands) });
@@ -152,14 +152,14 @@ export class ClientSession {
     this.mentions = new Mentions(queries, out);
     this.saver = outbox && new SessionSaver(identity, posts, reader, this.rooms, out);
     if (resumed) this.saver?.restore(resumed);
-    this.isRestored = identity.isWelcome;
+    this.isRestored = identity.isOpened;
   }
 
   get nick(): string {
     return this.identity.nick;
   }
 
-  /** The user's numeric ID; 0 before the first welcome. */
+  /** The user's numeric ID; 0 until a server has opened the session. */
   get person(): number {
     return this.identity.person;
   }
@@ -183,12 +183,12 @@ export class ClientSession {
     return this.connection.refusal;
   }
 
-  /** How many commands have no outcome yet. */
+  /** How many commands are neither confirmed nor refused yet. */
   get unconfirmed(): number {
     return this.outstanding.size;
   }
 
-  /** How many posted messages have no outcome, including those abandoned when the session ended. */
+  /** How many posted messages are unconfirmed, including those abandoned when the session ended. */
   get unconfirmedMessages(): number {
     return this.posts.unconfirmed;
   }
@@ -203,7 +203,7 @@ export class ClientSession {
    * scheduled, or if the balancer will notify the client when a server is available.
    */
   nextTryMs(nowMs: number): number | undefined {
-    if (this.stage === 'opening') return this.openAgain.leftMs(nowMs);
+    if (this.stage === 'opening') return this.openRetry.leftMs(nowMs);
     return this.stage === 'reading' ? this.posts.nextTryMs(nowMs) : this.connection.nextTryMs(nowMs);
   }
 
@@ -224,7 +224,7 @@ export class ClientSession {
     return this.rooms.names;
   }
 
-  // ---- Calls of the owner -----------------------------------------------------------------------------------------
+  // ---- Public operations ------------------------------------------------------------------------------------------
 
   start(nowMs: number): Effects {
     this.nowMs = nowMs;
@@ -273,7 +273,7 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** Reports that the user is active on this device, or has put it away. Push notifications are held while they are active. */
+  /** Reports that the user is active on this device, or has left the app. Push notifications are held while they are active. */
   active(on: boolean, nowMs: number): Effects {
     this.nowMs = nowMs;
     if (on && nowMs - this.activeMs < ACTIVE_PAUSE_MS) return [];
@@ -306,7 +306,7 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** @see Queries.queryQuietly */
+  /** Sends a query whose answer or error goes to a callback, instead of being emitted as an event. */
   queryQuietly(nowMs: number, ...args: Parameters<Queries['queryQuietly']>): Effects {
     this.nowMs = nowMs;
     this.queries.queryQuietly(...args);
@@ -322,7 +322,7 @@ export class ClientSession {
     if (this.ended) return [];
     if (!listening) this.connection.onHeard(nowMs);
     if (this.connection.tick(nowMs)) this.onUnassigned(this.connection.goneSinceMs(nowMs));
-    if (this.stage === 'opening' && this.openAgain.due(nowMs)) this.connection.request({ type: 'greet' }, nowMs);
+    if (this.stage === 'opening' && this.openRetry.due(nowMs)) this.connection.request({ type: 'greet' }, nowMs);
     if (this.stage !== 'unassigned') this.queries.tick();
     if (this.stage === 'reading') {
       this.reader.tick(nowMs);
@@ -334,18 +334,18 @@ export class ClientSession {
   }
 
   /**
-   * Ends the session once all earlier commands have an outcome. The user stays in their rooms, unless they are anonymous.
+   * Ends the session once all earlier commands are answered. The user stays in their rooms, unless they are anonymous.
    * @param text an anonymous user's parting message to their rooms
    */
   close(nowMs: number, text = ''): Effects {
     this.nowMs = nowMs;
-    if (this.posts.isClosing || this.ended) return [];
+    if (this.posts.closing || this.ended) return [];
     this.markers.postAll();
     this.posts.close(this.options.anonymous ? { type: 'depart', text } : { type: 'close' });
     return this.flush(nowMs);
   }
 
-  /** Ends the session at once, with an error for each post without an outcome. */
+  /** Ends the session at once, with an error for each unconfirmed post. */
   giveUp(nowMs: number): Effects {
     this.nowMs = nowMs;
     if (!this.ended) this.end(EXIT.unconfirmed);
@@ -377,7 +377,7 @@ export class ClientSession {
       case 'assigned':
         if (this.connection.onAssigned(frame)) {
           this.onServerLost();
-          this.news = undefined;
+          this.presence = undefined;
           this.outages.onAssigned(frame.reason, frame.unservedMs, this.connection.lastPayloadMs);
           this.open();
         }
@@ -396,7 +396,7 @@ export class ClientSession {
         this.onThrottled(frame.framesPerSec);
         break;
       case 'data':
-        if (message && this.connection.isOf(frame.assignment)) {
+        if (message && this.connection.isCurrent(frame.assignment)) {
           const order = this.connection.onPayload(frame.number, nowMs);
           if (order === 'gap') this.reader.onMissed(nowMs);
           this.onMessage(message, order);
@@ -442,7 +442,7 @@ export class ClientSession {
     this.stage = 'opening';
     this.reader.pause();
     if (!this.options.withoutSession) {
-      this.openAgain.arm(this.nowMs);
+      this.openRetry.arm(this.nowMs);
       this.connection.request({ type: 'greet' }, this.nowMs);
     }
     this.queries.resendAll();
@@ -461,13 +461,13 @@ export class ClientSession {
     if (lastSeq > this.outstanding.everSent) {
       return this.replaceSession(SESSION_SHARED, 'another client was using the same session');
     }
-    const readsOn = this.identity.onWelcome(welcome);
-    if (!readsOn) this.reader.restart(Math.min(position, this.after));
+    const resumes = this.identity.onWelcome(welcome);
+    if (!resumes) this.reader.restart(Math.min(position, this.after));
     this.after = Number.POSITIVE_INFINITY;
     const { nick } = this.identity;
     this.connection.onMajority(true, '');
     this.stage = 'reading';
-    this.openAgain.disarm();
+    this.openRetry.disarm();
     this.out.emit({ type: 'welcome', session, server, nick, person, position, rooms: rooms.map(({ name }) => name) });
     this.isRestored = false;
     this.rooms.onWelcome(rooms, this.reader.position, time);
@@ -482,22 +482,22 @@ export class ClientSession {
     if (isGone && this.posts.hasClosed) return this.end(EXIT.ok);
     if (code === 'nick-in-use') return this.onNickInUse(code, message);
     if (code === 'other-person' && this.identity.useOtherKey()) {
-      this.ownerOfDevice = message;
+      this.defaultKeyError = message;
       return this.open();
     }
-    if (code === 'not-invited' && this.ownerOfDevice !== '') {
+    if (code === 'not-invited' && this.defaultKeyError !== '') {
       return this.fail(
         code,
-        `${this.ownerOfDevice}; use that username, or get an invitation for ${this.identity.nick}`,
+        `${this.defaultKeyError}; use that username, or get an invitation for ${this.identity.nick}`,
       );
     }
     if ((code === 'device-removed' || code === 'removed') && this.identity.useCode()) return this.open();
     // The balancer's key has changed, and the server or this client still has the old one. The open is retried later.
     if (code === 'bad-proof') return this.out.emitStatus('waiting', this.server, message);
     if (!isGone) return this.fail(code, message);
-    // Replace the session only once. On a duplicate refusal, the replacement exists already and has not been welcomed yet.
-    const { isWelcome, logId } = this.identity;
-    if (isWelcome || (isOtherLog(code) && logId !== '')) this.replaceSession(code, message);
+    // Replace the session only once. On a duplicate refusal, the replacement exists already and is not open yet.
+    const { isOpened, logId } = this.identity;
+    if (isOpened || (isOtherLog(code) && logId !== '')) this.replaceSession(code, message);
   }
 
   private onNickInUse(code: string, message: string): void {
@@ -518,7 +518,7 @@ export class ClientSession {
     else {
       if (code === SESSION_SHARED) this.outstanding.assumeSavedWereSent();
       const rooms = sameLog ? [] : this.rooms.restart();
-      this.outages.onPostsLost(posts.restartUnknowing(code !== OTHER_LOG || !this.isRestored, rooms));
+      this.outages.onPostsLost(posts.restartDroppingSent(code !== OTHER_LOG || !this.isRestored, rooms));
       this.out.emitError(code, `${message}; starting a new session`);
       this.markers.restart(sameLog);
     }
@@ -651,8 +651,8 @@ export class ClientSession {
     // A nick change produces one event per room. From the second event on, `identity` already has the new nick.
     const isRenamed = event.kind === 'nick' && event.text === identity.nick;
     // A user who is in no room gets no `nick` event. Detect the change from the nick on this session's own later events.
-    const isElsewhere = event.session === identity.session && event.nick !== identity.nick && !isRenamed;
-    if (isElsewhere) this.onNewNick(event.nick, event.position);
+    const missedNickChange = event.session === identity.session && event.nick !== identity.nick && !isRenamed;
+    if (missedNickChange) this.onNewNick(event.nick, event.position);
     const isOwn = event.nick === identity.nick || isRenamed;
     if (isOwn && event.kind === 'nick') identity.onNick(event.text, event.position);
     const found = this.posts.onEvent(event, this.nowMs);
@@ -665,21 +665,21 @@ export class ClientSession {
   }
 
   /** Handles presence updates: people who came online, went offline or marked themselves away. */
-  private onPresence(news: MessageOf<'presence'>): void {
-    const { position, people } = news;
+  private onPresence(presence: MessageOf<'presence'>): void {
+    const { position, people } = presence;
     // Most batches reach a session as a single message, so the deduplication set is only built for a second one.
-    if (this.news?.first.edition !== news.edition) this.news = { first: news };
-    else this.news.told ??= new Set(this.news.first.people.map(({ before }) => before));
-    const { told } = this.news;
+    if (this.presence?.first.edition !== presence.edition) this.presence = { first: presence };
+    else this.presence.reported ??= new Set(this.presence.first.people.map(({ before }) => before));
+    const { reported } = this.presence;
     for (const { before, nick, person, online, away: text } of people) {
-      if (told?.has(before)) continue;
-      told?.add(before);
+      if (reported?.has(before)) continue;
+      reported?.add(before);
       // A user who is in no room gets no `nick` event, and learns of their nick change from this presence update.
       if (before === this.identity.nick && nick !== before) this.onNewNick(nick, position);
       const event = !online ? 'offline' : text === '' ? 'online' : 'away';
       const renamed = before !== nick && { before };
       const author = person || undefined;
-      this.out.emit({ type: 'room-event', position, nick, author, event, text, ...this.nowhere, ...renamed });
+      this.out.emit({ type: 'room-event', position, nick, author, event, text, ...this.noRoom, ...renamed });
     }
   }
 
@@ -693,11 +693,11 @@ export class ClientSession {
   private emitNick(before: string, position: number): void {
     const { nick, person } = this.identity;
     const author = person || undefined;
-    this.out.emit({ type: 'room-event', position, nick: before, author, event: 'nick', text: nick, ...this.nowhere });
+    this.out.emit({ type: 'room-event', position, nick: before, author, event: 'nick', text: nick, ...this.noRoom });
   }
 
   /** Placeholder fields for an event that belongs to no room. */
-  private get nowhere() {
+  private get noRoom() {
     return { room: '', time: this.rooms.time, session: '', index: 0 };
   }
 

@@ -50,7 +50,7 @@ interface Upload {
 
 /** Max chunks in flight. Kept low to leave room for the session's other queries. */
 const WINDOW = 3;
-const ID = 'transfer ';
+const ID_PREFIX = 'transfer ';
 
 /** The error with which a transfer fails. */
 export class TransferError extends Error {
@@ -65,26 +65,26 @@ export class TransferError extends Error {
 export class Transfers {
   /** The queue of uploads. Only the first one is being sent. */
   private uploads: readonly Upload[] = [];
-  private turn = Promise.resolve();
+  private lastUpload = Promise.resolve();
   /** Callbacks of the pending commands and queries, by request ID. */
   private readonly waiting = new Map<string, (event: QueryReply | AckEvent | ErrorEvent) => void>();
   private lastId = 0;
   private hasEnded = false;
   private interrupt = () => {};
 
-  constructor(private readonly carrier: TransferClient) {}
+  constructor(private readonly client: TransferClient) {}
 
-  /** How many uploads have no outcome. */
+  /** How many uploads are queued or in progress. */
   get size(): number {
     return this.uploads.length;
   }
 
   /** Queues an upload. Emits `upload` events with its progress, and then an `ack` or an `error` with this ID. */
   upload(file: FileToSend, id: string): void {
-    const upload = { id, file, secret: hexOf(this.carrier.randomBytes(16)), isCancelled: false, isPosted: false };
+    const upload = { id, file, secret: hexOf(this.client.randomBytes(16)), isCancelled: false, isPosted: false };
     this.uploads = [...this.uploads, upload];
-    this.tell(upload, 0);
-    this.turn = this.turn.then(() => (upload.isCancelled ? undefined : this.execute(upload)));
+    this.emitProgress(upload, 0);
+    this.lastUpload = this.lastUpload.then(() => (upload.isCancelled ? undefined : this.execute(upload)));
   }
 
   /** Cancels an upload. @returns false if no upload has this ID, or if its message has already been posted */
@@ -120,9 +120,9 @@ export class Transfers {
   take(event: ClientEvent): boolean {
     if (event.type === 'ended') {
       this.hasEnded = true;
-      for (const give of [...this.waiting.values()]) give(SESSION_ENDED);
+      for (const settle of [...this.waiting.values()]) settle(SESSION_ENDED);
     }
-    if ((event.type !== 'ack' && event.type !== 'error') || !event.id?.startsWith(ID)) return false;
+    if ((event.type !== 'ack' && event.type !== 'error') || !event.id?.startsWith(ID_PREFIX)) return false;
     this.waiting.get(event.id)?.(event);
     return true;
   }
@@ -158,12 +158,13 @@ export class Transfers {
     const send = (index: number, bytes: Uint8Array) =>
       this.sendQuery<'stored'>({ type: 'chunk', file: id, index, bytes });
     const { chunkBytes, previewBytes } = await send(0, new Uint8Array(0));
-    const whole = Math.ceil(file.bytes / chunkBytes);
-    const all = whole + (previewBytes > 0 ? 1 : 0);
+    const fileChunks = Math.ceil(file.bytes / chunkBytes);
+    const all = fileChunks + (previewBytes > 0 ? 1 : 0);
     const open: { readonly bytes: Uint8Array; answer: ReturnType<typeof send> }[] = [];
     for (let stored = 0; stored < all && !upload.isCancelled; ) {
       for (let at = stored + open.length; open.length < WINDOW && at < all; at += 1) {
-        const bytes = at === whole ? (file.preview as Uint8Array) : await readPart(file, at * chunkBytes, chunkBytes);
+        const bytes =
+          at === fileChunks ? (file.preview as Uint8Array) : await readPart(file, at * chunkBytes, chunkBytes);
         open.push({ bytes, answer: send(at + 1, bytes) });
       }
       const [first] = open as [(typeof open)[number]];
@@ -179,33 +180,33 @@ export class Transfers {
       else {
         open.shift();
         stored += 1;
-        if (!upload.isCancelled) this.tell(upload, Math.min(file.bytes, stored * chunkBytes));
+        if (!upload.isCancelled) this.emitProgress(upload, Math.min(file.bytes, stored * chunkBytes));
       }
     }
   }
 
-  private tell({ id, secret, file: { name, bytes } }: Upload, sent: number, isOver?: true): void {
+  private emitProgress({ id, secret, file: { name, bytes } }: Upload, sent: number, isOver?: true): void {
     const event: UploadEvent = { type: 'upload', id, file: idOfSecret(secret), name, sent, bytes };
-    this.carrier.emit(isOver ? { ...event, isOver } : event);
+    this.client.emit(isOver ? { ...event, isOver } : event);
   }
 
   private end(upload: Upload, outcome: AckEvent | ErrorEvent): void {
     this.uploads = this.uploads.filter((one) => one !== upload);
-    this.tell(upload, outcome.type === 'ack' ? upload.file.bytes : 0, true);
-    this.carrier.emit({ ...outcome, id: upload.id });
+    this.emitProgress(upload, outcome.type === 'ack' ? upload.file.bytes : 0, true);
+    this.client.emit({ ...outcome, id: upload.id });
   }
 
   private post(command: Command): Promise<AckEvent> {
-    return this.await((id) => this.carrier.post(command, id));
+    return this.await((id) => this.client.post(command, id));
   }
 
   private sendQuery<Type>(query: QuietQuery): Promise<Extract<QueryReply, { readonly type: Type }>> {
-    return this.await((id) => this.carrier.sendQuery(query, (answer) => this.waiting.get(id)?.(answer)));
+    return this.await((id) => this.client.sendQuery(query, (answer) => this.waiting.get(id)?.(answer)));
   }
 
   private await<Result>(send: (id: string) => void): Promise<Result> {
     this.lastId += 1;
-    const id = ID + this.lastId;
+    const id = ID_PREFIX + this.lastId;
     const result = new Promise<Result>((resolve, reject) => {
       this.waiting.set(id, (event) => {
         this.waiting.delete(id);

@@ -52,9 +52,9 @@ export async function makeKeys(config: ClusterConfig): Promise<boolean> {
 export function makeKeyFor(config: ClusterConfig, holder: string): Promise<void> {
   return locked(config, async () => {
     if (!holdersOf(config).includes(holder)) {
-      throw new ConfigError([`${holder}: not in ${config.file}, allowed: ${HOLDERS}`]);
+      throw new ConfigError([`${holder}: not in ${config.file}, so it cannot get a key; allowed: ${HOLDERS}`]);
     }
-    // Do not require keys for the other holders: they may be created after this one. Only a client needs the balancer's.
+    // Other keys may not have been generated yet, so require none, except the balancer's, which the clients' key file contains.
     const keys = new Map(readPublicKeys(config, holder === CLIENT ? [BALANCER] : []));
     await addKey(config, holder, keys);
     await writePublicKeys(config, keys);
@@ -63,7 +63,7 @@ export function makeKeyFor(config: ClusterConfig, holder: string): Promise<void>
 }
 
 /**
- * Removes the key of a server that is no member any more.
+ * Removes the key of a server that has left the cluster.
  * @throws ConfigError if there is none, or the cluster needs it
  */
 export function removeKeyOf(config: ClusterConfig, holder: string): Promise<void> {

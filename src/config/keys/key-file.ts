@@ -1,4 +1,4 @@
-/** Key files. Each contains the secret key of one holder, and only its owner may read it. */
+/** Key files. Each contains the secret key of a server, the balancers or the clients, and only its owner may read it. */
 import path from 'node:path';
 import * as z from 'zod';
 import { InvariantError } from '../../lib/assert';
@@ -36,7 +36,7 @@ export function readKeyFile(file: string): KeyFile {
   return content;
 }
 
-/** Replaces the file if it exists. */
+/** Writes a key file that only its owner may read, replacing any existing one. */
 export function writeKeyFile(file: string, content: KeyFile): Promise<void> {
   return writeAtomically(file, content, OWNER_ONLY);
 }
@@ -63,7 +63,7 @@ export function targetOfKey(file: string, key = readClientKey(file)): KeyTarget 
     ]);
   const security: Security = {
     binding: () => {
-      throw new InvariantError('a client does not listen on a port');
+      throw new InvariantError('tried to listen on a port with a client key, which can only connect');
     },
     connecting: () => ({ own: pairOf(key), theirs: balancer.publicKey }),
     admits: () => false,

@@ -27,13 +27,13 @@ export class Keyring implements Security {
 
   /**
    * @param known the public keys of all holders
-   * @param own this process's key pairs, for the domains in which it listens or connects
+   * @param keyPairs this process's key pairs, for the domains in which it listens or connects
    * @param needed holders that a reloaded list of public keys must contain; a list without one of them is rejected
    */
   constructor(
     private config: ClusterConfig,
     private known: PublicKeys,
-    private readonly own: Readonly<Partial<Record<Domain, KeyPair>>>,
+    private readonly keyPairs: Readonly<Partial<Record<Domain, KeyPair>>>,
     private needed: readonly string[] = partsOf(config),
   ) {
     this.ports = portsOf(config);
@@ -99,11 +99,11 @@ export class Keyring implements Security {
       const now = found ? `${found.dev} ${found.ino} ${found.size} ${found.mtimeNs} ${found.ctimeNs}` : 'none';
       if (now === this.lastRead) return;
       this.lastRead = now;
-      this.readAgain(log);
+      this.reload(log);
     });
   }
 
-  private readAgain(log: Pick<Logger, 'info' | 'warn'>): void {
+  private reload(log: Pick<Logger, 'info' | 'warn'>): void {
     const before = this.known;
     try {
       this.known = readPublicKeys(this.config, this.needed);
@@ -130,8 +130,8 @@ export class Keyring implements Security {
   }
 
   private pairFor(domain: Domain): KeyPair {
-    const pair = this.own[domain];
-    invariant(pair !== undefined, `there is no key for the ports for ${domain}`);
+    const pair = this.keyPairs[domain];
+    invariant(pair !== undefined, `this process has no key pair for the ports to which ${domain} connect`);
     return pair;
   }
 }

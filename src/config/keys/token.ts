@@ -1,10 +1,10 @@
 /**
  * Tokens for bots, webhooks and users' own programs (ADR 43). One string contains all that a program needs:
  *
- *   synod_SECRET.WAY
+ *   synod_SECRET.LINK
  *
- * SECRET is a code that admits a device, and that device's key is derived from it. WAY says how to reach the cluster: a link
- * (invitation-link.ts) in base64url. The HTTP API needs no WAY, and a webhook's URL contains only the SECRET.
+ * SECRET is a code that admits a device, and that device's key is derived from it. LINK says how to reach the cluster: an
+ * invitation link without a code, in base64url. The HTTP API needs no LINK, and a webhook's URL contains only the SECRET.
  */
 import { createHash } from 'node:crypto';
 import { keyOfSeed, signerOfKey } from '../../lib/secret-keys';
@@ -14,19 +14,19 @@ import type { KeyFile } from './key-file';
 
 export interface Token {
   readonly secret: string;
-  /** The client key and balancer addresses in the token; undefined if it has no WAY part, or its cluster runs without keys. */
-  readonly way: KeyFile | undefined;
+  /** The client key and balancer addresses in the token; undefined if it has no LINK part, or its cluster runs without keys. */
+  readonly clientKey: KeyFile | undefined;
 }
 
 /** @returns undefined if the text is not a well-formed token */
 export function parseToken(token: string): Token | undefined {
-  const [, secret, way] = /^(?:synod_)?([2-9a-z]{24})(?:\.([\w-]{1,2000}))?$/.exec(token) ?? [];
+  const [, secret, encoded] = /^(?:synod_)?([2-9a-z]{24})(?:\.([\w-]{1,2000}))?$/.exec(token) ?? [];
   if (!secret) return undefined;
-  const link = way && Buffer.from(way, 'base64url').toString().replace('#', '#join=-/');
-  return { secret, way: link ? parseInvitation(link)?.key : undefined };
+  const link = encoded && Buffer.from(encoded, 'base64url').toString().replace('#', '#join=-/');
+  return { secret, clientKey: link ? parseInvitation(link)?.key : undefined };
 }
 
-/** Derives the device's secret key from a token's secret. That is long and random, so a single hash is enough. */
+/** Derives the device's secret key from a token's secret. The secret is long and random, so a single hash is enough. */
 export function keyOfToken(secret: string): string {
   return keyOfSeed(createHash('sha256').update(`synod token ${secret}`).digest());
 }

@@ -131,7 +131,7 @@ test('an odd message or file ends nothing, and is counted', async () => {
   });
   expect(said).toEqual(['a message ann: hi']);
   expect(told.map((one) => one.replace(/.*left out /, ''))).toEqual([
-    'a file in a channel folder that is not named after a day, 1 in all',
+    'a file that is not a known part of a Slack export, 1 in all',
     'a message without a time, 1 in all',
     'a message without text, 1 in all',
     'a reaction, 3 in all',
