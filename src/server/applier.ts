@@ -14,11 +14,12 @@ import { hasDevice } from '../chat/people';
 import { COMMAND_BYTES } from '../chat/work';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
+import { pushTo } from '../lib/multimap';
 import { type DecodedBatch, decodeBatch } from '../protocol/wire/batch';
-import type { ServerMessage, WireRun } from '../protocol/wire/client';
+import type { WireRun } from '../protocol/wire/client';
 import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Bad } from '../protocol/wire/msgpack';
-import { type AssignedClient, address } from './clients/assigned';
+import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
 import type { PresenceUpdates } from './clients/presence-updates';
 import { payerFor } from './clients/tree-rate';
@@ -75,11 +76,7 @@ export class Applier {
     if (!batch) return undefined;
     if ('bad' in batch) {
       // All servers have the same bytes, so all of them skip this round.
-      this.parts.send({
-        type: 'log',
-        level: 'warn',
-        text: `skipped round ${round}, which cannot be decoded: ${batch.bad}`,
-      });
+      this.parts.log('warn', `skipped round ${round}, which cannot be decoded: ${batch.bad}`);
       return undefined;
     }
     const erasedAt = this.parts.chat.lastErasure.round;
@@ -94,7 +91,7 @@ export class Applier {
     this.settle(batch.entries);
     for (const { clients, runs } of deliveriesOf(result, this.parts.chat, this.parts.clients)) {
       const epoch = this.parts.chat.epochs.at(lastPositionOf(runs.at(-1) as WireRun));
-      this.parts.send({ type: 'toClients', to: clients.map(address), message: { type: 'deliver', epoch, runs } });
+      this.parts.sendToAll(clients, { type: 'deliver', epoch, runs });
     }
     this.presence.onChanged(result.changed);
     this.pushes.onApplied(result);
@@ -107,14 +104,9 @@ export class Applier {
   }
 
   private tellLevels(person: PersonKey): void {
-    const { chat, clients, send } = this.parts;
-    const to = [...clients.ofPerson(person)].filter(({ live }) => live).map(address);
-    if (to.length > 0)
-      send({
-        type: 'toClients',
-        to,
-        message: { type: 'answer', id: 0, what: 'levels', rows: levelRows(chat, person) },
-      });
+    const { chat, clients, sendToAll } = this.parts;
+    const live = clients.liveOf(person);
+    if (live.length > 0) sendToAll(live, { type: 'answer', id: 0, what: 'levels', rows: levelRows(chat, person) });
   }
 
   /**
@@ -126,7 +118,7 @@ export class Applier {
     for (const session of deferred) pending.defer(session);
     // A server without clients may be catching up, and must not charge rate limits now for old rounds.
     if (clients.size === 0) return;
-    const nowMs = options.clock.monotonicMs();
+    const nowMs = this.parts.nowMs();
     for (const [at, entry] of entries.entries()) {
       const group = entry.type === 'checked' ? entry.group : entry;
       if (group.type !== 'group' || (chat.sessions.get(group.session)?.server ?? options.id) === options.id) continue;
@@ -144,7 +136,7 @@ export class Applier {
     }
     client.opening = undefined;
     if (opened.refusal) {
-      this.toClient(client, { type: 'refused', session: opened.session, nick: opened.nick, ...opened.refusal });
+      this.parts.sendTo(client, { type: 'refused', session: opened.session, nick: opened.nick, ...opened.refusal });
       this.parts.clients.release(client);
       return;
     }
@@ -153,7 +145,7 @@ export class Applier {
     invariant(session, `session ${opened.session} was opened but does not exist`);
     clients.open(client, session.person);
     client.device = session.device;
-    this.toClient(client, {
+    this.parts.sendTo(client, {
       type: 'welcome',
       session: session.id,
       server: options.id,
@@ -170,29 +162,27 @@ export class Applier {
   /** The session was reopened on another server, so this server ends the client's assignment. */
   private onTakenOver(client: AssignedClient): void {
     this.parts.pending.forget(client.session);
-    this.parts.clients.unassign(client.assignment);
-    this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment: client.assignment } });
+    this.parts.unassign(client.assignment);
   }
 
   /**
    * Acknowledges commands, with one message per client and round. A live client gets no acknowledgement for its own posts,
    * because their delivery confirms them.
    */
-  private acknowledge({ outcomes, runs: events }: Applied): void {
-    const now = this.parts.options.clock.monotonicMs();
+  private acknowledge({ outcomes, runs }: Applied): void {
+    const now = this.parts.nowMs();
     const told = new Map<AssignedClient, Outcome[]>();
-    const postedBy = messagesBySession(events);
+    const postedBy = new Map<SessionId, EventRun[]>();
+    for (const run of runs) if (isPostedMessage(run)) pushTo(postedBy, run.session, run);
     for (const outcome of outcomes) {
       const { session, firstSeq, count, refusal } = outcome;
       this.parts.pending.settle(session, firstSeq + count - 1, now);
       const client = this.parts.clients.ofSession(session);
       if (!client) continue;
       if (!refusal && client.live && countPosted(postedBy.get(session) ?? [], outcome) === count) continue;
-      const earlier = told.get(client);
-      if (earlier) earlier.push(outcome);
-      else told.set(client, [outcome]);
+      pushTo(told, client, outcome);
     }
-    for (const [client, own] of told) for (const message of messagesOf(own)) this.toClient(client, message);
+    for (const [client, own] of told) for (const message of messagesOf(own)) this.parts.sendTo(client, message);
   }
 
   /**
@@ -200,7 +190,7 @@ export class Applier {
    * they would otherwise stay pending.
    */
   private settle(entries: readonly Entry[]): void {
-    const now = this.parts.options.clock.monotonicMs();
+    const now = this.parts.nowMs();
     for (const entry of entries) {
       const group = entry.type === 'checked' ? entry.group : entry;
       const session = group.type === 'group' ? this.parts.chat.sessions.get(group.session) : undefined;
@@ -211,7 +201,7 @@ export class Applier {
   /** Later commands of this session reached the log before earlier ones. Proposes all its pending commands again, in order. */
   private onGap({ session, expectedSeq }: Gap): void {
     const { pending, options } = this.parts;
-    const now = options.clock.monotonicMs();
+    const now = this.parts.nowMs();
     pending.overtaken(session, expectedSeq, now - options.limits.server.retryMs / 8, now);
   }
 
@@ -231,26 +221,10 @@ export class Applier {
     const client = this.parts.clients.ofSession(session);
     // The session may have been reopened in the same round.
     if (!client || client.opening || this.parts.chat.sessions.has(session)) return;
-    this.toClient(client, { type: 'refused', session, nick: '', ...refusal });
+    this.parts.sendTo(client, { type: 'refused', session, nick: '', ...refusal });
     // The client stays assigned, but can only open another session.
     this.parts.clients.release(client);
   }
-
-  private toClient(client: AssignedClient, message: ServerMessage): void {
-    this.parts.send({ type: 'toClients', to: [address(client)], message });
-  }
-}
-
-/** Groups the posted messages by the session that posted them. */
-function messagesBySession(runs: readonly EventRun[]): ReadonlyMap<SessionId, readonly EventRun[]> {
-  const messages = new Map<SessionId, EventRun[]>();
-  for (const run of runs) {
-    if (!isPostedMessage(run)) continue;
-    const earlier = messages.get(run.session);
-    if (earlier) earlier.push(run);
-    else messages.set(run.session, [run]);
-  }
-  return messages;
 }
 
 /** Counts the outcome's commands that appear among the session's posted messages. A consumer's replies count as one command. */

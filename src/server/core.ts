@@ -29,9 +29,10 @@ import type { StoredServer } from '../store/data-folder/stored';
 import type { StorageError } from '../store/journal/storage';
 import type { IndexResult } from '../store/search/tasks';
 import { Applier } from './applier';
-import { AssignedClients, assignmentOf } from './clients/assigned';
+import { AssignedClients, address, assignmentOf } from './clients/assigned';
 import { Balancers } from './clients/balancers';
 import { ClientRequests } from './clients/client-requests';
+import { Openings } from './clients/openings';
 import { Pending } from './clients/pending';
 import { PresenceUpdates } from './clients/presence-updates';
 import { QueryQueue } from './clients/query-queue';
@@ -79,7 +80,6 @@ export class ServerCore {
   private readonly replica: Replica;
   private readonly parts: ServerParts;
   private readonly clients = new AssignedClients();
-  private readonly pending: Pending;
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
   private readonly eraser: Eraser;
@@ -90,6 +90,7 @@ export class ServerCore {
   private readonly presence: PresenceUpdates;
   private readonly typing: TypingUpdates;
   private readonly applier: Applier;
+  private readonly openings: Openings;
   private readonly requests: ClientRequests;
   private readonly housekeeping: Housekeeping;
   private readonly leases: Leases;
@@ -114,10 +115,9 @@ export class ServerCore {
   ) {
     const { limits, clock } = options;
     const rateLimiter = this.newRateLimiter();
-    this.pending = new Pending(limits.server, rateLimiter);
     const send = (effect: ServerEffect) => this.out.push(effect);
     const chat = stored.snapshot?.chat ?? new ChatMachine();
-    this.logClock = new LogClock(options, chat, (text) => send({ type: 'log', level: 'warn', text }));
+    this.logClock = new LogClock(options, chat, (text) => this.parts.log('warn', text));
     this.replica = new Replica(
       {
         me: options.id,
@@ -142,12 +142,22 @@ export class ServerCore {
       files: this.files,
       queries: new QueryQueue(limits.server),
       clients: this.clients,
-      pending: this.pending,
+      pending: new Pending(limits.server, rateLimiter),
       rateLimiter,
       logClock: this.logClock,
       counters: this.counters,
+      nowMs: () => clock.monotonicMs(),
       startedAtMs: clock.monotonicMs(),
       send,
+      sendTo: (client, message) => send({ type: 'toClients', to: [address(client)], message }),
+      sendToAll: (clients, message) => {
+        if (clients.length > 0) send({ type: 'toClients', to: clients.map(address), message });
+      },
+      log: (level, text) => send({ type: 'log', level, text }),
+      unassign: (assignment) => {
+        this.clients.unassign(assignment);
+        send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
+      },
       cut: (below) => this.carry(this.replica.cut(below, this.nowMs())),
       restored: (snapshot) => this.onRestored(snapshot),
       propose: (commands) => this.propose(commands),
@@ -169,7 +179,8 @@ export class ServerCore {
     const applied = stored.snapshot?.round ?? 0;
     this.applier = new Applier(this.parts, this.checkpoints, this.presence, this.indexer, pushes, applied);
     this.typing = new TypingUpdates(this.parts);
-    this.requests = new ClientRequests(this.parts, this.typing, this.uploads, this.indexer, pushes);
+    this.openings = new Openings(this.parts);
+    this.requests = new ClientRequests(this.parts, this.openings, this.typing, this.uploads, this.indexer, pushes);
     this.housekeeping = new Housekeeping(this.parts);
     this.leases = new Leases(this.parts);
     this.balancers = new Balancers(this.parts, this.housekeeping);
@@ -358,7 +369,7 @@ export class ServerCore {
     this.balancers.tick(this.nowMs());
     this.members.tick(this.nowMs(), this.restoring.permille !== undefined);
     this.divergence.tick(this.applier.applied, this.restoring.active);
-    this.requests.tick();
+    this.openings.tick();
     this.presence.tick(this.nowMs());
     this.typing.tick(this.nowMs());
     this.parts.queries.tick(this.nowMs());
@@ -409,6 +420,7 @@ export class ServerCore {
 
   status(): ServerStatus {
     const view = this.replica.view();
+    const { chat } = this.parts;
     return {
       id: this.options.id,
       pid: this.options.pid,
@@ -420,14 +432,14 @@ export class ServerCore {
       applied: this.applier.applied,
       clients: this.clients.size,
       uptimeMs: Math.round(this.nowMs() - this.parts.startedAtMs),
-      logId: this.parts.chat.logId,
-      position: this.parts.chat.position,
-      digest: this.parts.chat.digest(),
+      logId: chat.logId,
+      position: chat.position,
+      digest: chat.digest(),
       differs: this.parts.differing(),
       clockAheadMs: this.logClock.ownAheadMs,
-      files: this.parts.chat.table(Files).size,
-      fileBytes: this.parts.chat.table(Files).used,
-      fileQuota: this.parts.chat.limits.fileQuota,
+      files: chat.table(Files).size,
+      fileBytes: chat.table(Files).used,
+      fileQuota: chat.limits.fileQuota,
     };
   }
 
@@ -461,7 +473,7 @@ export class ServerCore {
   /** Proposes what is waiting, then returns and clears the accumulated effects. */
   private take(): readonly ServerEffect[] {
     this.uploads.settle();
-    if (!this.checkpoints.isFarBehind) this.pending.proposeTo(this.replica, this.parts.propose, this.nowMs());
+    if (!this.checkpoints.isFarBehind) this.parts.pending.proposeTo(this.replica, this.parts.propose, this.nowMs());
     const effects = this.out;
     this.out = [];
     return effects;
@@ -501,7 +513,7 @@ export class ServerCore {
         this.restoring.onLatestSnapshot(from, message);
         break;
       case 'FileChunk':
-        this.restoring.onChunk(from, message);
+        this.restoring.fetching.onChunk(from, message);
         break;
       default:
         this.carry(this.replica.step(from, message, this.nowMs(), requestId));
@@ -510,8 +522,7 @@ export class ServerCore {
 
   private onForked(peer: number): void {
     this.replica.disregard(peer);
-    const text = `server ${peer} has a different history than this server: ignoring its messages`;
-    this.out.push({ type: 'log', level: 'warn', text });
+    this.parts.log('warn', `server ${peer} has a different history than this server: ignoring its messages`);
   }
 
   /** Fetches a damaged file from a peer, unless the file is no longer in use. */
@@ -523,8 +534,11 @@ export class ServerCore {
 
   /** Runs several times per `retryMs`, so that overdue proposals are retried promptly. */
   private retry(): void {
-    this.retryDueMs = this.nowMs() + this.options.limits.server.retryMs / 4;
-    this.requests.retry();
+    const { retryMs } = this.options.limits.server;
+    this.retryDueMs = this.nowMs() + retryMs / 4;
+    this.openings.proposeOlderThan(retryMs);
+    this.parts.pending.overdueAgain(retryMs, this.nowMs());
+    this.parts.rateLimiter.cleanUp(this.nowMs());
   }
 
   private propose(commands: readonly Uint8Array[]): void {
@@ -600,39 +614,36 @@ export class ServerCore {
     // This server already has all rounds before the snapshot, so it keeps its state and adopts only the files.
     if (this.replica.view().committed >= round) return this.checkpoints.adopt(snapshot);
     // The clients reconnect and send again whatever was not confirmed.
-    this.pending.clear();
-    for (const assignment of this.clients.assignments()) {
-      this.clients.unassign(assignment);
-      this.out.push({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
-    }
+    this.parts.pending.clear();
+    for (const { assignment } of this.clients.all()) this.parts.unassign(assignment);
     this.parts.chat = chat;
     this.parts.history = historyOf(snapshot);
     this.applier.continueFrom(round);
     this.checkpoints.continueFrom(snapshot);
-    this.out.push({ type: 'log', level: 'info', text: `continuing from the snapshot at round ${round}` });
+    this.parts.log('info', `continuing from the snapshot at round ${round}`);
     this.carry(this.replica.install(round, this.nowMs(), chat.cluster.change));
   }
 
   private onMembers(servers: readonly number[]): void {
     const { id } = this.options;
     this.logClock.members = servers.length;
-    const text = `the members are ${servers.join(', ')} from round ${this.applier.applied} on`;
-    this.out.push({ type: 'log', level: 'info', text });
+    this.parts.log('info', `the members are ${servers.join(', ')} from round ${this.applier.applied} on`);
     if (!servers.includes(id)) this.out.push({ type: 'toBalancer', frame: { type: 'leaving', differs: false } });
   }
 
-  /** Commands proposed under the last leader may be lost. Proposes them again, in order for each session. */
+  /** Commands proposed under the last leader may be lost. Proposes them again: first session openings, then commands. */
   private onRole({ role, leader, reason }: Extract<Effect, { readonly type: 'role' }>): void {
     this.isActive = true;
     this.logClock.onLeader(role === 'leader');
     const who = role === 'leader' ? 'this server' : `server ${leader.server}`;
     const without = role === 'candidate' ? 'stands for election' : 'no leader';
     const what = leader.server === 0 ? without : `${who} leads, ballot ${showBallot(leader)}`;
-    this.out.push({ type: 'log', level: 'info', text: `${what}: ${reason}` });
+    this.parts.log('info', `${what}: ${reason}`);
     if (leader.server === 0) return;
     this.counters.leaderChanges += 1;
     this.housekeeping.onLeader(leader);
-    this.requests.proposeAgain();
+    this.openings.proposeOlderThan(0);
+    this.parts.pending.allAgain();
     this.uploads.propose();
   }
 }

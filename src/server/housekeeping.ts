@@ -9,9 +9,7 @@ import { hasLogId } from '../chat/log-id';
 import { randomInt } from '../lib/prng';
 import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../protocol/wire/batch';
-import type { ServerMessage } from '../protocol/wire/client';
 import type { Assignment } from '../protocol/wire/frames';
-import { address } from './clients/assigned';
 import type { ServerParts } from './parts';
 
 /** The maximum number of sessions whose online status is corrected in one pass. */
@@ -34,11 +32,11 @@ export class Housekeeping {
   private missed = new Map<string, number>();
 
   constructor(private readonly parts: ServerParts) {
-    this.touchDueMs = this.nowMs() + parts.options.limits.server.touchMs;
+    this.touchDueMs = this.parts.nowMs() + parts.options.limits.server.touchMs;
   }
 
   tick(): void {
-    const now = this.nowMs();
+    const now = this.parts.nowMs();
     this.parts.logClock.tick();
     this.watchMajority(now);
     if (now >= this.touchDueMs) this.touch(now);
@@ -48,7 +46,7 @@ export class Housekeeping {
   /** Call on a leader change. The first leader of a new cluster proposes the log ID; any later log ID entry is ignored. */
   onLeader(ballot: Ballot): void {
     const { options, chat, propose } = this.parts;
-    this.leaderSinceMs = this.nowMs();
+    this.leaderSinceMs = this.parts.nowMs();
     if (ballot.server !== options.id) return;
     if (!hasLogId(chat.logId)) {
       const digits = Array.from({ length: 16 }, () => randomInt(options.random, 0, 16).toString(16));
@@ -59,39 +57,31 @@ export class Housekeeping {
 
   /** Puts the leader's configuration into the log. All servers follow the log, not their own configuration. */
   private proposeConfigured(): void {
-    this.proposeLimits();
-    this.proposeAccess();
-  }
-
-  private proposeAccess(): void {
-    const { options, chat, propose, send } = this.parts;
-    if (!hasLogId(chat.logId) || sameRules(chat.access, options.access)) return;
-    send({ type: 'log', level: 'info', text: 'applying the configured access rules' });
-    propose([encodeEntry({ type: 'access', rules: options.access })]);
-  }
-
-  private proposeLimits(): void {
-    const { options, chat, propose, send } = this.parts;
+    const { options, chat, propose, log } = this.parts;
     const limits = options.limits.chat;
     const names = differingLimits(chat.limits, limits);
-    if (names.length === 0) return;
-    const changes = names.map((name) => `${name} from ${chat.limits[name]} to ${limits[name]}`).join('; ');
-    send({ type: 'log', level: 'info', text: `applying the configured limits of the chat: ${changes}` });
-    propose([encodeEntry({ type: 'limits', limits })]);
+    if (names.length > 0) {
+      const changes = names.map((name) => `${name} from ${chat.limits[name]} to ${limits[name]}`).join('; ');
+      log('info', `applying the configured limits of the chat: ${changes}`);
+      propose([encodeEntry({ type: 'limits', limits })]);
+    }
+    if (hasLogId(chat.logId) && !sameRules(chat.access, options.access)) {
+      log('info', 'applying the configured access rules');
+      propose([encodeEntry({ type: 'access', rules: options.access })]);
+    }
   }
 
   /** Tells a newly assigned client about an ongoing outage, because it cannot open a session without a majority. */
   onAssigned(assignment: Assignment): void {
     const client = this.parts.clients.get(assignment);
     if (!client || this.told === '') return;
-    const message: ServerMessage = { type: 'state', majority: false, reason: this.told };
-    this.parts.send({ type: 'toClients', to: [address(client)], message });
+    this.parts.sendTo(client, { type: 'state', majority: false, reason: this.told });
   }
 
   onGone(assignment: Assignment): void {
     const client = this.parts.clients.unassign(assignment);
     if (!client || client.session === '') return;
-    const dueMs = this.nowMs() + this.parts.options.limits.server.unassignGraceMs;
+    const dueMs = this.parts.nowMs() + this.parts.options.limits.server.unassignGraceMs;
     this.vanished.set(client.openId, { session: client.session, dueMs });
   }
 
@@ -156,21 +146,16 @@ export class Housekeeping {
       this.lostMajorityAtMs = undefined;
       if (this.told === '') return;
       this.told = '';
-      this.tellAll({ type: 'state', majority, reason: 'a majority of the servers is connected again' });
+      this.parts.sendToAll([...this.parts.clients.all()], {
+        type: 'state',
+        majority,
+        reason: 'a majority of the servers is connected again',
+      });
       return;
     }
     this.lostMajorityAtMs ??= now;
     if (this.told !== '' || now - this.lostMajorityAtMs < this.parts.options.limits.server.noMajorityAfterMs) return;
     this.told = leader === 0 ? NO_MAJORITY : NO_LEADER;
-    this.tellAll({ type: 'state', majority, reason: this.told });
-  }
-
-  private tellAll(message: ServerMessage): void {
-    const to = Array.from(this.parts.clients.all(), address);
-    if (to.length > 0) this.parts.send({ type: 'toClients', to, message });
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
+    this.parts.sendToAll([...this.parts.clients.all()], { type: 'state', majority, reason: this.told });
   }
 }

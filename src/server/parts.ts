@@ -12,13 +12,13 @@ import type { BroadcastMessage, PaxosReply, PaxosRequest } from '../paxos/messag
 import type { PaxosLimits } from '../paxos/options';
 import type { ReplicaView } from '../paxos/replica';
 import type { ServerMessage } from '../protocol/wire/client';
-import type { Addressee, ServerFrame } from '../protocol/wire/frames';
+import type { Addressee, Assignment, ServerFrame } from '../protocol/wire/frames';
 import type { Declined, NoLogId, RestoreMessage, ServerStatus, StateDigest, Typing } from '../protocol/wire/peer';
 import type { Snapshot } from '../store/data-folder/snapshot-file';
 import type { History } from '../store/history/history';
 import type { FileTask } from '../store/journal/work';
 import type { IndexTask } from '../store/search/tasks';
-import type { AssignedClients } from './clients/assigned';
+import type { AssignedClient, AssignedClients } from './clients/assigned';
 import type { Pending } from './clients/pending';
 import type { QueryQueue } from './clients/query-queue';
 import type { RateLimiter } from './clients/rate-limiter';
@@ -64,10 +64,16 @@ export interface ServerParts {
   readonly rateLimiter: RateLimiter;
   readonly counters: Counters;
   readonly logClock: LogClock;
-  /** On the monotonic clock. */
+  /** Reads the monotonic clock. `startedAtMs` is its value when the server started. */
+  readonly nowMs: () => number;
   readonly startedAtMs: number;
   /** Adds an effect to those that the core returns next. */
   readonly send: (effect: ServerEffect) => void;
+  readonly sendTo: (client: AssignedClient, message: ServerMessage) => void;
+  readonly sendToAll: (clients: readonly AssignedClient[], message: ServerMessage) => void;
+  readonly log: (level: 'info' | 'warn' | 'error', text: string) => void;
+  /** Ends a client's assignment, both here and at its balancer. The client then reconnects. */
+  readonly unassign: (assignment: Assignment) => void;
   /** Truncates the Paxos log below this round, which must be covered by a stored snapshot. */
   readonly cut: (below: Round) => void;
   /** Installs a peer's snapshot. Call once the snapshot and all files that it lists are stored. */

@@ -228,7 +228,7 @@ export const mutants: readonly Mutant[] = [
   mutant('acknowledges-before-the-commit', {
     path: 'src/server/clients/client-requests.ts',
     from: 'pending.add(client.session, logged, firstSeq, count, entry);',
-    to: 'pending.add(client.session, logged, firstSeq, count, entry);\n    const firstPosition = chat.position + 1;\n    this.tell(client, { type: "acks", runs: [{ firstSeq, count, firstPosition, round: 0 }] });',
+    to: 'pending.add(client.session, logged, firstSeq, count, entry);\n    const firstPosition = chat.position + 1;\n    this.parts.sendTo(client, { type: "acks", runs: [{ firstSeq, count, firstPosition, round: 0 }] });',
   }),
   mutant('resumes-from-the-position-of-the-server', {
     path: 'src/client/session/session.ts',

@@ -1,5 +1,6 @@
 /** The clients that balancers have assigned to this server, indexed by assignment, session and person. */
 import type { PersonKey, SessionId } from '../../chat/ids';
+import { addTo, removeFrom } from '../../lib/multimap';
 import type { TokenBucket } from '../../lib/rate';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
 
@@ -89,14 +90,17 @@ export class AssignedClients {
     return this.byPerson.get(person) ?? [];
   }
 
+  /** The clients of a person that have caught up, and so receive updates as they happen. */
+  liveOf(person: PersonKey): readonly AssignedClient[] {
+    return [...this.ofPerson(person)].filter(({ live }) => live);
+  }
+
   /** Records that the client's session is open and belongs to `person`. */
   open(client: AssignedClient, person: PersonKey): void {
     if (client.person === person) return;
     this.close(client);
     client.person = person;
-    const own = this.byPerson.get(person);
-    if (own) own.add(client);
-    else this.byPerson.set(person, new Set([client]));
+    addTo(this.byPerson, person, client);
   }
 
   /**
@@ -135,9 +139,7 @@ export class AssignedClients {
   }
 
   private close(client: AssignedClient): void {
-    const own = this.byPerson.get(client.person);
-    own?.delete(client);
-    if (own?.size === 0) this.byPerson.delete(client.person);
+    removeFrom(this.byPerson, client.person, client);
     client.person = '';
     client.live = false;
     client.watched = [];
@@ -145,10 +147,6 @@ export class AssignedClients {
 
   all(): IterableIterator<AssignedClient> {
     return this.byAssignment.values();
-  }
-
-  assignments(): readonly Assignment[] {
-    return [...this.byAssignment.keys()];
   }
 
   /** The sessions that are open here, which means that their `open` is committed. */

@@ -6,7 +6,7 @@ import { EXIT } from '../../lib/exit';
 import { type Assignment, OLDEST_VERSION, REFUSAL_TEXTS, type RefuseReason } from '../../protocol/wire/frames';
 import type { Housekeeping } from '../housekeeping';
 import type { ServerParts } from '../parts';
-import { type AssignedClient, address, balancerOf } from './assigned';
+import { type AssignedClient, balancerOf } from './assigned';
 
 /** A balancer replies to each heartbeat. After this many go unanswered, client traffic from it is probably being lost too. */
 const UNANSWERED_BEATS = 8;
@@ -71,8 +71,7 @@ export class Balancers {
    */
   onBack(at: number, nowMs: number): void {
     this.beat(at, nowMs);
-    const to = this.clientsOf(at).map(address);
-    if (to.length > 0) this.parts.send({ type: 'toClients', to, message: { type: 'alive' } });
+    this.parts.sendToAll(this.clientsOf(at), { type: 'alive' });
   }
 
   /** Stops the server if all balancers refuse it (a single one may have a stale configuration), or if any reports a duplicate ID. */
@@ -86,7 +85,7 @@ export class Balancers {
       this.parts.send({ type: 'stop', status: EXIT.removed, reason: `${reason}, unless this server was removed` });
     } else if (why === 'duplicate-server' || (why !== 'unknown-server' && byAll)) {
       this.parts.send({ type: 'stop', status: EXIT.refused, reason });
-    } else if (isNew) this.parts.send({ type: 'log', level: 'warn', text: reason });
+    } else if (isNew) this.parts.log('warn', reason);
   }
 
   /** Whether this may be a newly added server. It can start, and even vote, before any balancer has the new configuration. */
@@ -101,11 +100,7 @@ export class Balancers {
     for (const [at, balancer] of this.all.entries()) {
       if (balancer.abandoned || nowMs - (balancer.heardMs ?? nowMs) < ABANDONED_MS) continue;
       balancer.abandoned = this.dropClients(at);
-      this.parts.send({
-        type: 'log',
-        level: 'warn',
-        text: `${balancer.name} has not answered for ${ABANDONED_MS / 1000} s`,
-      });
+      this.parts.log('warn', `${balancer.name} has not answered for ${ABANDONED_MS / 1000} s`);
     }
   }
 

@@ -34,7 +34,6 @@ import {
   eventOfRoom,
   isMessage,
   type Missed,
-  type PageQuery,
   readMissed,
   readPageWithLater,
   thinned,
@@ -46,11 +45,11 @@ import type { PushRequests } from '../push/push-requests';
 import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
 import { readFound, searchedRooms } from '../search/results';
-import { type AssignedClient, address } from './assigned';
+import type { AssignedClient } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { readContent } from './downloads';
 import { MessageChecks } from './message-checks';
-import { Openings } from './openings';
+import type { Openings } from './openings';
 import { payerFor } from './tree-rate';
 import type { TypingUpdates } from './typing-updates';
 import type { Uploads } from './uploads';
@@ -84,17 +83,16 @@ const NO_FILE = 'there is no such file; it may have been deleted';
 export const MAX_SUBMITTED = 128;
 
 export class ClientRequests {
-  private readonly openings: Openings;
   private readonly checks: MessageChecks;
 
   constructor(
     private readonly parts: ServerParts,
+    private readonly openings: Openings,
     private readonly typing: TypingUpdates,
     private readonly uploads: Uploads,
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
   ) {
-    this.openings = new Openings(parts);
     this.checks = new MessageChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
   }
 
@@ -102,14 +100,10 @@ export class ClientRequests {
     const client = this.parts.clients.get(assignment);
     if (!client) {
       // The balancer routes a client here that this server has no record of. Ending the assignment makes the client reconnect.
-      this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
-      return;
+      return this.parts.unassign(assignment);
     }
-    if ('bad' in request) {
-      this.tell(client, { type: 'error', id: 0, seq: 0, code: 'bad-request', message: request.bad });
-      return;
-    }
-    if (request.type === 'greet') this.openings.onGreet(client);
+    if ('bad' in request) this.sendError(client, 0, 'bad-request', request.bad);
+    else if (request.type === 'greet') this.openings.onGreet(client);
     else if (request.type === 'open') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
     else if (request.type === 'content') this.onContent(client, request);
@@ -117,37 +111,25 @@ export class ClientRequests {
     else this.onOpened(client, request);
   }
 
-  /** Proposes again what a leader change may have lost: first the session openings, then each session's commands in order. */
-  proposeAgain(): void {
-    this.openings.proposeAgain();
-    this.parts.pending.allAgain();
-  }
-
-  /** Retries the proposals that are still not committed after `retryMs`. */
-  retry(): void {
-    this.openings.retry();
-    this.parts.pending.overdueAgain(this.parts.options.limits.server.retryMs, this.nowMs());
-    this.parts.pending.cleanUp(this.nowMs());
-  }
-
-  tick(): void {
-    this.openings.tick();
-  }
-
   /** Notifies the client that it is being rate limited, so its commands are delayed. */
   tellSlowed(session: SessionId): void {
     const { clients, options } = this.parts;
     const client = clients.ofSession(session);
-    if (client) this.tell(client, { type: 'slowed', perSecond: options.limits.server.postsPerSecond });
+    if (client) this.parts.sendTo(client, { type: 'slowed', perSecond: options.limits.server.postsPerSecond });
   }
 
   /** The cluster status query needs no session, because no session can be opened while there is no majority. */
-  private onClusterQuery(client: AssignedClient, request: RequestOf<'cluster'>): void {
-    const isTaken = this.parts.queries.enqueue(`assignment ${client.assignment}`, (done) => {
-      if (this.parts.clients.get(client.assignment) === client) this.onCluster(client, request);
+  private onClusterQuery(client: AssignedClient, { id }: RequestOf<'cluster'>): void {
+    const { queries, clients, options, view, sendTo } = this.parts;
+    const start = (done: Done) => {
+      if (clients.get(client.assignment) !== client) return done(0);
+      const { role, ballot } = view();
+      const servers = serverSummaries(this.parts);
+      const followed = role === 'candidate' ? NO_BALLOT : ballot;
+      sendTo(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
       done(0);
-    });
-    if (!isTaken) this.tellTooMany(client, request.id);
+    };
+    if (!queries.enqueue(`assignment ${client.assignment}`, start)) this.tellTooMany(client, id);
   }
 
   private onOpened(
@@ -155,22 +137,13 @@ export class ClientRequests {
     request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
+    const id = 'id' in request ? request.id : 0;
     if (request.type !== 'read' && request.type !== 'chunk' && this.parts.chat.isWebhook(client.person)) {
-      const id = 'id' in request ? request.id : 0;
-      return this.tell(client, {
-        type: 'error',
-        id,
-        seq: 0,
-        code: 'not-allowed',
-        message: 'a webhook can only post, not read',
-      });
+      return this.sendError(client, id, 'not-allowed', 'a webhook can only post, not read');
     }
     if (request.type !== 'read' && (request.type === 'pushes') !== maySend(this.parts.chat, client.session)) {
-      const [id, message] = [
-        'id' in request ? request.id : 0,
-        'only a gateway may request push notifications, and its push session may request nothing else',
-      ];
-      return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message });
+      const message = 'only a gateway may request push notifications, and its push session may request nothing else';
+      return this.sendError(client, id, 'not-allowed', message);
     }
     if (request.type === 'typing') return this.typing.onClient(client, request.room, request.on);
     if (request.type === 'active') return this.pushes.onActive(client, request.on);
@@ -179,12 +152,12 @@ export class ClientRequests {
     // Uploads and searches may wait for the log or the index, so they get their own queues and do not block the session's reads.
     const queue = request.type === 'chunk' || request.type === 'search' ? `${request.type} ${session}` : session;
     const isTaken = this.parts.queries.enqueue(queue, start, payerFor(this.parts.chat, person));
-    if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
+    if (!isTaken) this.tellTooMany(client, id);
   }
 
   private tellTooMany(client: AssignedClient, id: number): void {
     const message = `too many queries at once: ${this.parts.options.limits.server.queriesOfClient} are still in progress; try again in a moment`;
-    this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUERIES, message });
+    this.sendError(client, id, TOO_MANY_QUERIES, message);
   }
 
   /** @param done must be called exactly once, with the size of the response in bytes, even if no response is sent */
@@ -213,28 +186,18 @@ export class ClientRequests {
 
   private onSubmit(client: AssignedClient, request: RequestOf<'submit'>): void {
     const group = decodeGroup(request.group);
-    if ('bad' in group) {
-      this.tell(client, { type: 'error', id: 0, seq: 0, code: 'bad-request', message: group.bad });
-      return;
-    }
-    if (group.session !== client.session) {
-      const message = 'the commands belong to another session';
-      this.tell(client, { type: 'error', id: 0, seq: group.firstSeq, code: 'bad-session', message });
-      return;
-    }
-    const { firstSeq, commands } = group;
-    const count = countOfAll(commands);
-    if (count > MAX_SUBMITTED) {
-      const message = `one request can have at most ${MAX_SUBMITTED} commands`;
-      this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'bad-request', message });
-      return;
+    if ('bad' in group) return this.sendError(client, 0, 'bad-request', group.bad);
+    const { session, firstSeq, commands } = group;
+    const refuse = (code: string, message: string) => this.sendError(client, 0, code, message, firstSeq);
+    if (session !== client.session) return refuse('bad-session', 'the commands belong to another session');
+    if (countOfAll(commands) > MAX_SUBMITTED) {
+      return refuse('bad-request', `one request can have at most ${MAX_SUBMITTED} commands`);
     }
     if (versionNeededBy(group) > this.parts.chat.cluster.version) {
       // The client sends the group again, so it is applied once the upgrade is complete.
       const message =
         'this command is not available until all servers are upgraded; synod members shows their versions';
-      this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'upgrading', message });
-      return;
+      return refuse('upgrading', message);
     }
     if (commands.some(({ type }) => type === 'messages' || type === 'direct')) this.typing.onSubmit(client);
     this.checks.add(client, group, request.group);
@@ -248,7 +211,7 @@ export class ClientRequests {
     const logged = session?.lastSeq ?? 0;
     if (session && firstSeq + count - 1 <= logged) {
       // The whole group is already committed, so only its outcomes are sent again.
-      for (const message of messagesOf(session.outcomes.of(firstSeq, count))) this.tell(client, message);
+      for (const message of messagesOf(session.outcomes.of(firstSeq, count))) this.parts.sendTo(client, message);
     } else pending.add(client.session, logged, firstSeq, count, entry);
   }
 
@@ -259,17 +222,9 @@ export class ClientRequests {
     const { person } = client;
     const { pageEvents, pageBytes } = this.parts.options.limits.server;
     const size = { events: pageEvents, bytes: pageBytes };
-    const reading = () => {
-      const { chat, history } = this.parts;
-      return readMissed(history, missedRanges(chat, person, after), after, size);
-    };
-    this.read(
-      client,
-      0,
-      done,
-      reading,
-      (missed) => MATCHING_COST * watched.length + this.tellMissed(client, after, missed),
-    );
+    const reading = () => readMissed(this.parts.history, missedRanges(this.parts.chat, person, after), after, size);
+    const answer = (missed: Missed) => MATCHING_COST * watched.length + this.tellMissed(client, after, missed);
+    this.read(client, 0, done, reading, answer);
   }
 
   /**
@@ -290,7 +245,7 @@ export class ClientRequests {
       (result, read) => done(read + (this.isOpen(client, session) ? answer(result) : 0)),
       () => {
         const message = `a file with these messages is damaged on server ${options.id}; ask its operator to run synod verify`;
-        if (this.isOpen(client, session)) this.tell(client, { type: 'error', id, seq: 0, code: 'damaged', message });
+        if (this.isOpen(client, session)) this.sendError(client, id, 'damaged', message);
         done(0);
       },
     );
@@ -323,7 +278,7 @@ export class ClientRequests {
     const live = through >= chat.position;
     // A live client stays live: it only reads again after a lost event, or the request is a duplicate or late.
     client.live ||= live && !chat.isWebhook(client.person);
-    this.tell(client, {
+    this.parts.sendTo(client, {
       type: 'page',
       after,
       through,
@@ -334,10 +289,17 @@ export class ClientRequests {
     return bytesOf(runs);
   }
 
-  private onHistory(client: AssignedClient, request: RequestOf<'history'>, done: Done): void {
-    const { id, room } = request;
-    const query = this.pageOf(client, request);
-    if (!query) return done(0);
+  private onHistory(client: AssignedClient, { id, room, before, limit }: RequestOf<'history'>, done: Done): void {
+    const { chat, options } = this.parts;
+    const key = this.readable(client, id, room);
+    if (key === undefined) return done(0);
+    const query = {
+      room: key,
+      before: before === 0 ? Number.POSITIVE_INFINITY : before,
+      limit: Math.min(Math.max(limit, 1), options.limits.server.pageEvents),
+      floor: chat.floorOf(key),
+      floorIndex: (chat.roomsByKey.get(key) as Room).floor.index,
+    };
     const reading = () => readPageWithLater(this.parts.history, query);
     this.read(client, id, done, reading, (page) => {
       // Events other than messages fill at most half a page. A page with no message would look like the start of the room.
@@ -350,7 +312,7 @@ export class ClientRequests {
       const cut = fitting.length < runs.length;
       const later = this.shown(page.later).filter(({ target = 0 }) => target >= (fitting[0]?.index ?? 0));
       const seen = { runs: this.seenBy(client.person, fitting), later: this.seenBy(client.person, later) };
-      this.tell(client, { type: 'history', id, room, ...seen, more: page.more || cut });
+      this.parts.sendTo(client, { type: 'history', id, room, ...seen, more: page.more || cut });
       return bytesOf(fitting) + bytesOf(later);
     });
   }
@@ -359,14 +321,14 @@ export class ClientRequests {
     const { id, room: name, onlyJoined, ...query } = request;
     const { person, session } = client;
     const problem = refuseQuery(request);
-    if (problem) this.tell(client, { type: 'error', id, seq: 0, code: 'bad-text', message: problem });
+    if (problem) this.sendError(client, id, 'bad-text', problem);
     const room = name === '' || problem ? '' : this.readable(client, id, name);
     if (room === undefined || problem) return done(0);
     const { position, roomsByKey } = this.parts.chat;
     let requestedAtMs = 0;
     const task = (): Find => {
       const { chat } = this.parts;
-      requestedAtMs = this.nowMs();
+      requestedAtMs = this.parts.nowMs();
       const rooms = room === '' ? searchedRooms(chat, person, onlyJoined) : [room];
       const author = chat.people.get(chat.nicks.holderOf(query.from) ?? '')?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
@@ -374,7 +336,7 @@ export class ClientRequests {
     };
     this.indexer.find(task, (result) => {
       const cost =
-        SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.nowMs() - requestedAtMs, MAX_PAID_MS);
+        SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.parts.nowMs() - requestedAtMs, MAX_PAID_MS);
       if (!this.isOpen(client, session)) return done(cost);
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);
@@ -395,14 +357,8 @@ export class ClientRequests {
       const { chat } = this.parts;
       const isShown = (run: EventRun) =>
         run.kind !== 'deleted' && chat.keeps(run) && mayRead(chat, client.person, run.room);
-      const runs = this.shown(found.runs).filter(isShown);
-      this.tell(client, {
-        type: 'found',
-        id,
-        runs: this.seenBy(client.person, runs),
-        before: found.before || before,
-        indexed,
-      });
+      const runs = this.seenBy(client.person, this.shown(found.runs).filter(isShown));
+      this.parts.sendTo(client, { type: 'found', id, runs, before: found.before || before, indexed });
       return MATCHING_COST * found.bytes;
     });
   }
@@ -415,7 +371,6 @@ export class ClientRequests {
   private onContent(client: AssignedClient, request: RequestOf<'content'>): void {
     const { id, isPreview } = request;
     const { queries, options } = this.parts;
-    const error = (code: string, message: string): ServerMessage => ({ type: 'error', id, seq: 0, code, message });
     const fileNow = () => {
       const { chat } = this.parts;
       const file = chat.table(Files).get(request.file);
@@ -423,11 +378,12 @@ export class ClientRequests {
       return file && isWhole(file) && !(isPreview && file.previewBytes === 0) ? file : undefined;
     };
     const file = fileNow();
-    if (!file) return this.tell(client, error('no-such-file', NO_FILE));
+    if (!file) return this.sendError(client, id, 'no-such-file', NO_FILE);
     const reading = () => readContent(this.parts.history, file, request, options.limits.server.pageBytes / 2);
     const answer = (content: ServerMessage | undefined) => {
-      const lost = error('damaged', 'a part of this file was lost with a damaged disk');
-      this.tell(client, fileNow()?.number === file.number ? (content ?? lost) : error('no-such-file', NO_FILE));
+      if (fileNow()?.number !== file.number) this.sendError(client, id, 'no-such-file', NO_FILE);
+      else if (content) this.parts.sendTo(client, content);
+      else this.sendError(client, id, 'damaged', 'a part of this file was lost with a damaged disk');
       return 0;
     };
     const start = (done: Done) => this.read(client, id, done, reading, answer);
@@ -442,7 +398,7 @@ export class ClientRequests {
     const { messages, floor } = this.parts.chat.roomsByKey.get(room) as Room;
     const reading = () => answerPlace(request, { room, messages, floor }, this.parts.history);
     this.read(client, request.id, done, reading, (answer) => {
-      this.tell(client, answer);
+      this.parts.sendTo(client, answer);
       return 0;
     });
   }
@@ -453,26 +409,9 @@ export class ClientRequests {
     const reading = () => this.pushes.read(client, request);
     this.read(client, id, done, reading, (work) => {
       const { answer, lookedAt } = this.pushes.answer(client, id, work, (runs) => this.shown(runs));
-      this.tell(client, answer);
+      this.parts.sendTo(client, answer);
       return SCAN_BYTES * lookedAt;
     });
-  }
-
-  /** Builds the page query for a history request. If the client may not read the room, sends it an error and returns undefined. */
-  private pageOf(
-    client: AssignedClient,
-    { id, room: name, before, limit }: RequestOf<'history'>,
-  ): PageQuery | undefined {
-    const { chat, options } = this.parts;
-    const room = this.readable(client, id, name);
-    if (room === undefined) return undefined;
-    return {
-      room,
-      before: before === 0 ? Number.POSITIVE_INFINITY : before,
-      limit: Math.min(Math.max(limit, 1), options.limits.server.pageEvents),
-      floor: chat.floorOf(room),
-      floorIndex: (chat.roomsByKey.get(room) as Room).floor.index,
-    };
   }
 
   /**
@@ -483,8 +422,7 @@ export class ClientRequests {
     const { chat } = this.parts;
     const room = chat.resolveRoom(client.person, name);
     if (room !== undefined && mayRead(chat, client.person, room)) return room;
-    const message = `there is no room or direct message ${name}`;
-    this.tell(client, { type: 'error', id, seq: 0, code: 'no-such-room', message });
+    this.sendError(client, id, 'no-such-room', `there is no room or direct message ${name}`);
     return undefined;
   }
 
@@ -514,9 +452,8 @@ export class ClientRequests {
     const device = state.sessions.get(client.session)?.device ?? '';
     const context = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
     const { answer, scanned } = answerQuery(what, context);
-    if (typeof answer === 'string')
-      this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message: answer });
-    else this.tell(client, { type: 'answer', id, ...answer });
+    if (typeof answer === 'string') this.sendError(client, id, 'not-found', answer);
+    else this.parts.sendTo(client, { type: 'answer', id, ...answer });
     done(JSON.stringify(answer).length + SCAN_BYTES * scanned);
   }
 
@@ -528,38 +465,21 @@ export class ClientRequests {
     const reading = () => eventOfRoom(this.parts.history, room, request, this.parts.chat.floorOf(room));
     this.read(client, id, done, reading, (event) => {
       if (event && this.parts.chat.keeps(event))
-        this.tell(client, { type: 'why', id, agreement: agreementOf(event, this.parts) });
-      else this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message: notThere(request) });
+        this.parts.sendTo(client, { type: 'why', id, agreement: agreementOf(event, this.parts) });
+      else this.sendError(client, id, 'not-found', notThere(request));
       return 0;
     });
-  }
-
-  private onCluster(client: AssignedClient, { id }: RequestOf<'cluster'>): void {
-    const { options, view } = this.parts;
-    const { role, ballot } = view();
-    const servers = serverSummaries(this.parts);
-    const followed = role === 'candidate' ? NO_BALLOT : ballot;
-    this.tell(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
   }
 
   private tellNotOpen(client: AssignedClient, request: ClientRequest): void {
     if (this.openings.isOpening(client)) return; // The client sent this before its `welcome`, and will resend it.
     const id = 'id' in request ? request.id : 0;
-    this.tell(client, {
-      type: 'error',
-      id,
-      seq: 0,
-      code: 'not-open',
-      message: 'no session is open on this connection',
-    });
+    this.sendError(client, id, 'not-open', 'no session is open on this connection');
   }
 
-  private tell(client: AssignedClient, message: ServerMessage): void {
-    this.parts.send({ type: 'toClients', to: [address(client)], message });
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
+  /** @param id the ID of the failed query, or 0 @param seq the sequence number of the first refused command, or 0 */
+  private sendError(client: AssignedClient, id: number, code: string, message: string, seq = 0): void {
+    this.parts.sendTo(client, { type: 'error', id, seq, code, message });
   }
 }
 

@@ -10,6 +10,7 @@ import { isConversation } from '../../chat/names';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
+import { pushTo } from '../../lib/multimap';
 import type { AckRun, ServerMessage, WireRun } from '../../protocol/wire/client';
 import type { AssignedClient, AssignedClients } from './assigned';
 
@@ -70,11 +71,7 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
   stretches.forEach(({ audience, from }, number) => {
     const listeners = live.get(audience) ?? readersOf(runs[from] as EventRun, audience, chat, clients);
     live.set(audience, listeners);
-    for (const client of listeners) {
-      const numbers = stretchesFor.get(client);
-      if (numbers) numbers.push(number);
-      else stretchesFor.set(client, [number]);
-    }
+    for (const client of listeners) pushTo(stretchesFor, client, number);
   });
   const groups = new Map<string, { members: AssignedClient[]; reader: PersonKey; runs: readonly EventRun[] }>();
   for (const [client, numbers] of stretchesFor) {

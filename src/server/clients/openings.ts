@@ -7,11 +7,11 @@
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import { encodeEntry } from '../../protocol/wire/batch';
-import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
+import type { ClientRequest } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
 import { hashOfCode, isProof, NONCE_BYTES, sessionOf } from '../../protocol/wire/proof';
 import type { ServerParts } from '../parts';
-import { type AssignedClient, address } from './assigned';
+import type { AssignedClient } from './assigned';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 
@@ -33,13 +33,12 @@ export class Openings {
   constructor(private readonly parts: ServerParts) {}
 
   onGreet(client: AssignedClient): void {
-    const nonce = client.nonce ?? this.parts.options.randomBytes(NONCE_BYTES);
-    client.nonce = nonce;
-    this.tell(client, { type: 'challenge', nonce });
+    client.nonce ??= this.parts.options.randomBytes(NONCE_BYTES);
+    this.parts.sendTo(client, { type: 'challenge', nonce: client.nonce });
   }
 
   onOpen(client: AssignedClient, request: OpenRequest): void {
-    const now = this.parts.options.clock.monotonicMs();
+    const now = this.parts.nowMs();
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
     // Over the rate limit: drop the request. The client retries.
     if (!client.opens.take(1, now)) return;
@@ -54,7 +53,7 @@ export class Openings {
 
   tick(): void {
     const { options } = this.parts;
-    const now = options.clock.monotonicMs();
+    const now = this.parts.nowMs();
     const perMs = options.limits.server.opensPerSecond / 1000;
     this.left = Math.min(this.left + (now - this.refilledMs) * perMs, MAX_AT_ONCE_MS * perMs);
     this.refilledMs = now;
@@ -66,18 +65,9 @@ export class Openings {
     }
   }
 
-  /** Proposes all uncommitted `open` entries again, because a leader change may have lost them. */
-  proposeAgain(): void {
-    this.proposeOlderThan(0);
-  }
-
-  /** Retries the `open` entries that are still not committed after `retryMs`. */
-  retry(): void {
-    this.proposeOlderThan(this.parts.options.limits.server.retryMs);
-  }
-
-  private proposeOlderThan(ms: number): void {
-    const now = this.parts.options.clock.monotonicMs();
+  /** Proposes again the `open` entries that are still uncommitted `ms` after their last proposal, which may have been lost. */
+  proposeOlderThan(ms: number): void {
+    const now = this.parts.nowMs();
     const again: Uint8Array[] = [];
     for (const { opening } of this.parts.clients.all()) {
       if (!opening || now - opening.proposedAtMs < ms) continue;
@@ -91,14 +81,11 @@ export class Openings {
     const { options, clients } = this.parts;
     const session = sessionOf(request.key, request.salt);
     const refusal = this.refuse(client, request, session);
-    if (refusal) return this.tell(client, { type: 'refused', session, nick: request.nick, ...refusal });
+    if (refusal) return this.parts.sendTo(client, { type: 'refused', session, nick: request.nick, ...refusal });
     // Ignore the request while the client's previous `open` is still uncommitted.
     if (client.opening) return;
     const previous = clients.bind(client, session);
-    if (previous) {
-      clients.unassign(previous.assignment);
-      this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment: previous.assignment } });
-    }
+    if (previous) this.parts.unassign(previous.assignment);
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
     const { device, nick, named, anonymous, resume, position, epoch, settled, visit } = request;
@@ -119,7 +106,7 @@ export class Openings {
       settled,
       visit,
     });
-    client.opening = { bytes, proposedAtMs: options.clock.monotonicMs() };
+    client.opening = { bytes, proposedAtMs: this.parts.nowMs() };
     this.parts.propose([bytes]);
   }
 
@@ -138,9 +125,5 @@ export class Openings {
     if (logId === '' || logId === chat.logId) return undefined;
     const message = `this cluster was restored or replaced since you last connected (log ID ${chat.logId}, not ${logId})`;
     return { code: 'other-log', message };
-  }
-
-  private tell(client: AssignedClient, message: ServerMessage): void {
-    this.parts.send({ type: 'toClients', to: [address(client)], message });
   }
 }

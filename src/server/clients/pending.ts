@@ -158,12 +158,8 @@ export class Pending {
 
   /** Drops the groups of all sessions. Their clients will reconnect and resend them. */
   clear(): void {
-    this.sessions.clear();
+    for (const session of this.sessions.keys()) this.forget(session);
     this.turns.clear();
-    this.bytesByPayer.clear();
-    this.bytesByTree.clear();
-    this.bytesOfAll = 0;
-    this.slowedOfAll = 0;
   }
 
   /**
@@ -206,11 +202,6 @@ export class Pending {
       waiting.retries += 1;
       this.again(session, waiting);
     }
-  }
-
-  /** Frees the rate limiter's idle entries. Call periodically. */
-  cleanUp(nowMs: number): void {
-    this.rateLimiter.cleanUp(nowMs);
   }
 
   private again(session: SessionId, waiting: PendingSession): void {

@@ -8,7 +8,7 @@ import { listenersOf } from '../../chat/rooms';
 import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';
 import type { ServerParts } from '../parts';
-import { type AssignedClient, address } from './assigned';
+import type { AssignedClient } from './assigned';
 
 const EVERY_MS = 300;
 /** The maximum number of people in one batch of updates. The rest wait for the next batch. */
@@ -51,19 +51,16 @@ export class PresenceUpdates {
       );
       for (const room of [...rooms.map(([one]) => one), ...chat.conversations(key)]) addTo(byRoom, room, updates);
       for (const nick of [before, updates.nick]) addTo(byNick, fold(nick), updates);
-      if (rooms.length === 0) this.tell([...clients.ofPerson(key)], [updates]);
+      if (rooms.length === 0) this.tell(clients.liveOf(key), [updates]);
     }
     for (const [key, updates] of byRoom) {
       const room = chat.roomsByKey.get(key);
-      if (room)
-        this.tell(
-          listenersOf(room).flatMap((person) => [...clients.ofPerson(person)]),
-          [...updates],
-        );
+      const listeners = room ? listenersOf(room).flatMap((person) => clients.liveOf(person)) : [];
+      this.tell(listeners, [...updates]);
     }
     for (const client of clients.all()) {
       const updates = client.watched.flatMap((nick) => [...(byNick.get(nick) ?? [])]);
-      if (updates.length > 0) this.tell([client], [...new Set(updates)]);
+      if (client.live && updates.length > 0) this.tell([client], [...new Set(updates)]);
     }
   }
 
@@ -77,9 +74,7 @@ export class PresenceUpdates {
   }
 
   private tell(clients: readonly AssignedClient[], people: readonly Presence[]): void {
-    const { chat, send } = this.parts;
-    const to = clients.filter(({ live }) => live).map(address);
-    const message = { type: 'presence', position: chat.position, edition: this.edition, people } as const;
-    if (to.length > 0) send({ type: 'toClients', to, message });
+    const { chat, sendToAll } = this.parts;
+    sendToAll(clients, { type: 'presence', position: chat.position, edition: this.edition, people });
   }
 }

@@ -8,7 +8,7 @@ import type { PersonKey } from '../../chat/ids';
 import { listenersOf } from '../../chat/rooms';
 import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
-import { type AssignedClient, address } from './assigned';
+import type { AssignedClient } from './assigned';
 
 const EVERY_MS = 250;
 /** The maximum number of typing people per room in one batch. Readers have no use for more names. */
@@ -51,17 +51,16 @@ export class TypingUpdates {
 
   /** Delivers typing indicators to the clients of this server. */
   tell({ people }: Typing): void {
-    const { chat, clients, send } = this.parts;
+    const { chat, clients, sendToAll } = this.parts;
     for (const { person: key, room: where, on } of people) {
       const [person, room] = [chat.people.get(key), chat.roomsByKey.get(where)];
       if (!person || !room) continue;
       const others = listenersOf(room).filter((one) => one !== key);
       // Each member of a direct conversation sees it under a different name, and so gets a separate message.
       for (const readers of room.members.length > 0 ? [others] : others.map((one) => [one])) {
-        const to = readers.flatMap((one) => [...clients.ofPerson(one)].filter(({ live }) => live).map(address));
+        const to = readers.flatMap((one) => clients.liveOf(one));
         const name = chat.nameFor(readers[0] ?? '', where);
-        const message = { type: 'typing', room: name, nick: person.nick, person: person.number, on } as const;
-        if (to.length > 0) send({ type: 'toClients', to, message });
+        sendToAll(to, { type: 'typing', room: name, nick: person.nick, person: person.number, on });
       }
     }
   }

@@ -9,7 +9,7 @@ import { formatBytes } from '../../lib/format';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import type { ServerParts } from '../parts';
-import { type AssignedClient, address } from './assigned';
+import type { AssignedClient } from './assigned';
 import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './tree-rate';
 
 type ChunkRequest = Extract<ClientRequest, { readonly type: 'chunk' }>;
@@ -47,11 +47,11 @@ export class Uploads {
   /** The free disk space of this or another server, in bytes; undefined if there is no recent report. */
   freeOn(server: number): number | undefined {
     const disk = this.disks.get(server);
-    return disk && disk.atMs > this.nowMs() - TOLD_MS ? disk.freeBytes : undefined;
+    return disk && disk.atMs > this.parts.nowMs() - TOLD_MS ? disk.freeBytes : undefined;
   }
 
   onDisk(server: number, freeBytes: number | undefined): void {
-    if (freeBytes !== undefined) this.disks.set(server, { freeBytes, atMs: this.nowMs() });
+    if (freeBytes !== undefined) this.disks.set(server, { freeBytes, atMs: this.parts.nowMs() });
   }
 
   /** Queues a chunk of an upload. @param done called exactly once, with the rate-limit cost in bytes */
@@ -60,11 +60,11 @@ export class Uploads {
     const [file, answer] = [this.fileOf(client, request), this.answerTo(client, request)];
     const isNext = file && index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index);
     if (!isNext || answer.type === 'error') {
-      this.parts.send({ type: 'toClients', to: [address(client)], message: answer });
+      this.parts.sendTo(client, answer);
       return done(COST * bytes.length);
     }
     const entry = encodeEntry({ type: 'chunk', file: file.id, number: file.number, index, bytes });
-    const untilMs = this.nowMs() + this.parts.options.limits.server.retryMs;
+    const untilMs = this.parts.nowMs() + this.parts.options.limits.server.retryMs;
     const { chat } = this.parts;
     const { key, root = key } = payerFor(chat, client.person);
     const payer = { key, root: isExempt(chat, client.person) ? undefined : root };
@@ -75,13 +75,13 @@ export class Uploads {
   /** Acknowledges the chunk in flight if it is committed, drops chunks that have timed out, and proposes the next one. */
   settle(): void {
     const { posts } = this.parts.counters;
-    if (posts !== this.talk.posts) this.talk = { posts, atMs: this.nowMs() };
+    if (posts !== this.talk.posts) this.talk = { posts, atMs: this.parts.nowMs() };
     const { proposed } = this;
-    if (proposed && (this.isStored(proposed) || this.nowMs() >= proposed.untilMs)) {
+    if (proposed && (this.isStored(proposed) || this.parts.nowMs() >= proposed.untilMs)) {
       this.proposed = undefined;
       this.finish(proposed);
     }
-    for (let [first] = this.waiting; first && this.nowMs() >= first.untilMs; [first] = this.waiting) {
+    for (let [first] = this.waiting; first && this.parts.nowMs() >= first.untilMs; [first] = this.waiting) {
       this.waiting = this.waiting.slice(1);
       this.finish(first);
     }
@@ -95,7 +95,7 @@ export class Uploads {
 
   private proposeNext(): void {
     if (this.proposed || this.waiting.length === 0) return;
-    const nowMs = this.nowMs();
+    const nowMs = this.parts.nowMs();
     const next = this.waiting.find(({ payer }) => this.rate.waitMs(payer, nowMs) === 0);
     if (!next) return;
     this.rate.cleanUp(nowMs);
@@ -113,7 +113,7 @@ export class Uploads {
   private finish(chunk: Waiting): void {
     const { client, request, done } = chunk;
     if (this.isStored(chunk) && this.parts.clients.get(client.assignment) === client)
-      this.parts.send({ type: 'toClients', to: [address(client)], message: this.answerTo(client, request) });
+      this.parts.sendTo(client, this.answerTo(client, request));
     done(COST * request.bytes.length);
   }
 
@@ -136,9 +136,5 @@ export class Uploads {
       return { type: 'error', id, seq: 0, code: 'disk-full', message };
     }
     return { type: 'stored', id, chunks, chunkBytes, previewBytes };
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
   }
 }

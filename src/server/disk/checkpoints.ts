@@ -154,8 +154,7 @@ export class Checkpoints {
     if (this.due.length === 1) this.write(checkpoint);
     if (this.due.length > MAX_DUE) this.saveMemory();
     if (!this.isOverloaded) return;
-    const text = 'the disk is too slow: pausing new rounds until more of the history is written';
-    this.parts.send({ type: 'log', level: 'warn', text });
+    this.parts.log('warn', 'the disk is too slow: pausing new rounds until more of the history is written');
   }
 
   /** Discards all local checkpoints, because the server's state was replaced by a peer's snapshot. */
@@ -270,7 +269,7 @@ export class Checkpoints {
     if (this.due[0] !== checkpoint) return;
     if (problem) {
       const text = `${file.name} cannot be read back (${problem.bad}): the log is not truncated, and will keep growing; please report this bug`;
-      this.parts.send({ type: 'log', level: 'error', text });
+      this.parts.log('error', text);
       return yield* this.removeUnused();
     }
     this.skipped = 0;

@@ -83,27 +83,17 @@ export class FileWork {
 
   /** Starts background work at once, bypassing the read queue. The result is undefined if a file is lost. */
   run<Result>(begin: () => Work<Result>, then: (result: Result | undefined) => void): void {
-    const start = () =>
-      this.carry(
-        begin(),
-        then,
-        () => then(undefined),
-        (file) => this.hold(file, { restart: start, isOwn: true }),
-      );
-    start();
+    const wait = (file: string) => this.hold(file, { restart: () => this.run(begin, then), isOwn: true });
+    this.carry(begin(), then, () => then(undefined), wait);
   }
 
   /** Like `run`, but does not wait for a damaged file. Then the result is undefined. */
   runOnce<Result>(begin: () => Work<Result>, then: (result: Result | undefined) => void): void {
-    this.carry(
-      begin(),
-      then,
-      () => then(undefined),
-      (file) => {
-        this.onDamaged(file);
-        then(undefined);
-      },
-    );
+    const giveUp = (file: string) => {
+      this.onDamaged(file);
+      then(undefined);
+    };
+    this.carry(begin(), then, () => then(undefined), giveUp);
   }
 
   /** Whether any background work is blocked on a damaged file. */

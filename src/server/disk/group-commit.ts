@@ -38,8 +38,10 @@ export class GroupCommit {
     this.waiting.push({ write, bytes, then });
     this.bytes += bytes;
     // A slow disk keeps up through larger batches. With a stuck disk the queue would exhaust memory, so fail instead.
-    if (this.bytes > this.limits.waitingBytes) this.fail(stuck(this.bytes));
-    else if (!this.writing) this.written = this.writeAll();
+    if (this.bytes > this.limits.waitingBytes) {
+      const megabytes = Math.round(this.bytes / 1024 ** 2);
+      this.fail(new StorageError('failed', `the disk is stuck: ${megabytes} MiB are waiting to be written`));
+    } else if (!this.writing) this.written = this.writeAll();
   }
 
   /** Resolves when no write is under way. */
@@ -72,11 +74,6 @@ export class GroupCommit {
       this.writing = false;
     }
   }
-}
-
-function stuck(bytes: number): StorageError {
-  const megabytes = Math.round(bytes / 1024 ** 2);
-  return new StorageError('failed', `the disk is stuck: ${megabytes} MiB are waiting to be written`);
 }
 
 function holdsSomething(write: DurableWrite): boolean {

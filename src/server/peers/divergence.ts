@@ -64,7 +64,7 @@ export class Divergence {
    */
   tick(applied: Round, restoring: boolean): void {
     for (const [from, told] of this.waiting) this.compareWith(from, told);
-    const nowMs = this.parts.options.clock.monotonicMs();
+    const nowMs = this.parts.nowMs();
     if (nowMs < this.tellDueMs || restoring || !hasLogId(this.parts.chat.logId)) return;
     this.tellDueMs = nowMs + TELL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
@@ -103,7 +103,9 @@ export class Divergence {
       this.differsAt.delete(from);
       return;
     }
-    if (!this.differsAt.has(from)) this.warnOf(from, round);
+    if (!this.differsAt.has(from)) {
+      this.parts.log('warn', `server ${from} has a different history than this server, noticed at round ${round}`);
+    }
     const since = Math.min(this.differsAt.get(from) ?? round, round);
     this.differsAt.set(from, since);
     const { id } = this.parts.options;
@@ -111,11 +113,6 @@ export class Divergence {
     const alike = equal.filter((one) => one.server !== id && one.round >= since).map(({ server }) => server);
     const voters = [from, ...alike].filter((server) => servers.includes(server));
     if (voters.length > servers.length / 2) this.leave(voters, since);
-  }
-
-  private warnOf(peer: ServerId, round: Round): void {
-    const text = `server ${peer} has a different history than this server, noticed at round ${round}`;
-    this.parts.send({ type: 'log', level: 'warn', text });
   }
 
   private leave(others: readonly ServerId[], round: Round): void {

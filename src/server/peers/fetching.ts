@@ -89,13 +89,13 @@ export class Fetching {
     if (transfer?.requestedAtMs === undefined || transfer.offset !== offset) return;
     transfer.requestedAtMs = undefined;
     transfer.silent.delete(from);
-    this.sources.backOff(from, this.nowMs(), waitMs);
+    this.sources.backOff(from, this.parts.nowMs(), waitMs);
     const isTooLong = offset + bytes.length > transfer.file.bytes;
     if (isTooLong || (bytes.length === 0 && waitMs === 0)) this.leave(transfer);
     else if (bytes.length === 0) this.onNothing(transfer);
     else {
       transfer.offset += bytes.length;
-      transfer.progressAtMs = this.nowMs();
+      transfer.progressAtMs = this.parts.nowMs();
       transfer.writing += 1;
       // Request the next chunks while this one is written.
       this.start();
@@ -112,14 +112,14 @@ export class Fetching {
   }
 
   tick(): void {
-    const lateMs = this.nowMs() - this.timeouts(2);
+    const lateMs = this.parts.nowMs() - this.timeouts(2);
     for (const transfer of this.transfers) {
       const { peer, requestedAtMs } = transfer;
       if (requestedAtMs === undefined || requestedAtMs > lateMs) continue;
       transfer.requestedAtMs = undefined;
       this.onNothing(transfer);
       if (transfer.peer !== 0) continue;
-      this.sources.backOff(peer, this.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
+      this.sources.backOff(peer, this.parts.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
       transfer.silent.add(peer);
       this.endIfGone(transfer);
     }
@@ -167,7 +167,7 @@ export class Fetching {
     this.check(transfer, () => {
       this.refused += 1;
       const text = `server ${transfer.peer} sent a damaged file (${this.refused} so far): ${transfer.file.name}`;
-      this.parts.send({ type: 'log', level: 'warn', text });
+      this.parts.log('warn', text);
       transfer.wrong.push(transfer.peer);
       if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MAX_WRONG_COPIES) this.restart(transfer);
       else this.leave(transfer);
@@ -191,7 +191,7 @@ export class Fetching {
 
   /** Handles a timeout or a busy reply. Releases the peer if it has sent nothing yet, or the transfer has stalled for too long. */
   private onNothing(transfer: Transfer): void {
-    const isStuck = transfer.progressAtMs <= this.nowMs() - this.timeouts(STALL_TIMEOUTS);
+    const isStuck = transfer.progressAtMs <= this.parts.nowMs() - this.timeouts(STALL_TIMEOUTS);
     if (transfer.offset === 0 || isStuck) this.restart(transfer);
   }
 
@@ -208,7 +208,7 @@ export class Fetching {
 
   /** Requests the next chunk of each file whose peer is not in backoff. */
   private sendRequests(): void {
-    const nowMs = this.nowMs();
+    const nowMs = this.parts.nowMs();
     for (const transfer of this.transfers) {
       const { file, offset, requestedAtMs, writing, without, wrong, silent } = transfer;
       if (requestedAtMs !== undefined || !isIncomplete(transfer)) continue;
@@ -224,10 +224,6 @@ export class Fetching {
       const message = { type: 'FetchChunk', name: file.name, offset } as const;
       this.parts.send({ type: 'request', to: transfer.peer, message });
     }
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
   }
 
   /** The duration of `count` request timeouts, in milliseconds. */

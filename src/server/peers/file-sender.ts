@@ -47,7 +47,7 @@ export class FileSender {
     if (waitMs > 0) return tell(NOTHING, waitMs);
     const { transferChunkBytes, restorePauseMs, restorePauseEvents, restoreCreditMs, restoreShare } =
       this.parts.options.limits.server;
-    const startedAtMs = this.nowMs();
+    const startedAtMs = this.parts.nowMs();
     const said = this.parts.chat.position - this.position;
     // Do not throttle under very heavy posting: the peer must receive data faster than it is posted, or it never catches up.
     const isBusy = said > 0 && said <= restorePauseEvents;
@@ -59,7 +59,7 @@ export class FileSender {
       (bytes) => {
         if (bytes && bytes.length < length) this.restoring.repair(file);
         this.reading = false;
-        const nowMs = this.nowMs();
+        const nowMs = this.parts.nowMs();
         const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;
         this.freeAtMs = Math.max(sharedMs, isBusy ? nowMs + restorePauseMs : 0);
         // An empty reply with no retry delay tells the peer to give up on this server's copy, which is damaged or too short.
@@ -70,10 +70,6 @@ export class FileSender {
 
   /** Milliseconds until the next chunk may be read without exceeding `restoreShare`. */
   private pauseMs(): number {
-    return Math.max(0, Math.ceil(this.freeAtMs - this.nowMs()));
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
+    return Math.max(0, Math.ceil(this.freeAtMs - this.parts.nowMs()));
   }
 }

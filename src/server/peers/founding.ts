@@ -47,7 +47,7 @@ export class Founding {
   }
 
   onNoLogId(from: number, logId: string, disk: string): void {
-    if (disk !== '' && logId === this.logs.logId) this.offers.set(from, { disk, atMs: this.nowMs() });
+    if (disk !== '' && logId === this.logs.logId) this.offers.set(from, { disk, atMs: this.parts.nowMs() });
   }
 
   /** Joins the peer's log if its first round names this folder. */
@@ -60,8 +60,8 @@ export class Founding {
   tick(): void {
     if (hasLogId(this.parts.chat.logId)) return;
     if (this.isWaiting) this.requestRounds();
-    if (hasLogId(this.logs.logId) || this.nowMs() < this.tellDueMs) return;
-    this.tellDueMs = this.nowMs() + 2 * this.parts.options.limits.paxos.heartbeatMs;
+    if (hasLogId(this.logs.logId) || this.parts.nowMs() < this.tellDueMs) return;
+    this.tellDueMs = this.parts.nowMs() + 2 * this.parts.options.limits.paxos.heartbeatMs;
     this.parts.send({ type: 'broadcast', message: { type: 'NoLogId', disk: this.offer } });
     this.maybeWarn();
     if (this.offer !== '') this.maybeFound();
@@ -74,19 +74,19 @@ export class Founding {
 
   private requestRounds(): void {
     const { options, send, view } = this.parts;
-    const dueMs = this.nowMs() - options.limits.paxos.requestTimeoutMs;
+    const dueMs = this.parts.nowMs() - options.limits.paxos.requestTimeoutMs;
     for (const to of this.logs.ahead) {
       if ((this.requestedAtMs.get(to) ?? dueMs) > dueMs) continue;
-      this.requestedAtMs.set(to, this.nowMs());
+      this.requestedAtMs.set(to, this.parts.nowMs());
       send({ type: 'request', to, message: { type: 'RequestValue', from: view().committed } });
     }
   }
 
   private maybeFound(): void {
-    const { options, chat, view, send } = this.parts;
+    const { options, chat, view, log } = this.parts;
     const { requestTimeoutMs } = options.limits.paxos;
     const { servers } = view();
-    const nowMs = this.nowMs();
+    const nowMs = this.parts.nowMs();
     this.offers.set(options.id, { disk: this.offer, atMs: nowMs });
     const isFresh = (id: number) => nowMs - (this.offers.get(id)?.atMs ?? -Infinity) <= requestTimeoutMs;
     const founders = servers.filter((id) => id === options.id || (isFresh(id) && this.logs.isBehind(id)));
@@ -96,26 +96,18 @@ export class Founding {
     const isSettled = nowMs - this.ready.sinceMs >= 2 * requestTimeoutMs;
     if (founders[0] !== options.id || 2 * founders.length <= servers.length || !isSettled) return;
     const id = chat.logId + new Digest().row(disks).hex();
-    send({
-      type: 'log',
-      level: 'info',
-      text: `starting the restored log with servers ${founders.join(', ')}: log ID ${id}`,
-    });
+    log('info', `starting the restored log with servers ${founders.join(', ')}: log ID ${id}`);
     this.commit(encodeBatch(chat, [encodeEntry({ type: 'log-id', id, disks, access: options.access })]));
   }
 
   private maybeWarn(): void {
-    const { send, startedAtMs } = this.parts;
-    if (this.hasWarned || this.nowMs() - startedAtMs < WAITING_MS) return;
+    const { log, startedAtMs } = this.parts;
+    if (this.hasWarned || this.parts.nowMs() - startedAtMs < WAITING_MS) return;
     if (!this.isWaiting && this.logs.ahead.length === 0) return;
     this.hasWarned = true;
     const text = this.isWaiting
       ? 'this server was restored, and waits for a majority of the servers: restore the same backup for them, and start them'
       : 'this server has no data, and waits until a majority of the servers has the same log: see synod status';
-    send({ type: 'log', level: 'warn', text });
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
+    log('warn', text);
   }
 }

@@ -96,7 +96,7 @@ export class Members {
 
   /** Warns if this server is stuck: after a membership change, a server with an empty or outdated folder needs the log from a peer. */
   private warnIfLost(nowMs: number): void {
-    const { options, send, view } = this.parts;
+    const { options, log, view } = this.parts;
     const { generation, committed } = view();
     const isStuck = committed === this.looked?.committed;
     this.looked = { atMs: nowMs, committed };
@@ -105,16 +105,16 @@ export class Members {
     this.hasWarned = true;
     const text =
       'still waiting for the log from the other servers; check with synod members that they run, and give them this configuration too';
-    send({ type: 'log', level: 'warn', text });
+    log('warn', text);
   }
 
   private maybeSwitchOn(nowMs: number): void {
-    const { options, chat, propose, send, view } = this.parts;
+    const { options, chat, propose, log, view } = this.parts;
     const { role, peers } = view();
     const version = Math.min(this.speaks, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? 0));
     if (role !== 'leader' || !hasLogId(chat.logId) || version <= this.version) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
-    send({ type: 'log', level: 'info', text: `enabling protocol version ${version}, as all members speak it` });
+    log('info', `enabling protocol version ${version}, as all members speak it`);
     propose([encodeEntry({ type: 'version', version })]);
   }
 }

@@ -113,7 +113,7 @@ export class PeerLogs {
     if (known?.logId === logId) return known;
     if (areOtherLogs(logId, this.logId)) {
       const text = `server ${from} has another log (log ID ${logId}, here ${this.logId}): ignoring its messages`;
-      this.parts.send({ type: 'log', level: 'warn', text });
+      this.parts.log('warn', text);
     }
     const peerLog = { logId, isForked: false, led: undefined, leads: false };
     this.peerLogs.set(from, peerLog);

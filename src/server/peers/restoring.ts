@@ -12,7 +12,7 @@
  * Files that are already on disk are not fetched again: the hash in a file's name verifies its content.
  */
 import { areSameLog } from '../../chat/log-id';
-import type { FileChunk, FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
+import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, type Snapshot } from '../../store/data-folder/snapshot-file';
 import type { Checkpoints } from '../disk/checkpoints';
 import type { ServerParts } from '../parts';
@@ -48,7 +48,7 @@ interface Damage {
 export class Restoring {
   private job: Job | undefined;
   readonly sources: Sources;
-  private readonly fetching: Fetching;
+  readonly fetching: Fetching;
   /** The damaged files, by name. */
   private readonly damaged = new Map<string, Damage>();
   /** The files that the job has got so far, by name. */
@@ -88,11 +88,7 @@ export class Restoring {
   start(peer: number): void {
     // A server must not write to its data folder until it has an incarnation number.
     if (this.active || this.parts.view().standing === 'new') return;
-    this.parts.send({
-      type: 'log',
-      level: 'info',
-      text: `this server is too far behind: asking server ${peer} for a snapshot`,
-    });
+    this.parts.log('info', `this server is too far behind: asking server ${peer} for a snapshot`);
     this.findSnapshot(this.begin(this.parts.view().committed), peer);
   }
 
@@ -101,8 +97,7 @@ export class Restoring {
     if (this.damaged.has(file.name)) return;
     if (this.sources.count === 0) return this.giveUp(file.name);
     this.damaged.set(file.name, { file, againAtMs: undefined, refusedBy: 'nobody' });
-    const text = `${file.name} is damaged or missing: fetching it from another server`;
-    this.parts.send({ type: 'log', level: 'warn', text });
+    this.parts.log('warn', `${file.name} is damaged or missing: fetching it from another server`);
     this.fetching.add([file]);
   }
 
@@ -115,7 +110,7 @@ export class Restoring {
     const isOver = this.active ? this.parts.view().committed > (job.committed ?? 0) : this.damaged.size === 0;
     if (isOver) return this.stop();
     const { requestTimeoutMs } = this.parts.options.limits.paxos;
-    if (job.requested && job.requested.atMs <= this.nowMs() - 2 * requestTimeoutMs)
+    if (job.requested && job.requested.atMs <= this.parts.nowMs() - 2 * requestTimeoutMs)
       this.setAside(job, job.requested.peer);
     if (!job.file || (job.snapshot && job.missing.size === 0)) this.findSnapshot(job);
   }
@@ -133,10 +128,6 @@ export class Restoring {
       job.snapshot = undefined;
       this.fetching.add([file]);
     }
-  }
-
-  onChunk(from: number, chunk: FileChunk): void {
-    this.fetching.onChunk(from, chunk);
   }
 
   private begin(committed: number | undefined): Job {
@@ -164,7 +155,7 @@ export class Restoring {
 
   private requestAgain(): void {
     for (const damage of this.damaged.values()) {
-      if (damage.againAtMs === undefined || damage.againAtMs > this.nowMs()) continue;
+      if (damage.againAtMs === undefined || damage.againAtMs > this.parts.nowMs()) continue;
       damage.againAtMs = undefined;
       this.fetching.add([damage.file]);
     }
@@ -197,7 +188,7 @@ export class Restoring {
         const isOther = !('bad' in opened) && !areSameLog(opened.chat, this.parts.chat);
         const snapshot = isOther ? { bad: 'it does not continue the log of this server' } : opened;
         if ('bad' in snapshot) {
-          this.parts.send({ type: 'log', level: 'warn', text: `cannot use ${file.name}: ${snapshot.bad}` });
+          this.parts.log('warn', `cannot use ${file.name}: ${snapshot.bad}`);
           job.file = undefined;
           // Back off from this peer, which may be running another version.
           return this.setAside(job, job.namedBy);
@@ -234,7 +225,7 @@ export class Restoring {
     // Only a segment needs repair. A damaged snapshot can be dropped: there is a second one, and the next is written soon.
     if (!this.parts.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
-    damage.againAtMs = this.nowMs() + this.backoffMs;
+    damage.againAtMs = this.parts.nowMs() + this.backoffMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }
 
@@ -257,7 +248,7 @@ export class Restoring {
   /** Marks the file as lost, so that work continues without it. Fetching it is still retried periodically. */
   private giveUp(name: string): void {
     const text = `${name} is damaged or missing, and no other server has it: its messages cannot be read; run synod verify`;
-    if (this.parts.files.onLost(name)) this.parts.send({ type: 'log', level: 'warn', text });
+    if (this.parts.files.onLost(name)) this.parts.log('warn', text);
   }
 
   private onRepaired(name: string): void {
@@ -265,24 +256,20 @@ export class Restoring {
     this.parts.files.onRepaired(name);
   }
 
-  private findSnapshot(job: Job, peer = this.sources.next(this.nowMs(), [])): void {
+  private findSnapshot(job: Job, peer = this.sources.next(this.parts.nowMs(), [])): void {
     // Wait while unused files are being removed, because the peer's snapshot might list one of them.
     if (job.requested || peer === undefined || this.checkpoints.removing) return;
-    job.requested = { peer, atMs: this.nowMs() };
+    job.requested = { peer, atMs: this.parts.nowMs() };
     this.parts.send({ type: 'request', to: peer, message: { type: 'FindSnapshot' } });
   }
 
   /** Puts the peer in backoff. */
   private setAside(job: Job, peer: number): void {
     job.requested = undefined;
-    this.sources.backOff(peer, this.nowMs(), this.backoffMs);
+    this.sources.backOff(peer, this.parts.nowMs(), this.backoffMs);
   }
 
   private get backoffMs(): number {
     return BACKOFF_TIMEOUTS * this.parts.options.limits.paxos.requestTimeoutMs;
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
   }
 }

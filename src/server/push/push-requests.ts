@@ -7,7 +7,6 @@ import {
   ACTIVE_MS,
   MAX_SUBSCRIPTIONS_OF_ONE,
   Pushes,
-  type PushNotification,
   presentSender,
   type Subscriber,
   type Subscription,
@@ -16,6 +15,7 @@ import type { PersonKey } from '../../chat/ids';
 import { isPostedMessage } from '../../chat/kinds';
 import type { Person } from '../../chat/people';
 import { clipped, Texts } from '../../chat/text';
+import { addCount } from '../../lib/multimap';
 import { TokenBucket } from '../../lib/rate';
 import { encodeEntry } from '../../protocol/wire/batch';
 import {
@@ -28,7 +28,7 @@ import {
 } from '../../protocol/wire/pushes';
 import { editedMessage, type Missed, readMissed } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/work';
-import { type AssignedClient, address } from '../clients/assigned';
+import type { AssignedClient } from '../clients/assigned';
 import { presentViewOf } from '../clients/delivery';
 import type { ServerParts } from '../parts';
 import { type Due, dueOf, endedNotification, isLost } from './due';
@@ -41,6 +41,8 @@ const MESSAGE_UNITS = 1000;
 /** Rate limit for one client's `active` entries in the log. */
 const ACTIVE_PER_SECOND = 1;
 const ACTIVE_AT_ONCE = 4;
+
+type Filter = (runs: readonly EventRun[]) => readonly EventRun[];
 
 interface Gateway {
   /** The value of `situation()` at the gateway's last query: the sending session, and whether there were subscriptions. */
@@ -60,7 +62,9 @@ interface Chosen {
 /** The data read from the store for one response to a gateway. */
 export interface PushWork {
   readonly missed: Missed;
-  readonly chosen: readonly (Chosen & { readonly message: EventRun | undefined })[];
+  readonly chosen: readonly Chosen[];
+  /** The messages of the chosen pushes, by position. */
+  readonly messages: ReadonlyMap<number, EventRun | undefined>;
   readonly againMs: number;
   readonly lookedAt: number;
 }
@@ -73,21 +77,21 @@ export class PushRequests {
 
   /** Proposes a client's change of activity, but only if the person has subscriptions and the change can affect their pushes. */
   onActive(client: AssignedClient, on: boolean): void {
-    const { chat, logClock, options, propose } = this.parts;
+    const { chat, logClock, propose } = this.parts;
     const { active, subscriptions } = chat.table(Pushes).of(client.person) ?? {};
     if (!active || !subscriptions) return;
     const isHere = active.session === client.session && active.on;
     const isRecent = Math.abs(logClock.now.time - active.at) < ACTIVE_MS / 4;
     const wasNotified = subscriptions.some(({ notifications }) => (notifications.at(-1)?.time ?? 0) > active.at);
     if (on ? isHere && isRecent && !wasNotified : !isHere) return;
-    const nowMs = options.clock.monotonicMs();
+    const nowMs = this.parts.nowMs();
     const bucket = this.activities.get(client) ?? new TokenBucket(ACTIVE_PER_SECOND, ACTIVE_AT_ONCE, nowMs);
     this.activities.set(client, bucket);
     if (bucket.take(1, nowMs)) propose([encodeEntry({ type: 'active', session: client.session, on })]);
   }
 
   onApplied({ runs }: Applied): void {
-    const { chat, clients, send } = this.parts;
+    const { chat, clients, sendTo } = this.parts;
     const { touched, size } = chat.table(Pushes);
     for (const [client, gateway] of this.gateways) {
       if (clients.get(client.assignment) !== client) {
@@ -98,7 +102,7 @@ export class PushRequests {
       const hasWork = gateway.people !== undefined && size > 0 && runs.length + touched.size > 0;
       if (!gateway.isWaiting || (!hasWork && gateway.known === this.situation())) continue;
       gateway.isWaiting = false;
-      send({ type: 'toClients', to: [address(client)], message: { type: 'pushes-due' } });
+      sendTo(client, { type: 'pushes-due' });
     }
   }
 
@@ -121,17 +125,12 @@ export class PushRequests {
     const { pageEvents: events, pageBytes: bytes } = options.limits.server;
     const missed = yield* readMissed(history, ranges, from, { events, bytes });
     const messages = new Map<number, EventRun | undefined>();
-    const withMessages: PushWork['chosen'][number][] = [];
-    for (const one of chosen) {
-      const notification = one.due.type === 'message' ? one.due.notification : undefined;
-      if (notification && !messages.has(notification.position))
-        messages.set(
-          notification.position,
-          yield* unlessDamaged(editedMessage(history, notification.room, notification.index)),
-        );
-      withMessages.push({ ...one, message: notification && messages.get(notification.position) });
+    for (const { due } of chosen) {
+      if (due.type !== 'message' || messages.has(due.notification.position)) continue;
+      const { position, room, index } = due.notification;
+      messages.set(position, yield* unlessDamaged(editedMessage(history, room, index)));
     }
-    return { missed, chosen: withMessages, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };
+    return { missed, chosen, messages, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };
   }
 
   /** Builds the response to a gateway, and counts the items scanned for it. @param shown filters out deleted content */
@@ -139,7 +138,7 @@ export class PushRequests {
     client: AssignedClient,
     id: number,
     work: PushWork,
-    shown: (runs: readonly EventRun[]) => readonly EventRun[],
+    shown: Filter,
   ): { readonly answer: PushesAnswer; readonly lookedAt: number } {
     const { chat } = this.parts;
     const present = presentSender(chat);
@@ -156,7 +155,7 @@ export class PushRequests {
       notifications,
       through,
       saved: chat.table(Pushes).sender.position,
-      pushes: chosen.map((one) => this.pushOf(one, one.message && shown([one.message])[0])),
+      pushes: chosen.map((one) => this.pushOf(one, work.messages, shown)),
       againMs: isSender && Number.isFinite(againMs) ? againMs : undefined,
     };
     return { answer, lookedAt: lookedAt + work.lookedAt };
@@ -185,7 +184,7 @@ export class PushRequests {
     const max = Math.min(MAX_PUSHES, MAX_IN_FLIGHT - busy.size);
     const chosen: Chosen[] = [];
     const inFlight = new Map<number | undefined, number>();
-    for (const person of busy.values()) inFlight.set(person, (inFlight.get(person) ?? 0) + 1);
+    for (const person of busy.values()) addCount(inFlight, person, 1);
     let againMs = Number.POSITIVE_INFINITY;
     for (const person of [...people]) {
       // A sender at capacity needs no retry delay: it queries again when a push completes.
@@ -209,20 +208,18 @@ export class PushRequests {
     return { chosen: chosen.slice(0, max), againMs: chosen.length > max ? 0 : againMs };
   }
 
-  private pushOf({ subscriber, subscription, due }: Chosen, run: EventRun | undefined): DuePush {
+  private pushOf({ subscriber, subscription, due }: Chosen, messages: PushWork['messages'], shown: Filter): DuePush {
     const { chat } = this.parts;
     const { number, endpoint, p256dh, auth, form } = subscription;
     const { person } = subscriber;
     const { number: owner, nick } = chat.people.get(person) as Person;
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };
     if (due.type === 'ended') return { ...push, message: [], ended: due.notifications };
-    if (!run || !isMessageOf(due.notification, run))
+    const stored = messages.get(due.notification.position);
+    const run = stored && shown([stored])[0];
+    if (run?.position !== due.notification.position || !isPostedMessage(run) || run.kind === 'deleted')
       return { ...push, message: [], ended: [endedNotification(chat, subscriber, due.notification, 'quietly')] };
     const short = { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
     return { ...push, message: [presentViewOf(short, person, chat)], ended: [] };
   }
-}
-
-function isMessageOf({ position }: PushNotification, run: EventRun): boolean {
-  return run.position === position && isPostedMessage(run) && run.kind !== 'deleted';
 }

@@ -16,7 +16,7 @@ const CLOSED_HEARTBEATS = 2;
 export function serverSummaries(parts: ServerParts): readonly ServerSummary[] {
   const { options, clients, startedAtMs } = parts;
   const view = parts.view();
-  const nowMs = options.clock.monotonicMs();
+  const nowMs = parts.nowMs();
   const max = Math.max(view.committed, ...view.peers.map(({ committed }) => committed));
   const own = {
     id: options.id,

@@ -63,7 +63,7 @@ export class Indexer {
     private readonly parts: ServerParts,
     private readonly isServing: () => boolean,
   ) {
-    this.addAtMs = this.nowMs() + PAUSE_MS;
+    this.addAtMs = this.parts.nowMs() + PAUSE_MS;
   }
 
   /** Whether the index has applied the erasure at this round, and so contains nothing deleted before it. */
@@ -81,7 +81,7 @@ export class Indexer {
   find(make: () => Find, then: (result: IndexResult) => void): void {
     const { position } = this.parts.history;
     const start = () => this.run(make(), then);
-    this.waiting = [...this.waiting, { position, sinceMs: this.nowMs(), start }];
+    this.waiting = [...this.waiting, { position, sinceMs: this.parts.nowMs(), start }];
     this.tick();
   }
 
@@ -106,7 +106,7 @@ export class Indexer {
   }
 
   tick(): void {
-    const nowMs = this.nowMs();
+    const nowMs = this.parts.nowMs();
     const { position } = this.parts.history;
     if (nowMs >= this.second.untilMs)
       this.second = { untilMs: nowMs + 1000, position, isFlood: position - this.second.position > FLOOD_EVENTS };
@@ -186,8 +186,8 @@ export class Indexer {
 
   /** Backs off only if the same failure repeats. A first failure may be due to a damaged index, which the rebuild fixes. */
   private onFailure(failure: string): void {
-    if (failure === this.lastFailure) this.failedUntilMs = this.nowMs() + PAUSE_MS;
-    else this.parts.send({ type: 'log', level: 'warn', text: `rebuilding the search index: ${failure}` });
+    if (failure === this.lastFailure) this.failedUntilMs = this.parts.nowMs() + PAUSE_MS;
+    else this.parts.log('warn', `rebuilding the search index: ${failure}`);
     this.lastFailure = failure;
   }
 
@@ -195,10 +195,6 @@ export class Indexer {
     this.lastTask += 1;
     this.running.set(this.lastTask, then);
     this.parts.send({ type: 'index', id: this.lastTask, task });
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
   }
 }
 

@@ -177,15 +177,15 @@ describe('a session that posts too fast', () => {
   });
 
   test('is forgotten only after it has been quiet for long enough', () => {
-    const { pending } = paced();
+    const { pending, rateLimiter } = paced();
     say(pending, 'a', 1, 4);
     proposed(pending, 0);
     pending.settle('a', 4, 10);
-    pending.cleanUp(10);
+    rateLimiter.cleanUp(10);
     say(pending, 'a', 5, 6);
     expect([proposed(pending, 10), proposed(pending, 500)]).toEqual([[], ['a5']]);
     pending.settle('a', 6, 600);
-    pending.cleanUp(10_000);
+    rateLimiter.cleanUp(10_000);
     say(pending, 'a', 7, 12);
     expect(proposed(pending, 10_000)).toEqual(['a7', 'a8', 'a9', 'a10']);
   });

@@ -37,8 +37,8 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
   const effects: ServerEffect[] = [];
   const send = (effect: ServerEffect) => effects.push(effect);
   const work = new FileWork(send, LIMITS.server, () => {});
-  const clock = { monotonicMs: () => nowMs };
-  const parts = { options: { clock, limits: LIMITS }, files: work, send } as unknown as ServerParts;
+  const log: ServerParts['log'] = (level, text) => send({ type: 'log', level, text });
+  const parts = { nowMs: () => nowMs, log, options: { limits: LIMITS }, files: work, send } as unknown as ServerParts;
   const fetched: string[] = [];
   const gone: string[] = [];
   /** Who was asked for what, in order. */

@@ -15,6 +15,7 @@ function leader(version: number, generation?: number) {
     chat: { logId: 'a', cluster: { version } },
     view: () => ({ role: 'leader', generation: 0, committed: 5, peers: [{ id: 2 }, { id: 3 }] }),
     send,
+    log: (level: string, text: string) => send({ type: 'log', level, text }),
     propose,
   };
   return { members: new Members(parts as unknown as ServerParts, issueTicket), propose, issueTicket, send };

@@ -33,9 +33,10 @@ async function logOf(
   const effects: ServerEffect[] = [];
   const send = (effect: ServerEffect) => effects.push(effect);
   const files = new FileWork(send, LIMITS.server, () => {});
-  const options = { id: 1, servers: [1, 2, 3], clock: { monotonicMs: () => nowMs }, limits: LIMITS };
+  const options = { id: 1, servers: [1, 2, 3], limits: LIMITS };
   const view = () => ({ standing: 'voter', committed: 5 });
-  const parts = { options, files, send, view, ...more } as unknown as ServerParts;
+  const log: ServerParts['log'] = (level, text) => send({ type: 'log', level, text });
+  const parts = { nowMs: () => nowMs, log, options, files, send, view, ...more } as unknown as ServerParts;
   const restoring = new Restoring(parts, {} as Checkpoints);
   const logs: string[] = [];
   const perform = async (effect: ServerEffect) => {
@@ -48,7 +49,7 @@ async function logOf(
     } else if (message.type === 'FetchChunk' && !peers.isSilent?.(to, message.name)) {
       const { name, offset } = message;
       const bytes = name === peers.file.name ? await peers.files.readRange(name, offset, 1000) : new Uint8Array(0);
-      restoring.onChunk(to, { type: 'FileChunk', name, offset, bytes, waitMs: 0 });
+      restoring.fetching.onChunk(to, { type: 'FileChunk', name, offset, bytes, waitMs: 0 });
     }
   };
   begin(restoring);
