@@ -1,7 +1,8 @@
 /** Runs a server as a process: connects the core, which makes all decisions, to sockets, timers and the disk. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
-import { invariant } from '../lib/assert';
+import { deferred } from '../lib/deferred';
 import type { Durations } from '../lib/durations';
 import { EXIT, ExitError } from '../lib/exit';
 import { balancerName } from '../lib/format';
@@ -11,21 +12,30 @@ import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
 import { senderGeneration } from '../paxos/members';
 import type { RefusalReason } from '../protocol/transport/security';
-import type { Closable, ConnectionState, Dealer, Frames, Requester, Transport } from '../protocol/transport/transport';
+import type {
+  Closable,
+  ConnectionState,
+  Dealer,
+  Frames,
+  Publisher,
+  Requester,
+  Transport,
+} from '../protocol/transport/transport';
 import { unbundled } from '../protocol/wire/bundles';
 import { createClientCodec } from '../protocol/wire/client';
 import { decodeToServer } from '../protocol/wire/frames';
 import { type Checkup, createPeerCodec, type PeerEnvelope } from '../protocol/wire/peer';
 import { loadStored, type StoredServer } from '../store/data-folder/stored';
 import { HistoryError } from '../store/history/bytes';
-import { type Storage, StorageError } from '../store/journal/storage';
+import { isDamagedFile, type Storage, StorageError } from '../store/journal/storage';
+import { executeTask, type FileTask } from '../store/journal/work';
 import type { SearchIndex } from '../store/search/tasks';
 import { assignmentOf } from './clients/assigned';
+import { BalancerOutbox } from './clients/balancer-outbox';
 import { ServerCore } from './core';
 import { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
 import { NO_ANSWER, PeerRequests } from './peers/peer-requests';
-import { MAX_REQUEST_ID, Performer } from './perform';
 import { isBackupMessage } from './reports/backup-requests';
 import type { ServerFigures } from './reports/metrics';
 import { isToolMessage, ToolRequests } from './reports/tool-requests';
@@ -38,6 +48,10 @@ const LINGER_MS = 200;
 const END_MS = 3000;
 /** Peers that cannot be reached this long after the start are named in the log, milliseconds. */
 const UNREACHED_MS = 10_000;
+/** The highest number of a request to a peer. After it the numbers wrap around to 1. */
+const MAX_REQUEST_ID = 2 ** 31;
+
+type PeerMessage = PeerEnvelope['message'];
 
 export interface RunServerOptions {
   readonly config: ClusterConfig;
@@ -73,15 +87,18 @@ export interface RunningServer {
  * @throws TransportError if an address cannot be bound
  */
 export async function runServer(options: RunServerOptions): Promise<RunningServer> {
-  const running = new ServerProcess(options);
-  await running.start();
+  const { config, id, storage, transport } = options;
+  const self = config.servers.find((server) => server.id === id);
+  if (!self) throw new ExitError(EXIT.config, `server ${id} is not in the configuration`);
+  const stored = await loadStored(storage);
+  const running = new ServerProcess(options, self, stored, await transport.bindPublisher(self.pub));
+  await running.start(stored);
   return running;
 }
 
 class ServerProcess implements RunningServer {
-  readonly failed: Promise<ExitError>;
-  private fail: (error: ExitError) => void = () => {};
-  private readonly self: ServerConfig;
+  private readonly failure = deferred<ExitError>();
+  readonly failed = this.failure.promise;
   /** The sockets to each peer. */
   private readonly requesters = new Map<number, Requester>();
   private readonly subscribers = new Map<number, Closable>();
@@ -92,63 +109,45 @@ class ServerProcess implements RunningServer {
   private readonly tools = new ToolRequests(() => this.options.checkHost?.());
   /** Addresses that were not reached yet, by the name of the process that should be there. */
   private readonly unreached = new Map<string, string>();
-  private core: ServerCore | undefined;
-  private performer: Performer | undefined;
-  private commit: GroupCommit | undefined;
+  private readonly core: ServerCore;
+  private readonly commit: GroupCommit;
+  /** The number of the last request sent. It starts at random, because responses to the previous process may still arrive. */
+  private requestId: number;
+  /** The latest unanswered request of each type to each peer. */
+  private readonly unanswered = new Map<string, { readonly message: PeerMessage; readonly requestId: number }>();
   private timers: readonly Cancel[] = [];
   /** The tick timer; undefined until the server has started. */
   private alarm: Alarm | undefined;
   private readonly sockets: Closable[] = [];
+  private readonly balancers: Dealer[] = [];
+  private readonly outbox = new BalancerOutbox(this.balancers);
   private ended = false;
 
-  constructor(private readonly options: RunServerOptions) {
-    const { config, id } = options;
-    const self = config.servers.find((server) => server.id === id);
-    if (!self) throw new ExitError(EXIT.config, `server ${id} is not in the configuration`);
-    this.self = self;
+  constructor(
+    private readonly options: RunServerOptions,
+    private readonly self: ServerConfig,
+    stored: StoredServer,
+    private readonly publisher: Publisher,
+  ) {
+    const { config, storage, machine } = options;
     this.peerCodec = createPeerCodec(config.cluster, options.speaks);
     this.clientCodec = createClientCodec(config.cluster);
     // Half of the peer's request timeout, so that the peer can retry once before it gives up.
-    this.requests = new PeerRequests(options.machine.timers, config.limits.paxos.requestTimeoutMs / 2);
-    this.failed = new Promise((resolve) => {
-      this.fail = resolve;
-    });
-  }
-
-  async start(): Promise<void> {
-    const { config, transport, storage, index, freeBytes, log } = this.options;
-    const stored = await loadStored(storage);
-    const publisher = await transport.bindPublisher(this.self.pub);
-    const core = this.createCore(stored);
-    this.core = core;
-    const balancers = config.balancers.map((balancer, at) => this.connectBalancer(balancer, at));
+    this.requests = new PeerRequests(machine.timers, config.limits.paxos.requestTimeoutMs / 2);
+    this.core = this.createCore(stored);
     this.commit = new GroupCommit(
-      timed(storage, this.options.machine.clock, core.counters.syncs),
+      timed(storage, machine.clock, this.core.counters.syncs),
       config.limits.server,
-      (then) => this.perform(core.onDurable(then)),
+      (then) => this.perform(this.core.onDurable(then)),
       (error) => this.onDiskFailure(error),
     );
-    this.performer = new Performer({
-      id: this.self.id,
-      core,
-      sockets: { publisher, requesters: this.requesters, balancers },
-      commit: this.commit,
-      storage,
-      dataDir: this.self.dataDir,
-      peerCodec: this.peerCodec,
-      clientCodec: this.clientCodec,
-      requestTimeoutMs: config.limits.paxos.requestTimeoutMs,
-      log,
-      onAnswer: (from, payload, requestId) => this.onAnswer(from, payload, requestId),
-      requests: this.requests,
-      firstRequestId: randomInt(this.options.random, 0, MAX_REQUEST_ID),
-      onFiles: (id, result) => this.perform(core.onFiles(id, result)),
-      onIndexTask: (id, task) => void index.run(task).then((result) => this.perform(core.onIndex(id, result))),
-      onDamagedFile: (id, error) => this.perform(core.onDamagedFile(id, error)),
-      onDiskFailure: (error) => this.onDiskFailure(error),
-      onWake: (afterMs) => void this.options.machine.timers.after(afterMs, () => this.perform(core.wake())),
-      onStop: (status, reason) => this.stop(status, reason),
-    });
+    this.requestId = randomInt(options.random, 0, MAX_REQUEST_ID);
+  }
+
+  async start(stored: StoredServer): Promise<void> {
+    const { config, transport, freeBytes, log } = this.options;
+    const { core, publisher, balancers } = this;
+    balancers.push(...config.balancers.map((balancer, at) => this.connectBalancer(balancer, at)));
     const replier = await transport.bindReplier(this.self.rep, (request, answer) => this.onRequest(request, answer));
     this.setServers(config.servers);
     this.sockets.push(publisher, replier, ...balancers);
@@ -169,7 +168,6 @@ class ServerProcess implements RunningServer {
   }
 
   figures(): ServerFigures {
-    invariant(this.core, 'the server has not started');
     return this.core.figures();
   }
 
@@ -183,12 +181,12 @@ class ServerProcess implements RunningServer {
       this.requesters.set(peer.id, this.options.transport.connectRequester(peer.rep));
       this.subscribers.set(peer.id, this.subscribe(peer));
     }
-    this.core?.setPeers(ids);
+    this.core.setPeers(ids);
   }
 
   async close(): Promise<void> {
     if (this.ended) return;
-    if (this.core) this.perform(this.core.leave());
+    this.perform(this.core.leave());
     await this.end();
   }
 
@@ -209,7 +207,7 @@ class ServerProcess implements RunningServer {
         balancers: config.balancers.map(({ id }) => balancerName(id, config.balancers.length)),
         balancerKey: () => this.options.transport.keyAt(config.balancers[0].servers),
         access: config.access,
-        limits: { paxos: config.limits.paxos, chat: config.limits.chat, server: config.limits.server },
+        limits: config.limits,
       },
       stored,
     );
@@ -221,7 +219,7 @@ class ServerProcess implements RunningServer {
     const onConnectionChange = (state: ConnectionState, refused?: RefusalReason) => {
       this.requests.forget(peer.id);
       if (state === 'up') this.unreached.delete(`server ${peer.id}`);
-      if (this.core && !refused) this.perform(this.core.onConnectionChange(peer.id, state));
+      if (!refused) this.perform(this.core.onConnectionChange(peer.id, state));
     };
     return this.options.transport.connectSubscriber(peer.pub, onMessage, onConnectionChange);
   }
@@ -232,7 +230,7 @@ class ServerProcess implements RunningServer {
       sockets.delete(peer);
     }
     this.unreached.delete(`server ${peer}`);
-    if (this.core) this.perform(this.core.onConnectionChange(peer, 'down'));
+    this.perform(this.core.onConnectionChange(peer, 'down'));
   }
 
   /** Logs the peers and balancers that were never reached, to help find a wrong address when a cluster is first set up. */
@@ -243,8 +241,95 @@ class ServerProcess implements RunningServer {
   }
 
   private perform(effects: readonly ServerEffect[]): void {
-    if (!this.ended) this.performer?.perform(effects);
-    if (this.core && !this.ended) this.alarm?.within(this.core.tickMs);
+    if (this.ended) return;
+    for (const effect of effects) this.performOne(effect);
+    this.outbox.flush();
+    if (!this.ended) this.alarm?.within(this.core.tickMs);
+  }
+
+  private performOne(effect: ServerEffect): void {
+    const { storage, index, machine, log } = this.options;
+    switch (effect.type) {
+      case 'persist':
+        this.commit.add(effect.write, effect.then);
+        break;
+      case 'files':
+        void this.runFileTask(effect.id, effect.task);
+        break;
+      case 'index':
+        void index.run(effect.task).then((result) => this.perform(this.core.onIndex(effect.id, result)));
+        break;
+      case 'raiseFormat':
+        storage.raiseFormat().catch((error) => this.onDiskFailure(error));
+        break;
+      case 'broadcast':
+        this.publisher.publish(this.encode(effect.message, this.core.members.speaks));
+        break;
+      case 'request':
+        void this.sendRequest(effect.to, effect.message);
+        break;
+      case 'reply':
+        this.requests.answer(effect.to, effect.requestId, (number) => this.encode(effect.message, number));
+        break;
+      case 'toClients':
+        this.outbox.toClients(effect.to, this.clientCodec.encodeMessage(effect.message));
+        break;
+      case 'toBalancer':
+        this.outbox.toBalancer(effect.frame, effect.balancer);
+        break;
+      case 'wake':
+        machine.timers.after(effect.afterMs, () => this.perform(this.core.wake()));
+        break;
+      case 'log':
+        log[effect.level](effect.text);
+        break;
+      case 'damaged':
+        this.onDiskFailure(new StorageError('differs', `${this.self.dataDir}: ${effect.reason}`));
+        break;
+      case 'stop':
+        this.outbox.flush();
+        this.stop(effect.status, effect.reason);
+        break;
+    }
+  }
+
+  private async runFileTask(id: number, task: FileTask): Promise<void> {
+    try {
+      this.perform(this.core.onFiles(id, await executeTask(task, this.options.storage)));
+    } catch (error) {
+      if (isDamagedFile(error)) this.perform(this.core.onDamagedFile(id, error));
+      else this.onDiskFailure(error);
+    }
+  }
+
+  private encode(message: PeerMessage, requestId: number): Uint8Array {
+    const { logId, logClock, tip, members } = this.core;
+    const envelope = { from: this.self.id, logId, requestId, wallMs: logClock.wallMs, message, tip };
+    return this.peerCodec.encodePeer(envelope, members.version);
+  }
+
+  /** Sends a request to a peer. A timeout is ignored here: the core retries if it needs to. */
+  private async sendRequest(to: number, message: PeerMessage): Promise<void> {
+    const key = `${to} ${message.type}`;
+    const requestId = this.numberOf(key, message);
+    const requester = this.requesters.get(to);
+    const { requestTimeoutMs } = this.options.config.limits.paxos;
+    const payload = this.encode(message, requestId);
+    let answer = await requester?.sendRequest(payload, requestTimeoutMs);
+    // An empty response means that the peer needs more time and has freed its socket for others. Retry once.
+    if (answer?.length === 0) answer = await requester?.sendRequest(payload, requestTimeoutMs);
+    if (!answer?.length) return;
+    if (this.unanswered.get(key)?.requestId === requestId) this.unanswered.delete(key);
+    this.onAnswer(to, answer, requestId);
+  }
+
+  /** A retried request keeps its number, because the peer may have the response ready by now (peer-requests.ts). */
+  private numberOf(key: string, message: PeerMessage): number {
+    const previous = this.unanswered.get(key);
+    if (previous && isDeepStrictEqual(previous.message, message)) return previous.requestId;
+    this.requestId = (this.requestId % MAX_REQUEST_ID) + 1;
+    this.unanswered.set(key, { message, requestId: this.requestId });
+    return this.requestId;
   }
 
   private onPublished(from: number, payload: Uint8Array): void {
@@ -252,7 +337,7 @@ class ServerProcess implements RunningServer {
     if ('bad' in envelope) return this.onBadInput(`PUB of server ${from}`, envelope.bad);
     if (envelope.from !== from)
       return this.onBadInput(`PUB of server ${from}`, `it claims to be server ${envelope.from}`);
-    this.core?.members.onSpeaks(from, envelope.requestId);
+    this.core.members.onSpeaks(from, envelope.requestId);
     this.toCore(envelope);
   }
 
@@ -275,7 +360,7 @@ class ServerProcess implements RunningServer {
     if (isToolMessage(envelope.message)) return answer(this.toTool(envelope));
     if (isBackupMessage(envelope)) {
       const id = this.requests.receive(envelope.from, envelope.message.type, envelope.requestId, answer);
-      if (id !== undefined && this.core) this.perform(this.core.onBackup(envelope.message, id));
+      if (id !== undefined) this.perform(this.core.onBackup(envelope.message, id));
       return;
     }
     if (!this.requesters.has(envelope.from)) {
@@ -287,7 +372,7 @@ class ServerProcess implements RunningServer {
   }
 
   private toCore({ from, logId, wallMs, message, tip }: PeerEnvelope, requestId?: number): void {
-    if (!this.core || this.ended || isToolMessage(message)) return;
+    if (this.ended || isToolMessage(message)) return;
     const servers = this.options.config.founders;
     if ('vector' in message && message.vector.length !== servers.length && senderGeneration(message) === 0) {
       // A peer configured with a different number of servers would compute a different majority. A server without a data folder
@@ -302,11 +387,10 @@ class ServerProcess implements RunningServer {
   }
 
   private toTool({ requestId, message: request }: PeerEnvelope): Uint8Array {
-    if (this.core && request.type === 'MembersRequest' && request.change)
-      this.perform(this.core.proposeChange(request.change));
-    if (this.core && request.type === 'RescueRequest') this.perform(this.core.proposeRescue(request.rescue));
-    const message = this.core && this.tools.answer(request, this.core);
-    if (!this.core || !message) return NO_ANSWER;
+    if (request.type === 'MembersRequest' && request.change) this.perform(this.core.proposeChange(request.change));
+    if (request.type === 'RescueRequest') this.perform(this.core.proposeRescue(request.rescue));
+    const message = this.tools.answer(request, this.core);
+    if (!message) return NO_ANSWER;
     const { logId, logClock } = this.core;
     return this.peerCodec.encodePeer({ from: this.self.id, logId, requestId, wallMs: logClock.wallMs, message });
   }
@@ -318,7 +402,7 @@ class ServerProcess implements RunningServer {
     let isUp = false;
     const onConnectionChange = (state: ConnectionState) => {
       isUp = state === 'up';
-      if (!isUp || !this.core) return;
+      if (!isUp) return;
       this.unreached.delete(name);
       this.perform(this.core.onBalancerBack(at));
     };
@@ -333,7 +417,7 @@ class ServerProcess implements RunningServer {
     const [route, payload] = frames;
     const frame = route && frames.length === 2 ? decodeToServer(route) : undefined;
     if (!frame || !payload) this.onBadInput(name, 'it cannot be decoded');
-    if (!frame || !payload || !this.core) return [];
+    if (!frame || !payload) return [];
     if (frame.type !== 'data') return this.core.onBalancer(frame, at);
     const request = this.clientCodec.decodeRequest(payload);
     if ('bad' in request) this.onBadInput('a client', request.bad);
@@ -342,7 +426,7 @@ class ServerProcess implements RunningServer {
 
   /** Drops bad input. Logs it at most once a second, with a count. */
   private onBadInput(source: string, why: string): void {
-    if (this.core) this.core.counters.badMessages += 1;
+    this.core.counters.badMessages += 1;
     const heldBack = this.badInput.pass(this.options.machine.clock.monotonicMs());
     if (heldBack === undefined) return;
     const more = heldBack > 0 ? ` (and ${heldBack} more since)` : '';
@@ -360,7 +444,7 @@ class ServerProcess implements RunningServer {
     // If the disk is stuck, `end` never finishes. If it failed, closing the storage fails as well.
     const ended = this.end().catch(() => {});
     void settledWithin(END_MS, ended, this.options.machine).then(() =>
-      this.fail(new ExitError(status, `server ${this.self.id}: ${reason}`, { cause })),
+      this.failure.resolve(new ExitError(status, `server ${this.self.id}: ${reason}`, { cause })),
     );
   }
 
@@ -368,7 +452,7 @@ class ServerProcess implements RunningServer {
     this.ended = true;
     for (const cancel of this.timers) cancel();
     this.alarm?.clear();
-    await this.commit?.idle();
+    await this.commit.idle();
     for (const socket of [...this.sockets, ...this.subscribers.values(), ...this.requesters.values()]) socket.close();
     await this.options.transport.close(LINGER_MS);
     await this.options.index.close();

@@ -361,9 +361,9 @@ export const mutants: readonly Mutant[] = [
     to: 'this.versionOfPeer.get(id) ?? this.speaks',
   }),
   mutant('a-version-is-never-switched-on', {
-    path: 'src/server/perform.ts',
-    from: 'this.options.core.members.speaks',
-    to: 'this.options.core.members.version',
+    path: 'src/server/process.ts',
+    from: 'this.core.members.speaks',
+    to: 'this.core.members.version',
   }),
   mutant('a-lost-device-hears-the-rest-of-the-round', {
     path: 'src/server/applier.ts',
