@@ -34,8 +34,6 @@ import { Parts } from './parts';
 import { Proposer } from './proposer';
 import { type ReplicaView, viewOf } from './view';
 
-export type { ReplicaView } from './view';
-
 /**
  * One server's instance of Multi-Paxos. Carry out the effects that a method returns, in order, before the next call. Times are
  * milliseconds on your monotonic clock, which must be the same for all calls.

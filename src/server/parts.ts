@@ -10,7 +10,7 @@ import type { Ballot, Round } from '../paxos/ballot';
 import type { DurableWrite, Effect, RequestId } from '../paxos/effects';
 import type { BroadcastMessage, PaxosReply, PaxosRequest } from '../paxos/messages';
 import type { PaxosLimits } from '../paxos/options';
-import type { ReplicaView } from '../paxos/replica';
+import type { ReplicaView } from '../paxos/view';
 import type { ServerMessage } from '../protocol/wire/client';
 import type { Addressee, Assignment, ServerFrame } from '../protocol/wire/frames';
 import type { Declined, NoLogId, RestoreMessage, ServerStatus, StateDigest, Typing } from '../protocol/wire/peer';

@@ -2,8 +2,8 @@
 import { typeOf } from '../../chat/attachments';
 import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
-import { readFileChunk } from '../../store/history/chunks';
 import type { History } from '../../store/history/history';
+import { readFileChunk } from '../../store/history/reading';
 import type { Work } from '../../store/journal/work';
 
 type ContentRequest = Extract<ClientRequest, { readonly type: 'content' }>;

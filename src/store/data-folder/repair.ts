@@ -104,15 +104,11 @@ function endOf({ accepted }: StoredState, from: number): number {
 }
 
 /** Rewrites the damaged segments and the snapshot that lists them. @returns the names of all files now in use */
-async function replace(
-  snapshot: Snapshot,
-  { damaged, ...check }: HistoryCheck,
-  storage: Storage,
-): Promise<readonly string[]> {
+async function replace(snapshot: Snapshot, check: HistoryCheck, storage: Storage): Promise<readonly string[]> {
   const segments: SegmentInfo[] = [];
   let { holes } = check;
   for (const info of snapshot.segments) {
-    if (!damaged.includes(info)) {
+    if (!check.damaged.includes(info)) {
       segments.push(info);
       continue;
     }

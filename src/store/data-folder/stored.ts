@@ -2,7 +2,7 @@
 import type { StoredState } from '../../paxos/effects';
 import type { Bad } from '../../protocol/wire/msgpack';
 import { type KeptFile, type Storage, StorageError } from '../journal/storage';
-import { finish } from '../journal/work';
+import { finish, unlessDamaged } from '../journal/work';
 import { openSnapshot, type Snapshot } from './snapshot-file';
 
 export interface StoredServer {
@@ -53,10 +53,5 @@ function lacksMore(one: StoredServer, other: StoredServer): boolean {
 
 /** Opens a stored snapshot. A damaged file is returned as `Bad`, not thrown. */
 export async function openStored(storage: Storage, file: KeptFile): Promise<Snapshot | Bad> {
-  try {
-    return await finish(openSnapshot(file), storage);
-  } catch (error) {
-    if (error instanceof StorageError && error.code === 'damaged-file') return { bad: 'it is damaged' };
-    throw error;
-  }
+  return (await finish(unlessDamaged(openSnapshot(file)), storage)) ?? { bad: 'it is damaged' };
 }

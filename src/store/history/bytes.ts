@@ -93,12 +93,10 @@ export class ByteWriter {
 
 /** Decodes the output of `ByteWriter`. Methods throw `HistoryError` if the input is truncated or malformed. */
 export class ByteReader {
+  at = 0;
   private readonly bytes: Buffer;
 
-  constructor(
-    bytes: Uint8Array,
-    public at = 0,
-  ) {
+  constructor(bytes: Uint8Array) {
     this.bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 

@@ -11,7 +11,6 @@ import type { SegmentInfo } from './segment';
 const NO_FLOOR = { position: 0, index: 0, time: 0 };
 
 export interface HistoryCheck {
-  readonly blocks: number;
   readonly bytes: number;
   /** The number of retained events. */
   readonly events: number;
@@ -46,7 +45,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
   const [holes, problems, damaged]: [Hole[], string[], SegmentInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
   const reached = new Map<string, Reached>();
-  let [blocks, bytes, events, lost] = [0, 0, 0, 0];
+  let [bytes, events, lost] = [0, 0, 0];
   const reachedIn = (room: string): Reached => {
     const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { messages, position, time };
@@ -59,7 +58,6 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
   };
   const onBlock = (block: Block) => {
     const { room, position, last } = block;
-    blocks += 1;
     bytes += block.bytes;
     // Skip leftover blocks of expired messages and of rooms that no longer exist.
     if (last <= (floors.get(room)?.position ?? last)) return;
@@ -88,5 +86,5 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
       problems.push(`${room}: the last message is ${reachedIn(room).messages}, it should be ${messages}`);
     }
   }
-  return { blocks, bytes, events, lost, damaged, holes, problems };
+  return { bytes, events, lost, damaged, holes, problems };
 }

@@ -20,22 +20,18 @@ export class History {
   edition = 0;
 
   /**
-   * @param list the segments, by position. Like `unwritten`, the array is replaced and never mutated, so that a read in progress
+   * @param segments ordered by position. Like `unwritten`, the array is replaced and never mutated, so that a read in progress
    * keeps a consistent view
    * @param position the position of the snapshot that the state starts from; the next event follows it
    * @param owed the pending erasures recorded in that snapshot
    */
   constructor(
-    private list: readonly SegmentInfo[],
+    public segments: readonly SegmentInfo[],
     position: number,
     owed: readonly StoredErasure[] = [],
   ) {
     this.owed = owed.map((stored) => new Erasure(stored));
     this.unwritten = [new Events(position)];
-  }
-
-  get segments(): readonly SegmentInfo[] {
-    return this.list;
   }
 
   /** The position of the last event. */
@@ -45,7 +41,7 @@ export class History {
 
   /** All segments and in-memory batches, ordered by position. */
   get sources(): readonly (SegmentInfo | Events)[] {
-    return [...this.list, ...this.unwritten];
+    return [...this.segments, ...this.unwritten];
   }
 
   /** Records the events and the erasure, if any, that applying a round produced. */
@@ -77,7 +73,7 @@ export class History {
   onKept(segment: Segment): void {
     const [first, ...others] = this.unwritten;
     invariant(first?.through === segment.info.through && others.length > 0, `${segment.info.name} comes out of turn`);
-    this.list = [...this.list, segment.info];
+    this.segments = [...this.segments, segment.info];
     this.opened.set(segment.info.name, segment);
     this.unwritten = others;
   }
@@ -86,10 +82,10 @@ export class History {
   onRewritten({ replacements, done }: Rewritten): void {
     const gone = new Set(replacements.flatMap(({ old }) => old.map(({ after }) => after)));
     const added = replacements.flatMap(({ by }) => by ?? []);
-    for (const { name, after } of this.list) if (gone.has(after)) this.opened.delete(name);
+    for (const { name, after } of this.segments) if (gone.has(after)) this.opened.delete(name);
     for (const segment of added) this.opened.set(segment.info.name, segment);
-    const left = this.list.filter(({ after }) => !gone.has(after));
-    this.list = [...left, ...added.map(({ info }) => info)].sort((a, b) => a.after - b.after);
+    const left = this.segments.filter(({ after }) => !gone.has(after));
+    this.segments = [...left, ...added.map(({ info }) => info)].sort((a, b) => a.after - b.after);
     this.owed = this.owed.filter((erasure) => !done.includes(erasure));
     this.edition += done.length;
   }
@@ -99,7 +95,7 @@ export class History {
    * @param owed all erasures that are still pending for these segments or later ones
    */
   adopt(segments: readonly SegmentInfo[], position: number, owed: readonly Erasure[]): void {
-    this.list = [...segments, ...this.list.filter(({ after }) => after >= position)];
+    this.segments = [...segments, ...this.segments.filter(({ after }) => after >= position)];
     this.unwritten = this.unwritten.filter(({ after }) => after >= position);
     this.owed = owed;
     this.edition += 1;
@@ -109,7 +105,7 @@ export class History {
     if (source instanceof Events) return source;
     const segment = this.opened.get(source.name) ?? (yield* openSegment(source));
     // Cache the segment only if it was not replaced while its directory was being read.
-    if (this.list.includes(source)) this.opened.set(source.name, segment);
+    if (this.segments.includes(source)) this.opened.set(source.name, segment);
     return segment;
   }
 

@@ -3,7 +3,7 @@ import { type ChatEvent, eventsOf } from '../../chat/events';
 import type { Work } from '../journal/work';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
-import { blocksTo, isMessage } from './reading';
+import { blockWith, isMessage } from './reading';
 
 /** The range of a room's messages, according to the chat state. */
 export interface RoomSpan {
@@ -43,11 +43,6 @@ export function* positionOf({ room, floor }: RoomSpan, history: History, index: 
   if (index <= floor.index) return index === floor.index ? floor.position : undefined;
   const block = yield* blockWith(history, room, index);
   return block && messagesIn(block)[index - block.messagesBefore - 1]?.position;
-}
-
-/** The block that holds a message, or undefined if the message is no longer retained or does not exist yet. */
-function* blockWith(history: History, room: string, index: number): Work<Block | undefined> {
-  return (yield* blocksTo(history, room, index))?.at(-1);
 }
 
 function messagesIn(block: Block): readonly ChatEvent[] {

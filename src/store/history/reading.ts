@@ -1,5 +1,6 @@
 /** Reads pages of the history, from segments and from memory. Reading events in memory yields no file task. */
 
+import { keyOfFile } from '../../chat/attachments';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/events';
 import { ALL_MESSAGE_KINDS } from '../../chat/kinds';
 import { isDamagedFile } from '../journal/storage';
@@ -91,11 +92,22 @@ export function* blocksTo(history: History, room: string, index: number): Work<r
   return undefined;
 }
 
+/** The block that holds a message, or undefined if the message is no longer retained or does not exist yet. */
+export function* blockWith(history: History, room: string, index: number): Work<Block | undefined> {
+  return (yield* blocksTo(history, room, index))?.at(-1);
+}
+
 /** One message as originally posted, as a run of length one. Undefined if it is not retained or does not exist. */
 export function* messageAt(history: History, room: string, index: number): Work<EventRun | undefined> {
-  const block = (yield* blocksTo(history, room, index))?.at(-1);
+  const block = yield* blockWith(history, room, index);
   const run = block && runsOf(block).findLast((one) => isMessage(one) && one.index <= index);
   return run && sliceRun(run, index - run.index, index - run.index + 1);
+}
+
+/** Reads a chunk of an uploaded file, by file number and 1-based index. Undefined if it was erased or lost to disk damage. */
+export function* readFileChunk(history: History, file: number, index: number): Work<Uint8Array | undefined> {
+  const run = yield* messageAt(history, keyOfFile(file), index);
+  return run?.kind === 'chunk' ? run.texts.bytes : undefined;
 }
 
 function eventsIn(block: Block, from: number, to: number): readonly ChatEvent[] {
@@ -140,14 +152,8 @@ export function lastMessages(runs: readonly EventRun[], { before, limit, floor, 
   }
   // Limit events with and without a target separately, so that many reactions cannot push out a topic change.
   const max = OTHERS_A_MESSAGE * limit;
-  return {
-    runs: thinned(
-      thinned(found, max, ({ target }) => !target),
-      max,
-      ({ target }) => !!target,
-    ),
-    more,
-  };
+  const withFewUntargeted = thinned(found, max, ({ target }) => !target);
+  return { runs: thinned(withFewUntargeted, max, ({ target }) => !!target), more };
 }
 
 /** Keeps all messages and only the latest other events. @param counts selects the events to limit; the rest are kept */

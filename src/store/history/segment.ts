@@ -103,11 +103,8 @@ export class Segment {
     const parts: RoomPart[] = [];
     const hashAt = (number: number) => (this.rooms[ROOM_WORDS * number] as number) >>> 8;
     const rooms = this.rooms.length / ROOM_WORDS;
-    for (
-      let number = lowest(rooms, (at) => hashAt(at) >= hash);
-      number < rooms && hashAt(number) === hash;
-      number += 1
-    ) {
+    const first = lowest(rooms, (at) => hashAt(at) >= hash);
+    for (let number = first; number < rooms && hashAt(number) === hash; number += 1) {
       if (messagesAt(this.rooms, ROOM_WORDS * number) >= messages) parts.push(this.partOf(room, number));
     }
     return parts;
@@ -194,23 +191,20 @@ interface RoomEvents {
 export class Events {
   private readonly rooms = new Map<string, RoomEvents>();
   private readonly buckets: readonly RoomEvents[][] = Array.from({ length: BUCKETS }, () => []);
-  private last: number;
+  /** The position of the last event. */
+  through: number;
 
   /** @param after the position of the last event before these */
   constructor(readonly after: number) {
-    this.last = after;
-  }
-
-  get through(): number {
-    return this.last;
+    this.through = after;
   }
 
   add(run: EventRun): void {
     const { room, target } = run;
-    this.last = lastPositionOf(run);
+    this.through = lastPositionOf(run);
     if (target) this.eventsOf(indexKey(room, target)).index?.add(run);
     const events = this.eventsOf(room);
-    if (SEARCHED.has(run.kind)) events.lastSearched = this.last;
+    if (SEARCHED.has(run.kind)) events.lastSearched = this.through;
     for (const part of cut(run)) {
       const block = events.writer.add(part);
       if (block) events.blocks.push(block);

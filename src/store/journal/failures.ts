@@ -3,19 +3,10 @@
 import { InvariantError } from '../../lib/assert';
 import { errorCode } from '../../lib/files';
 import { formatSystemError } from '../../lib/system-errors';
-import { StorageError, type StorageErrorCode } from './storage';
+import { type ErrorDetails, StorageError, type StorageErrorCode } from './storage';
 
-const CODES: Readonly<Record<string, StorageErrorCode>> = {
-  EACCES: 'not-permitted',
-  EPERM: 'not-permitted',
-  EROFS: 'not-permitted',
-  EISDIR: 'not-permitted',
-  ELOOP: 'not-permitted',
-  EEXIST: 'not-permitted',
-  ENOTDIR: 'not-permitted',
-  ENAMETOOLONG: 'not-permitted',
-  ENOENT: 'not-permitted',
-};
+/** The system errors that point to a wrong path or permission, rather than to a failing disk. */
+const PATH_ERRORS = ['EACCES', 'EPERM', 'EROFS', 'EISDIR', 'ELOOP', 'EEXIST', 'ENOTDIR', 'ENAMETOOLONG', 'ENOENT'];
 
 /** The advice for damaged data. A server that starts while its peers run fetches the missing data from them. */
 const REPAIR = 'start the server while the others run, or, if it is the only one, run synod verify --repair';
@@ -37,19 +28,13 @@ const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
 export function systemFailure(path: string, what: string, cause: unknown, code?: StorageErrorCode): Error {
   if (cause instanceof StorageError || cause instanceof InvariantError) return cause;
   const system = errorCode(cause);
-  const kind = code ?? CODES[system] ?? 'failed';
+  const kind = code ?? (PATH_ERRORS.includes(system) ? 'not-permitted' : 'failed');
   const trouble = kind === 'not-permitted' ? formatSystemError(cause, path) : undefined;
   if (trouble !== undefined) return new StorageError(kind, `${path}: ${what} (${system}): ${trouble}`, { cause });
-  return failure(kind, path, `${what} (${system})`, cause);
+  return failure(kind, path, `${what} (${system})`, { cause });
 }
 
 /** Builds a `StorageError` with the standard message format: the path, the problem, and advice. */
-export function failure(
-  code: StorageErrorCode,
-  path: string,
-  what: string,
-  cause?: unknown,
-  file?: string,
-): StorageError {
-  return new StorageError(code, `${path}: ${what}; ${ADVICE[code]}`, file === undefined ? { cause } : { cause, file });
+export function failure(code: StorageErrorCode, path: string, what: string, details?: ErrorDetails): StorageError {
+  return new StorageError(code, `${path}: ${what}; ${ADVICE[code]}`, details);
 }

@@ -212,7 +212,7 @@ export class KeptFiles {
     } catch (cause) {
       const isDamaged = cause instanceof DamagedChunk || ['ENOENT', 'EIO'].includes(errorCode(cause));
       const path = `${this.place}/${name}`;
-      if (isDamaged) throw failure('damaged-file', path, 'is missing or damaged', cause, name);
+      if (isDamaged) throw failure('damaged-file', path, 'is missing or damaged', { cause, file: name });
       throw systemFailure(path, 'cannot be read', cause);
     }
   }
@@ -228,7 +228,7 @@ export class KeptFiles {
   /** Validates a file name, because names also come from peers. */
   private checked(name: string): string {
     if (NAME.test(name)) return name;
-    throw failure('damaged-file', `${this.place}/${name}`, 'is not the name of a file', undefined, name);
+    throw failure('damaged-file', `${this.place}/${name}`, 'is not the name of a file', { file: name });
   }
 }
 

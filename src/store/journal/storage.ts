@@ -115,6 +115,8 @@ export type StorageErrorCode =
   /** A write failed: disk full, I/O error. */
   | 'failed';
 
+export type ErrorDetails = { readonly cause?: unknown; readonly file?: string };
+
 /** A data folder that cannot be used. The message says what, where and what to do. */
 export class StorageError extends Error {
   override readonly name = 'StorageError';
@@ -123,7 +125,7 @@ export class StorageError extends Error {
   constructor(
     readonly code: StorageErrorCode,
     message: string,
-    options?: { readonly cause?: unknown; readonly file?: string },
+    options?: ErrorDetails,
   ) {
     super(message, options);
     this.file = options?.file;
