@@ -189,7 +189,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['json', 'problems'],
     'gateway/irc': ['text'],
     'store/data-folder': 'all',
-    server: ['reports/backup-requests', 'perform', 'round-error'],
+    server: ['reports/backup-requests', 'peers/peer-requests', 'round-error'],
   },
   'gateway/webhooks': { chat: ['text'], client: ['text/emoji', 'text/sanitize'] },
   'backup/import': {

@@ -20,7 +20,7 @@ import { randomInt } from '../lib/prng';
 import type { Requester } from '../protocol/transport/transport';
 import { decodeBatch, encodeEntry } from '../protocol/wire/batch';
 import { createPeerCodec, type PeerCodec, type PeerEnvelope, type ServerStatus } from '../protocol/wire/peer';
-import { MAX_REQUEST_ID } from '../server/perform';
+import { MAX_REQUEST_ID } from '../server/peers/peer-requests';
 import { BACKUP } from '../server/reports/backup-requests';
 import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
 import { openStored } from '../store/data-folder/stored';

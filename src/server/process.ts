@@ -35,7 +35,7 @@ import { BalancerOutbox } from './clients/balancer-outbox';
 import { ServerCore } from './core';
 import { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
-import { NO_ANSWER, PeerRequests } from './peers/peer-requests';
+import { MAX_REQUEST_ID, NO_ANSWER, PeerRequests } from './peers/peer-requests';
 import { isBackupMessage } from './reports/backup-requests';
 import type { ServerFigures } from './reports/metrics';
 import { isToolMessage, ToolRequests } from './reports/tool-requests';
@@ -48,8 +48,6 @@ const LINGER_MS = 200;
 const END_MS = 3000;
 /** Peers that cannot be reached this long after the start are named in the log, milliseconds. */
 const UNREACHED_MS = 10_000;
-/** The highest number of a request to a peer. After it the numbers wrap around to 1. */
-const MAX_REQUEST_ID = 2 ** 31;
 
 type PeerMessage = PeerEnvelope['message'];
 

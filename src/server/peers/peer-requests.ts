@@ -18,6 +18,8 @@ interface PeerRequest {
   late: Uint8Array | undefined;
 }
 
+/** The highest number of a request to a peer. After it the numbers wrap around to 1. */
+export const MAX_REQUEST_ID = 2 ** 31;
 export const NO_ANSWER = new Uint8Array(0);
 
 export class PeerRequests {
