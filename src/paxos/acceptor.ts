@@ -62,7 +62,7 @@ export class Acceptor {
     this.parts.outbox.afterDurable({ type: 'loopback', message });
   }
 
-  /** Whether a round is too far beyond `committed` to accept. The next `windowRounds` never are, so a caught-up server can vote. */
+  /** Whether a round is too far beyond `committed` to accept, which bounds memory. The next `windowRounds` rounds are always allowed. */
   private isTooFarAhead(round: Round): boolean {
     const { memory, limits } = this.parts;
     const isFull = memory.log.openBytes >= limits.aheadBytes;
@@ -71,7 +71,7 @@ export class Acceptor {
 
   private vote(ballot: Ballot, round: Round): void {
     this.votes ??= { ballot, rounds: [] };
-    invariant(sameBallot(this.votes.ballot, ballot), 'one call votes in one ballot');
+    invariant(sameBallot(this.votes.ballot, ballot), 'all votes in one Accepted message must have the same ballot');
     const last = this.votes.rounds.at(-1);
     if (last && last.to + 1 === round) this.votes.rounds[this.votes.rounds.length - 1] = { from: last.from, to: round };
     else this.votes.rounds.push({ from: round, to: round });

@@ -83,7 +83,7 @@ export class CatchUp {
     if (this.behind > 0) this.sendRequest(this.nextPeer());
   }
 
-  /** Emits `behind`, for the same peer again only after progress. A `new` server emits nothing until it has become a voter. */
+  /** Reports, without repeats, that a peer has truncated rounds which this server lacks. A `new` server must first become a voter. */
   private onCutOff(peer: ServerId, first: Round): void {
     const { memory, nowMs, limits, outbox } = this.parts;
     const { cutOff } = this;

@@ -110,7 +110,7 @@ export class Election {
     this.dueReason = 'the connection to the leader closed';
   }
 
-  /** On the leader: whether a majority replied within an election timeout. Elsewhere: whether a leader's message arrived in one. */
+  /** Whether, within the last election timeout, this leader heard from a majority, or this follower heard from its leader. */
   get majority(): boolean {
     if (this.role === 'leader') return this.heartbeats.hasQuorum;
     return this.followed.server !== 0 && this.parts.nowMs - this.leaderHeardMs < this.parts.limits.electionTimeoutMs;

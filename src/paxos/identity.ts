@@ -28,7 +28,7 @@ import { Recovery, RecoveryRequests, replyTo } from './recovery';
 
 /** What one peer knows of this server. */
 interface PeerReport {
-  /** The standing and the incarnation of the peer itself. */
+  /** The peer's own voting status and incarnation number. */
   readonly standing: VoterStanding;
   readonly incarnation: number;
   /** The highest incarnation of this server that the peer had heard of; 0: none. */
@@ -39,9 +39,9 @@ interface PeerReport {
 export class Identity {
   private requests: RecoveryRequests;
   private readonly answers = new Map<ServerId, PeerReport>();
-  /** The standing that this server will have in its next incarnation. Set only while it determines that incarnation's number. */
+  /** After a loss of state: the voting status that this server takes once its peers' replies give it a new incarnation number. */
   private becoming: 'outdated' | 'recovering' | undefined;
-  /** Set while this server has an incarnation, but may not vote in it yet. */
+  /** Set while this server has a new incarnation number, but still needs its peers' replies before it may vote. */
   private recovery: Recovery | undefined;
   private startedMs = 0;
 
@@ -65,7 +65,7 @@ export class Identity {
 
   tick(): void {
     if (this.mayVote) return;
-    // Rounds that were missing may be committed by now.
+    // Check again whether this server may vote: catch-up may have committed the rounds that recovery was waiting for.
     this.conclude();
     if (!this.mayVote) this.openRequests.tick();
   }
@@ -120,7 +120,7 @@ export class Identity {
     return this.recovery?.requests ?? this.requests;
   }
 
-  /** Whether a later incarnation of this server is known. */
+  /** Whether the crash vector has a later incarnation of this server than its disk, which is therefore outdated. */
   private get isOver(): boolean {
     return this.parts.incarnationOf(this.parts.me) > this.parts.memory.incarnation;
   }

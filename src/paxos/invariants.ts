@@ -21,18 +21,24 @@ export function checkReplica(replica: Replica): void {
 /** The committed rounds have no gap, and no value is held in a ballot above the promise. */
 function checkLog({ parts: { memory, me } }: Replica): void {
   const { log, promised } = memory;
-  invariant(log.first <= log.committed, `server ${me}: cut below ${log.first}, only ${log.committed} are committed`);
+  invariant(log.first <= log.committed, `server ${me}: uncommitted round ${log.committed} was truncated`);
   let openBytes = 0;
   for (let round = Math.max(log.first, log.committed - LOOK_BACK_ROUNDS); round < log.end; round += 1) {
     const held = log.get(round);
-    invariant(held || round >= log.committed, `server ${me}: round ${round} is committed and not held`);
+    invariant(held || round >= log.committed, `server ${me}: round ${round} is committed but not in the log`);
     if (!held) continue;
     if (round >= log.committed) openBytes += held.value.length;
-    invariant(held.round === round, `server ${me}: round ${held.round} is held in the place of ${round}`);
+    invariant(held.round === round, `server ${me}: the log's slot for round ${round} contains round ${held.round}`);
     const within = compareBallots(held.ballot, promised) <= 0;
-    invariant(within, `server ${me}: ${showBallot(held.ballot)} is held, only ${showBallot(promised)} is promised`);
+    invariant(
+      within,
+      `server ${me}: accepted ballot ${showBallot(held.ballot)} exceeds promise ${showBallot(promised)}`,
+    );
   }
-  invariant(openBytes === log.openBytes, `server ${me}: ${openBytes} bytes are open, it counts ${log.openBytes}`);
+  invariant(
+    openBytes === log.openBytes,
+    `server ${me}: counted ${log.openBytes} uncommitted bytes, found ${openBytes}`,
+  );
 }
 
 /** Checks that the replica's role, own ballot and leader are consistent. */
@@ -40,32 +46,39 @@ function checkRole({ parts: { memory, me }, election }: Replica): void {
   const { role, ballot, leader, phaseOne } = election;
   const where = `server ${me}, ${role}`;
   if (role === 'follower') {
-    invariant(ballot.server === 0 && leader.server !== me, `${where}: has a ballot of its own`);
-    invariant(!phaseOne, `${where}: is in phase 1`);
+    invariant(ballot.server === 0 && leader.server !== me, `${where}: a follower must not have its own ballot`);
+    invariant(!phaseOne, `${where}: a follower must not be running phase 1 of Paxos`);
     return;
   }
-  invariant(ballot.server === me, `${where}: the ballot ${showBallot(ballot)} is not its own`);
-  if (role === 'leader') invariant(sameBallot(leader, ballot) && !phaseOne, `${where}: follows ${showBallot(leader)}`);
-  else invariant(leader.server === 0 || (leader.server !== me && !phaseOne), `${where}: follows ${showBallot(leader)}`);
+  invariant(ballot.server === me, `${where}: the ballot ${showBallot(ballot)} belongs to another server`);
+  const mismatch = `${where}: this role contradicts the recorded leader's ballot ${showBallot(leader)}`;
+  if (role === 'leader') invariant(sameBallot(leader, ballot) && !phaseOne, mismatch);
+  else invariant(leader.server === 0 || (leader.server !== me && !phaseOne), mismatch);
   if (role === 'leader' || phaseOne)
-    invariant(sameBallot(memory.promised, ballot), `${where}: promised another ballot`);
+    invariant(sameBallot(memory.promised, ballot), `${where}: its highest promise must be its own ballot`);
 }
 
 /** Only voters stand for election, and no later incarnation of a voter is known. */
 function checkStanding({ parts: { memory, me, membership }, election }: Replica): void {
   const { standing, incarnation, vector } = memory;
-  if (standing !== 'voter') invariant(election.role === 'follower', `server ${me}: ${standing}, yet ${election.role}`);
-  else invariant(incarnation > 0, `server ${me}: votes without an incarnation`);
+  if (standing !== 'voter') invariant(election.role === 'follower', `server ${me}: a non-voter must be a follower`);
+  else invariant(incarnation > 0, `server ${me}: a voter must have an incarnation number`);
   const known = vector[membership.servers.indexOf(me)] ?? 0;
   const isLatest = standing !== 'voter' || known === incarnation;
-  invariant(isLatest, `server ${me}: votes as ${incarnation}, its vector says ${known}`);
+  invariant(
+    isLatest,
+    `server ${me}: votes in incarnation ${incarnation}, but its latest known incarnation is ${known}`,
+  );
 }
 
 /** Checks that all queues are within their limits. */
 function checkBounds({ parts: { limits, me, membership }, proposer, learner, election }: Replica): void {
-  invariant(proposer.inFlight <= limits.windowRounds, `server ${me}: ${proposer.inFlight} rounds are in flight`);
-  invariant(election.role === 'leader' || proposer.inFlight === 0, `server ${me}: proposes, yet does not lead`);
+  invariant(proposer.inFlight <= limits.windowRounds, `server ${me}: more than windowRounds rounds are in flight`);
+  invariant(election.role === 'leader' || proposer.inFlight === 0, `server ${me}: only a leader may propose rounds`);
   const waiting = membership.servers.map((id) => proposer.backlogBytes(id));
-  invariant(Math.max(...waiting) <= limits.backlogBytes, `server ${me}: the backlog is over its bound`);
-  invariant(learner.counting <= ROUNDS_AHEAD, `server ${me}: counts votes in ${learner.counting} rounds`);
+  invariant(Math.max(...waiting) <= limits.backlogBytes, `server ${me}: the queued commands exceed backlogBytes`);
+  invariant(
+    learner.counting <= ROUNDS_AHEAD,
+    `server ${me}: counts votes for more than ${ROUNDS_AHEAD} rounds at once`,
+  );
 }

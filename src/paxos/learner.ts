@@ -39,7 +39,7 @@ export class Learner {
     const { log } = this.parts.memory;
     for (let round = log.first; round < log.committed; round += 1) {
       const entry = log.get(round);
-      invariant(entry, `round ${round} is committed and its value is not here`);
+      invariant(entry, `round ${round} is committed, but its value is missing from the log`);
       this.parts.outbox.emit({ type: 'commit', ...entry });
     }
   }

@@ -57,7 +57,10 @@ export class Log {
 
   /** Replaces the value that was accepted for this round before, if any. */
   set(entry: AcceptedValue): void {
-    invariant(entry.round >= this.firstRound, `round ${entry.round} is cut off, the log starts at ${this.firstRound}`);
+    invariant(
+      entry.round >= this.firstRound,
+      `cannot store round ${entry.round}: the log starts at ${this.firstRound}`,
+    );
     const index = entry.round - this.firstRound;
     while (this.entries.length < index) this.entries.push(undefined);
     if (entry.round >= this.committedRounds) this.uncommittedBytes += entry.value.length - this.bytesOf(entry.round);
@@ -67,7 +70,7 @@ export class Log {
   /** Commits the value that is held for the next round. */
   commitNext(): AcceptedValue {
     const entry = this.get(this.committedRounds);
-    invariant(entry, `round ${this.committedRounds} is committed and its value is not here`);
+    invariant(entry, `round ${this.committedRounds} is committed, but its value is missing from the log`);
     this.committedRounds += 1;
     this.uncommittedBytes -= entry.value.length;
     return entry;
@@ -76,7 +79,7 @@ export class Log {
   /** Truncates the log below the given round. @throws PaxosError `not-committed` */
   cut(below: Round): void {
     if (below > this.committedRounds) {
-      const message = `round ${below} is not committed, only those below ${this.committedRounds}`;
+      const message = `cannot truncate the log at round ${below}: only rounds below ${this.committedRounds} are committed`;
       throw new PaxosError('not-committed', message);
     }
     this.drop(below);
@@ -84,7 +87,7 @@ export class Log {
 
   /** Continues after a snapshot of all rounds below `first`, which must be above `committed`. Keeps entries from `first` on. */
   continueFrom(first: Round): void {
-    invariant(first > this.committedRounds, `every round below ${this.committedRounds} is committed, beyond ${first}`);
+    invariant(first > this.committedRounds, `the snapshot at round ${first} must be ahead of the committed log`);
     this.drop(first);
     this.committedRounds = first;
     this.uncommittedBytes = this.entries.reduce((sum, entry) => sum + (entry?.value.length ?? 0), 0);

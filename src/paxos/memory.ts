@@ -82,7 +82,7 @@ export class Memory {
     return this.members?.generation ?? 0;
   }
 
-  /** The incarnation in which each member begins this generation. */
+  /** The incarnation number with which every member starts after the latest membership change. */
   get firstIncarnation(): number {
     return floorOf(this.generation).counter + 1;
   }
@@ -92,13 +92,13 @@ export class Memory {
     return this.members?.disk ?? '';
   }
 
-  /** @param servers the present members */
+  /** Stores an ID for this server's disk. @param servers the current members, which are stored with it */
   nameDisk(disk: string, servers: readonly ServerId[]): void {
     this.members = { generation: this.generation, servers, disk };
     this.mustWrite = true;
   }
 
-  /** Begins a generation, in which nobody has promised or accepted anything. Only the committed rounds stay. */
+  /** Switches to a new set of members, who have not promised or accepted anything yet. Only the committed rounds are kept. */
   enter(generation: number, servers: readonly ServerId[], me: ServerId, standing: VoterStanding): void {
     this.members = { generation, servers, disk: this.disk };
     this.position = servers.indexOf(me);
@@ -112,7 +112,10 @@ export class Memory {
 
   promise(ballot: Ballot): void {
     const order = compareBallots(ballot, this.highestPromise);
-    invariant(order >= 0, `promised ${showBallot(this.highestPromise)}, so ${showBallot(ballot)} is refused`);
+    invariant(
+      order >= 0,
+      `cannot lower the promised ballot ${showBallot(this.highestPromise)} to ${showBallot(ballot)}`,
+    );
     if (order === 0) return;
     this.highestPromise = ballot;
     this.mustWrite = true;
@@ -155,7 +158,7 @@ export class Memory {
   }
 
   become(standing: VoterStanding, incarnation: number): void {
-    invariant(incarnation >= this.ownIncarnation, 'an incarnation never goes back');
+    invariant(incarnation >= this.ownIncarnation, "a server's incarnation number must never decrease");
     this.ownStanding = standing;
     this.ownIncarnation = incarnation;
     this.noteIncarnation(this.position, incarnation);
@@ -247,7 +250,7 @@ export class Memory {
   private load({ state, accepted }: StoredState): void {
     const servers = this.incarnations.length;
     if (state.vector.length !== servers) {
-      const message = `the stored state is of ${state.vector.length} servers, the cluster has ${servers}`;
+      const message = `the stored Paxos state is for ${state.vector.length} servers, but the cluster has ${servers}`;
       throw new PaxosError('bad-state', message);
     }
     this.highestPromise = state.promised;

@@ -97,7 +97,10 @@ export const RETRY_SHARE = 0.25;
 /** @throws PaxosError `bad-options` */
 export function checkOptions({ me, servers, generation, limits }: ReplicaOptions): void {
   check(servers.length % 2 === 1, `a cluster must have an odd number of servers, not ${servers.length}`);
-  check(servers.includes(me) || generation !== undefined, `server ${me} is not one of ${servers.join(', ')}`);
+  check(
+    servers.includes(me) || generation !== undefined,
+    `server ${me} is not among the servers ${servers.join(', ')}`,
+  );
   check(
     servers.every((id, index) => Number.isInteger(id) && id > (servers[index - 1] ?? 0)),
     'the ids of the servers must be whole numbers from 1 on, ascending',

@@ -41,7 +41,7 @@ export class Parts {
     if (this.memory.incarnation === 0 && options.generation !== undefined) this.memory.become('recovering', 0);
   }
 
-  /** Begins a generation (members.ts). */
+  /** Switches to the new set of members after a membership change (members.ts). */
   enter(generation: number, servers: readonly ServerId[], standing: VoterStanding): void {
     this.membership = new Membership(this.me, servers);
     this.memory.enter(generation, servers, this.me, standing);

@@ -114,7 +114,7 @@ export class Proposer {
     const { memory, limits } = this.parts;
     // A leader that gets a value of a higher ballot promises that ballot, and steps down. Otherwise it could announce a
     // round as committed for which it had proposed another value.
-    invariant(sameBallot(memory.promised, this.ballot), 'a leader has promised its own ballot, and no higher one');
+    invariant(sameBallot(memory.promised, this.ballot), "a leader's highest promise must be its own ballot");
     this.measure();
     this.skipCommitted();
     while (this.inFlight < limits.windowRounds) {
@@ -139,7 +139,7 @@ export class Proposer {
       const wasMissed = this.hasNewListener && (flight.repeats > 0 || waitedMs >= limits.heartbeatMs);
       if (waitedMs < lateMs && !wasMissed) continue;
       const entry = memory.log.get(round);
-      invariant(entry, `round ${round} is proposed and its value is not here`);
+      invariant(entry, `round ${round} was proposed, but its value is missing from the log`);
       // Retransmitted rounds are not measured, so raise the round-trip estimate to the time that this round has taken so far.
       if (flight.repeats === 0) this.tripMs = Math.max(this.tripMs, waitedMs);
       if (waitedMs >= lateMs) flight.repeats += 1;

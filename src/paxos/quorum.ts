@@ -50,7 +50,7 @@ export class Quorum {
   }
 
   add(server: ServerId, incarnation: number): void {
-    invariant(incarnation > 0, 'a server without an incarnation does not vote');
+    invariant(incarnation > 0, "a vote must carry its server's incarnation number");
     const position = this.membership.position(server);
     if (this.incarnations[position] === 0) this.answered += 1;
     this.incarnations[position] = Math.max(this.incarnations[position] ?? 0, incarnation);

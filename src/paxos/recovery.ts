@@ -150,7 +150,7 @@ export class Recovery {
     const who = `servers ${lost} of ${membership.servers.length}`;
     outbox.emit({
       type: 'halt',
-      reason: `${who} lost their memory, and maybe committed values with it: reset the cluster`,
+      reason: `${who} lost their stored state, and maybe committed values with it: reset the cluster`,
     });
   }
 }

@@ -179,7 +179,7 @@ export class Replica {
   }
 
   /**
-   * Requests a `ticket` effect. A membership change needs the ticket of each future member (members.ts).
+   * Requests a `ticket` effect with the IDs of this disk and process. A membership change needs one from each future member (members.ts).
    * @param unique a string that no other process has used or will use, such as 16 random hexadecimal digits
    */
   issueTicket(unique: string, nowMs: number): Effect[] {
@@ -217,7 +217,7 @@ export class Replica {
     const values: AcceptedValue[] = [];
     for (let round = Math.max(from, log.first); round < log.committed && values.length < limit; round += 1) {
       const entry = log.get(round);
-      invariant(entry, `round ${round} is committed and its value is not here`);
+      invariant(entry, `round ${round} is committed, but its value is missing from the log`);
       values.push(entry);
     }
     return values;

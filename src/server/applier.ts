@@ -48,7 +48,7 @@ export class Applier {
   }
 
   onCommit(round: number, value: Uint8Array): void {
-    // After a restart the log still has rounds from before the snapshot.
+    // After a restart Paxos replays rounds that the loaded snapshot already includes. Skip them.
     if (round < this.applied || this.isTooOld) return;
     const batch = value.length === 0 ? undefined : decodeBatch(value);
     this.stopIfTooOld(batch && 'entries' in batch ? batch.entries : []);
@@ -65,18 +65,18 @@ export class Applier {
     for (const entry of entries) if (entry.type === 'version') version = Math.max(version, entry.version);
     if (version <= speaks) return;
     this.isTooOld = true;
-    const reason = `the cluster now uses protocol version ${version}, but this server speaks ${speaks}; install the newer version again`;
+    const reason = `the cluster now uses protocol version ${version}, but this server supports only ${speaks}; install the newer version again`;
     send({ type: 'stop', status: EXIT.config, reason });
   }
 
   /** @param batch undefined if the round is a no-op */
   private apply(round: number, batch: DecodedBatch | Bad | undefined): Applied | undefined {
-    invariant(round === this.applied, `round ${round} committed, ${this.applied} is the next to apply`);
+    invariant(round === this.applied, `rounds must be applied in order: got ${round}, expected ${this.applied}`);
     this.applied = round + 1;
     if (!batch) return undefined;
     if ('bad' in batch) {
       // All servers have the same bytes, so all of them skip this round.
-      this.parts.log('warn', `skipped round ${round}, which cannot be decoded: ${batch.bad}`);
+      this.parts.log('warn', `skipped round ${round} of the log, which cannot be decoded: ${batch.bad}`);
       return undefined;
     }
     const erasedAt = this.parts.chat.lastErasure.round;
@@ -227,7 +227,7 @@ export class Applier {
   }
 }
 
-/** Counts the outcome's commands that appear among the session's posted messages. A consumer's replies count as one command. */
+/** Counts how many of the commands in an outcome posted a message. Messages that share a sequence number came from one command. */
 function countPosted(messages: readonly EventRun[], { firstSeq, count }: Outcome): number {
   return messages.reduce((sum, { seq, texts }, at) => {
     if (at > 0 && messages[at - 1]?.seq === seq) return sum;

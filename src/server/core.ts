@@ -98,7 +98,7 @@ export class ServerCore {
   private readonly logs: PeerLogs;
   private readonly founding: Founding;
   private readonly divergence: Divergence;
-  /** Messages held back until this server has chosen a log ID: the latest of each type from each peer. */
+  /** Messages held back until this server knows which replicated log it joins: the latest of each type from each peer. */
   private readonly held = new Map<string, { readonly from: number; readonly message: MessageOfServer }>();
   private out: ServerEffect[] = [];
   private agenda: Effect[] = [];
@@ -267,7 +267,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Proposes a rescue entry. The requester holds a server's key, and retries until `rescueReport` says that it is done. */
+  /** Proposes to grant admin access on the authority of a server's key. The requester retries until `rescueReport` reports success. */
   proposeRescue(rescue: Rescue): readonly ServerEffect[] {
     const { chat, propose } = this.parts;
     if (!refuseRescue(chat, rescue)) propose([encodeEntry({ type: 'rescue', rescue, audited: auditedMessages(chat) })]);
@@ -290,7 +290,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Takes the result of the task of a `files` effect. */
+  /** Call with the result of the file operation that a `files` effect requested. */
   onFiles(id: number, result: unknown): readonly ServerEffect[] {
     this.isActive = true;
     this.files.onResult(id, result);
@@ -303,7 +303,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Takes the result of the task of an `index` effect. */
+  /** Call with the result of the search index operation that an `index` effect requested. */
   onIndex(id: number, result: IndexResult): readonly ServerEffect[] {
     this.indexer.onResult(id, result);
     return this.take();
@@ -401,7 +401,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Call this before a clean end. It tells the balancers to move the clients. */
+  /** Call this before a clean shutdown. It tells the balancers to move this server's clients to other servers. */
   leave(): readonly ServerEffect[] {
     this.out.push({ type: 'toBalancer', frame: { type: 'leaving', differs: false } });
     return this.take();

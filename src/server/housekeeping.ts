@@ -28,7 +28,7 @@ export class Housekeeping {
   /** Sessions whose client disconnected, by open ID, and when each is marked offline unless the client reconnects. */
   private readonly vanished = new Map<string, { readonly session: string; readonly dueMs: number }>();
 
-  /** For each assignment that the log shows as online but that appears to be gone, since when it has appeared so. */
+  /** When each client was first noticed to be disconnected although the log shows its session as online, by assignment. */
   private missed = new Map<string, number>();
 
   constructor(private readonly parts: ServerParts) {

@@ -11,7 +11,7 @@ const POLL_MS = 100;
 const MAX_AT_ONCE = 256;
 
 export class Leases {
-  /** When to propose each claim's expiry. Any change of a claim creates a new object and restarts the timer, which only extends it. */
+  /** When each claim on a lock expires. A changed claim is a new object and gets a new deadline, so a lease is never cut short. */
   private readonly dueMs = new WeakMap<Claim, number>();
   private pollDueMs = 0;
 

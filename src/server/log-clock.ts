@@ -66,7 +66,7 @@ export class LogClock {
     return this.options.clock.wallMs();
   }
 
-  /** The time for a batch that is made now. */
+  /** The timestamps for a batch of commands that is proposed now. */
   get now(): LogTime {
     const passedMs = this.nowMs - this.atMs;
     return { time: Math.floor(this.time + passedMs), monotonicTime: Math.floor(this.monotonicTime + passedMs) };
@@ -114,7 +114,7 @@ export class LogClock {
     if (!this.leads || Math.abs(jumpMs) < WRONG_MS) return;
     const how = `${formatDuration(Math.abs(jumpMs))} ${jumpMs > 0 ? 'ahead' : 'back'}`;
     this.warn(
-      `most clocks jumped ${how}: new messages get the new time; nothing is deleted or expires because of the jump`,
+      `the clocks of most servers jumped ${how}: new messages get the new time; nothing is deleted or expires because of the jump`,
     );
   }
 

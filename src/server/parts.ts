@@ -97,13 +97,13 @@ export interface ServerParts {
 }
 
 export type ServerEffect =
-  /** Write this. Once it is durable, pass `then` to `ServerCore.onDurable`. */
+  /** Append `write` to the journal. Once it is durable, pass `then` to `ServerCore.onDurable`. */
   | { readonly type: 'persist'; readonly write: DurableWrite; readonly then: readonly Effect[] }
   /** Run this task on the store's files. Pass the result to `ServerCore.onFiles`. */
   | { readonly type: 'files'; readonly id: number; readonly task: FileTask }
   /** Run this task on the search index. Pass the result to `ServerCore.onIndex`. */
   | { readonly type: 'index'; readonly id: number; readonly task: IndexTask }
-  /** Call `Storage.raiseFormat`. */
+  /** Mark the data folder with the current format version (`Storage.raiseFormat`). */
   | { readonly type: 'raiseFormat' }
   | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | NoLogId | Typing }
   | { readonly type: 'request'; readonly to: number; readonly message: PaxosRequest | RestoreMessage }

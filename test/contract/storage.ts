@@ -110,7 +110,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
     test('a value without any state is a bug of ours', async () => {
       const storage = await harness.create();
       await storage.load();
-      await expect(storage.write([{ accepted: [value(0, 'lonely')] }])).rejects.toThrow('before there is a state');
+      await expect(storage.write([{ accepted: [value(0, 'lonely')] }])).rejects.toThrow('must include the Paxos state');
       await storage.close();
     });
 

@@ -67,7 +67,7 @@ test('a backup under load has all that was acknowledged; old clients and an old 
   alice.post('after', 'after the restore');
   await alice.allAcked();
   // It has ended if it heard the others before they voted.
-  await cluster.untilLogged('server 3', /the log here is not that of the cluster/);
+  await cluster.untilLogged('server 3', /is not the one that a majority of the cluster has/);
   await cluster.signal('server 3', 'SIGTERM');
   cluster.startServer(3);
   await cluster.untilEqual();

@@ -40,7 +40,7 @@ test('three grow to five, shrink to three and replace a dead one, while people t
   await change([], 'remove', '1', '2');
   for (const id of [1, 2]) expect(await cluster.ended(`server ${id}`)).toBe(EXIT.removed);
   await cluster.signal('server 3', 'SIGKILL');
-  expect(await refusal('replace', '3', at(2))).toMatch(/^1 .*the id 2 was used before; choose 6/);
+  expect(await refusal('replace', '3', at(2))).toMatch(/^1 .*the server id 2 was used before; choose 6/);
   // Two of four configured servers are a majority of the members.
   await members('replace', '3', at(6), '--timeout', '1');
   await cluster.until(({ leader, servers }) => leader !== 0 && servers.length === 4, 'the status shows a leader');

@@ -388,7 +388,7 @@ describe('when too many servers lost their memory', () => {
     }
     const halts = ofType(bench.done, 'halt');
     expect(halts).toHaveLength(1);
-    expect(halts[0]?.reason).toMatch(/servers 1, 2 of 3 lost their memory.*reset/);
+    expect(halts[0]?.reason).toMatch(/servers 1, 2 of 3 lost their stored state.*reset/);
     expect(halts[0]?.reason).not.toMatch(/\n/);
   });
 

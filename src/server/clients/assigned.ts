@@ -33,7 +33,7 @@ export interface AssignedClient {
   person: PersonKey;
   /** The key of the device that last opened a session through this assignment. */
   device: PersonKey;
-  /** Identifies this assignment of the session in the log. */
+  /** A unique ID of the client's latest `open` entry, by which this server recognizes that entry once it is committed. */
   openId: string;
   /** The encoded `open` command that is not committed yet, and when it was last proposed. */
   opening: { readonly bytes: Uint8Array; proposedAtMs: number } | undefined;

@@ -68,7 +68,7 @@ const SCAN_BYTES = 64;
 
 /** The maximum number of results in one search response. */
 const MAX_FOUND = 100;
-/** Rate-limit cost of a search per millisecond of index time, charged up to `MAX_PAID_MS`. Limits one person to half of that time. */
+/** Rate-limit cost of each millisecond of a search, up to `MAX_PAID_MS`. One person can keep the index busy half of the time. */
 const INDEX_BYTES_PER_MS = 32 * 1024;
 const MAX_PAID_MS = 250;
 /** Bytes of text matched per search response. Matching is slow, so each byte is charged as `MATCHING_COST` bytes read. */
@@ -189,7 +189,7 @@ export class ClientRequests {
     if ('bad' in group) return this.sendError(client, 0, 'bad-request', group.bad);
     const { session, firstSeq, commands } = group;
     const refuse = (code: string, message: string) => this.sendError(client, 0, code, message, firstSeq);
-    if (session !== client.session) return refuse('bad-session', 'the commands belong to another session');
+    if (session !== client.session) return refuse('bad-session', 'the submitted commands belong to another session');
     if (countOfAll(commands) > MAX_SUBMITTED) {
       return refuse('bad-request', `one request can have at most ${MAX_SUBMITTED} commands`);
     }
@@ -252,7 +252,7 @@ export class ClientRequests {
     if (!isStarted) done(0);
   }
 
-  /** Repeats the read if an erasure finished during it, because `shown` can no longer filter out what that erasure removed. */
+  /** Repeats the read if deleted messages were erased from disk meanwhile: the result may contain them, and `shown` no longer hides them. */
   private *afterErasures<Result>(reading: () => Work<Result>): Work<Result> {
     for (;;) {
       const { history } = this.parts;
@@ -276,7 +276,7 @@ export class ClientRequests {
     // If some events did not fit, the page ends at the last one that did, and the next page continues from there.
     const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
     const live = through >= chat.position;
-    // A live client stays live: it only reads again after a lost event, or the request is a duplicate or late.
+    // Never turn live delivery off here: a live client reads only to fill a gap, or its request is a late duplicate.
     client.live ||= live && !chat.isWebhook(client.person);
     this.parts.sendTo(client, {
       type: 'page',
@@ -472,7 +472,7 @@ export class ClientRequests {
   }
 
   private tellNotOpen(client: AssignedClient, request: ClientRequest): void {
-    if (this.openings.isOpening(client)) return; // The client sent this before its `welcome`, and will resend it.
+    if (this.openings.isOpening(client)) return; // The client resends the request once its session is open.
     const id = 'id' in request ? request.id : 0;
     this.sendError(client, id, 'not-open', 'no session is open on this connection');
   }

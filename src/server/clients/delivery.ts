@@ -46,10 +46,10 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];
 }
 
-/** A run as `reader` sees it: a room has the name it had at the time, and a direct conversation is named after the other members. */
+/** Events as `reader` sees them: a room has the name it had at the time, and a direct conversation is named after the other members. */
 export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
   const room = chat.nameFor(reader, run.room, run.position);
-  // Most names equal their lookup key. Then the run needs no change.
+  // A room's display name usually equals its key, so the events can be sent without a copy.
   if (room === run.room) return run;
   const { kind, position, round, time, index, session, nick, author, seq, texts, target, details } = run;
   const conversation = isConversation(room) ? conversationNumber(run.room) : undefined;
@@ -62,7 +62,7 @@ export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState)
   return { ...viewOf(run, reader, chat), room: chat.nameFor(reader, run.room), nickNow };
 }
 
-/** Handles a round with several audiences. Clients that receive the same stretches of runs are grouped into one delivery. */
+/** Handles a round whose events have different recipients. Clients that receive the same events share one delivery. */
 function grouped({ runs, audiences }: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const stretches = stretchesOf(audiences);
   const stretchesFor = new Map<AssignedClient, number[]>();
@@ -102,7 +102,7 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
   }));
 }
 
-/** Consecutive runs with the same audience. */
+/** A range of consecutive event runs that have the same recipients. */
 interface Stretch {
   readonly audience: readonly PersonKey[];
   readonly from: number;

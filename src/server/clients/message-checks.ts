@@ -24,7 +24,7 @@ interface Submitted {
 
 /** The maximum queue length per client. Further groups are dropped, and the client resends them. */
 const MAX_WAITING = 32;
-/** The maximum lookups per group. Only a group with replies of many consumers can need more; those are refused and must be retried. */
+/** The maximum number of messages looked up for one group of commands. Commands that need more are refused, and must be retried. */
 const MAX_LOOKED_UP = 128;
 
 export class MessageChecks {

@@ -120,7 +120,10 @@ export class Openings {
     this.left -= 1;
     const { cluster, balancerKey } = options;
     if (!nonce || !isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session })) {
-      return { code: 'bad-proof', message: 'the signature does not match the key and this connection' };
+      return {
+        code: 'bad-proof',
+        message: 'authentication failed: the signature is not valid for this key and connection',
+      };
     }
     if (logId === '' || logId === chat.logId) return undefined;
     const message = `this cluster was restored or replaced since you last connected (log ID ${chat.logId}, not ${logId})`;

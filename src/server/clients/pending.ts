@@ -29,7 +29,7 @@ interface PendingGroup {
   readonly bytes: Uint8Array;
   /** Whether the group has been charged to the rate limit. Retries are not charged again. */
   paid: boolean;
-  /** Whether the group has passed the rate limiter. Reset when a round defers it, so it waits while its person is over the limit. */
+  /** Whether the group has passed the rate limiter. Reset if a full round postpones the group, so that the limit is checked again. */
   admitted: boolean;
   /** Whether the group arrived while its session was being rate limited. */
   readonly slowed: boolean;
@@ -177,7 +177,7 @@ export class Pending {
     this.again(session, waiting);
   }
 
-  /** A round had no room for some commands of this session. They are proposed again, with all that follow. */
+  /** Proposes a session's commands again, after the state machine postponed some because their round had reached its work limit. */
   defer(session: SessionId): void {
     const waiting = this.sessions.get(session);
     const oldest = waiting?.groups[0];

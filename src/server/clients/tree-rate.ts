@@ -35,7 +35,7 @@ export class TreeRate {
     private readonly burst: number,
   ) {}
 
-  /** Milliseconds until the payer may go on; 0: now. */
+  /** Milliseconds until the rate limit allows this person's next request; 0 if it does now. */
   waitMs({ key, root }: Payer, nowMs: number): number {
     if (root === undefined) return 0;
     const ownMs = (this.guaranteed.get(key) ?? nowMs) - nowMs - GUARANTEED_BURST_MS;
@@ -50,7 +50,7 @@ export class TreeRate {
     owe(this.trees, root, TREE_RATE_FACTOR);
   }
 
-  /** Evicts the entries whose usage is paid off. */
+  /** Evicts the entries whose past usage no longer counts against the rate limit. */
   cleanUp(nowMs: number): void {
     for (const debts of [this.trees, this.guaranteed])
       for (const [who, untilMs] of debts) if (untilMs <= nowMs) debts.delete(who);

@@ -23,7 +23,7 @@ interface Waiting {
   readonly done: (bytes: number) => void;
 }
 
-/** An uploaded byte is charged as this many bytes of query budget, which keeps an uploader below the balancer's rate limit. */
+/** Each uploaded byte counts as this many bytes against the query rate limit, which keeps an uploader below the balancer's rate limit. */
 const COST = 4;
 /** For how long a server's report of its free disk space stays valid, milliseconds. */
 const TOLD_MS = 10_000;

@@ -30,7 +30,7 @@ const KEPT = 2;
 const MAX_SKIPPED = 4;
 /** While a checkpoint is blocked on a damaged file, only this many later ones keep their snapshot state in memory. */
 const MAX_DUE = 8;
-/** The fraction of a round's work that counts toward its size. Work is measured in delivered bytes; the history is more compact. */
+/** The fraction of a round's work, measured in bytes delivered, that counts toward a checkpoint. Events are smaller on disk. */
 const WORK_SHARE = 1 / 2;
 
 /** Delay before trying again to remove files that may still have deleted text. */
@@ -48,7 +48,7 @@ interface Checkpoint {
   events: Events | undefined;
   /** Whether the checkpoint is due because of the log's size, rather than only for an erasure. */
   readonly isFull: boolean;
-  /** The position of the previous full checkpoint. */
+  /** The event position of the previous checkpoint that was due to the log's size. */
   readonly since: number;
   /** The erasure that this checkpoint must carry out, if any. */
   readonly erasure: Erasure | undefined;
@@ -73,7 +73,7 @@ export class Checkpoints {
   private skipped = 0;
   /** The total size of all rounds applied since the first one. */
   private size: number;
-  /** The position of the last full checkpoint. */
+  /** The event position of the last checkpoint that was due to the log's size. */
   private since: number;
   /** The round of the last checkpoint that rewrote segments. */
   private rewrittenAt = 0;
@@ -111,7 +111,7 @@ export class Checkpoints {
     return this.due.length > KEPT && this.areTooMany(this.due.filter(({ isFull }) => isFull).length);
   }
 
-  /** Whether the segments lag twice as far, because other servers kept committing. This server then accepts no more rounds. */
+  /** Whether the unwritten history has reached twice the threshold of `isFarBehind`. This server then accepts no more rounds. */
   get isOverloaded(): boolean {
     return this.isFarBehind && this.areTooMany(this.due.filter(({ events, isFull }) => events && isFull).length / 2);
   }
@@ -194,7 +194,7 @@ export class Checkpoints {
     );
   }
 
-  /** Whether this many checkpoints amount to `waitingBytes`. False while a damaged file blocks the work, which may last days. */
+  /** Whether this many unwritten checkpoints reach the `waitingBytes` limit. False while a damaged file blocks writing, maybe for days. */
   private areTooMany(checkpoints: number): boolean {
     const { files, options } = this.parts;
     const { snapshotBytes, waitingBytes } = options.limits.server;
@@ -261,7 +261,7 @@ export class Checkpoints {
     const { round, position, size, isFull, lastErasure } = checkpoint;
     const since = isFull ? position : checkpoint.since;
     const head = { round, position, size, segments, since, owed: undone.map(({ stored }) => stored) };
-    // A walk can be consumed only once. If a damaged file restarts this work, the snapshot is skipped.
+    // The iterator over the state can be consumed only once. If a damaged file restarts this work, the snapshot is skipped.
     checkpoint.walk = undefined;
     const file = yield* call('keep', 'snapshots', round, snapshotChunks(head, walk));
     if (this.due[0] !== checkpoint) return;

@@ -17,7 +17,7 @@ import type { Indexer } from '../search/indexer';
 import type { Checkpoints } from './checkpoints';
 
 export class Eraser {
-  /** The last erasure that is finished here. */
+  /** The latest erasure of deleted content that this server has completed on its disk. */
   private finished = NEVER_ERASED;
   /** For each server, the position up to which it is known to have erased all deleted content. */
   private readonly positions = new Map<number, number>();

@@ -106,7 +106,7 @@ export class FileWork {
     this.take(id)?.next(result);
   }
 
-  /** A task failed, because a file is missing or damaged. */
+  /** Handles a task that hit a missing or damaged file. Its work waits for the repair, or fails if no peer has the file. */
   onDamagedFile(id: number, error: StorageError): void {
     const { file = '' } = error;
     const running = this.take(id);

@@ -69,7 +69,7 @@ export class Divergence {
     this.tellDueMs = nowMs + TELL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
     const { chain, isLegacy } = this.parts.chat;
-    // Just after loading a snapshot there is no digest of values. Legacy state is sent as round 0, which no peer compares.
+    // Just after loading a snapshot there is no digest of values. During an upgrade, send round 0, which no peer compares.
     const own = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
     const erased = this.parts.erasedOn(this.parts.options.id);
     const freeBytes = this.parts.freeBytes();

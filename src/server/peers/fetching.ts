@@ -27,7 +27,7 @@ interface Transfer {
   requestedAtMs: number | undefined;
   /** The number of chunk writes or hash checks in progress. */
   writing: number;
-  /** Peers that do not have the file, or have a wrong copy. */
+  /** Peers that do not have the file, or whose copy is damaged. */
   readonly without: Set<number>;
   /** The sender of each copy that failed the hash check. A peer may appear more than once. */
   readonly wrong: number[];

@@ -20,7 +20,7 @@ export class FileSender {
   private reading = false;
   /** No further chunk is read before this time, on the monotonic clock. */
   private freeAtMs = 0;
-  /** The chat's position when the last chunk was read. */
+  /** The chat's event count when the last chunk was read. Its growth shows whether people are posting. */
   private position = 0;
 
   constructor(

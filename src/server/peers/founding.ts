@@ -24,7 +24,7 @@ const WAITING_MS = 10_000;
 export class Founding {
   /** Peers restored from the same backup that have joined no log yet: each one's folder name, and when it was last announced. */
   private readonly offers = new Map<number, { readonly disk: string; readonly atMs: number }>();
-  /** The set of folders that could found the log, and since when that set has been unchanged. */
+  /** The IDs of the restored data folders that are ready to start the new log, and since when that set has been unchanged. */
   private ready = { disks: '', sinceMs: 0 };
   private readonly requestedAtMs = new Map<number, number>();
   private tellDueMs = 0;
@@ -50,7 +50,7 @@ export class Founding {
     if (disk !== '' && logId === this.logs.logId) this.offers.set(from, { disk, atMs: this.parts.nowMs() });
   }
 
-  /** Joins the peer's log if its first round names this folder. */
+  /** Joins the peer's log if its first round lists this server's data folder among the founders. */
   onValues(logId: string, { values: [first] }: Values): void {
     const batch = first && decodeBatch(first.value);
     const [entry] = batch && !('bad' in batch) ? batch.entries : [];
@@ -67,7 +67,7 @@ export class Founding {
     if (this.offer !== '') this.maybeFound();
   }
 
-  /** The folder name to announce; '' unless `synod restore` made this folder. A wiped server may have the same snapshot from a peer. */
+  /** The data folder's ID, to announce to peers. '' unless `synod restore` made the folder: a snapshot from a peer does not qualify. */
   private get offer(): string {
     return this.isWaiting && this.parts.view().standing === 'starting' ? (this.disk() ?? '') : '';
   }

@@ -29,7 +29,7 @@ export class ChangeOfMembers {
     readonly remove: readonly number[],
   ) {}
 
-  /** Why the change should not even begin; undefined: it may. @param reports of the servers that answer; at least one */
+  /** The reason to refuse the membership change before it starts, if any. @param reports one per reachable server; not empty */
   objection(reports: readonly MemberReport[]): string | undefined {
     const latest = latestOf(reports) as MemberReport;
     const future = this.futureOf(latest);
@@ -41,7 +41,7 @@ export class ChangeOfMembers {
     return `that would leave no majority: of ${future.join(', ')}, the servers ${silent.join(', ')} do not answer; start them, or remove these instead`;
   }
 
-  /** @param reports of the servers that answer */
+  /** Decides the next step of the membership change. @param reports one per reachable server */
   next(reports: readonly MemberReport[]): NextStep {
     const latest = latestOf(reports);
     if (!latest) return { type: 'wait', reasons: ['no server answers'] };
@@ -68,7 +68,7 @@ export class ChangeOfMembers {
     return [...new Set([...members, ...this.add])].filter((id) => !this.remove.includes(id)).sort((a, b) => a - b);
   }
 
-  /** Whether the change only removes servers that never became members. It must not wait for the dead member they were to replace. */
+  /** Whether the change only cancels the addition of servers that never joined. That must work even while a member is down. */
   private givesUp({ used }: MemberReport): boolean {
     return this.add.length === 0 && !this.remove.some((id) => used.includes(id));
   }
@@ -79,7 +79,7 @@ export class ChangeOfMembers {
 
   private refusal(report: MemberReport): string | undefined {
     const reused = this.add.find((id) => report.used.includes(id) && !report.members.includes(id));
-    if (reused !== undefined) return `the id ${reused} was used before; choose ${Math.max(...report.used) + 1}`;
+    if (reused !== undefined) return `the server id ${reused} was used before; choose ${Math.max(...report.used) + 1}`;
     const { length } = this.futureOf(report);
     if (SIZES.includes(length) || this.isAgreed(report)) return undefined;
     return `the cluster would have ${length} members, allowed: ${SIZES.join(', ')}; add or remove two at once, or replace one`;
@@ -88,7 +88,7 @@ export class ChangeOfMembers {
   /** Why a future member is not ready yet; undefined if it is ready. */
   private lackOf(report: MemberReport | undefined, leader: MemberReport): string | undefined {
     if (!report) return 'does not answer';
-    if (report.speaks < leader.version) return `speaks only protocol version ${report.speaks}; upgrade it`;
+    if (report.speaks < leader.version) return `supports only protocol version ${report.speaks}; upgrade it`;
     if (report.restored !== undefined) return `is getting the history: ${Math.floor(report.restored / 10)} %`;
     if (this.isAgreed(leader)) {
       return report.votes && report.generation === leader.generation ? undefined : 'does not vote yet';

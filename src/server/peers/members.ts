@@ -13,7 +13,7 @@ import type { ServerParts } from '../parts';
 const LOST_MS = 10_000;
 
 export class Members {
-  /** This server's ticket, which a membership change must include; undefined until it is durable. */
+  /** The IDs of this server's disk and process, which a membership change must include; undefined until they are durable. */
   ticket: Ticket | undefined;
   /** The newest protocol version of each peer that has sent a message on its current connection. */
   private readonly versionOfPeer = new Map<number, number>();
@@ -114,7 +114,7 @@ export class Members {
     const version = Math.min(this.speaks, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? 0));
     if (role !== 'leader' || !hasLogId(chat.logId) || version <= this.version) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
-    log('info', `enabling protocol version ${version}, as all members speak it`);
+    log('info', `enabling protocol version ${version}, as all servers support it`);
     propose([encodeEntry({ type: 'version', version })]);
   }
 }

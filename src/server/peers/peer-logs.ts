@@ -70,7 +70,7 @@ export class PeerLogs {
     if (!hasLogId(logId)) return;
     if (areOtherLogs(logId, this.logId)) return this.maybeLeave(logId);
     const { epochs, position } = this.parts.chat;
-    // At least one of two forked servers can detect the fork from the other's tip. The other learns of it from `Declined`.
+    // At least one of two forked servers can detect the fork from where the other's log ends, and says so in `Declined`.
     const isForked =
       (tip && epochs.forksFrom(tip, position)) ?? (message.type === 'Declined' && message.isForked ? true : undefined);
     if (isForked && !peerLog.isForked) this.onForked(from);
@@ -149,7 +149,7 @@ export class PeerLogs {
 
   private maybeLeave(logId: string): void {
     if (!this.areMajority(this.peersWith((peerLog) => peerLog.logId === logId))) return;
-    const reason = `the log here is not that of the cluster (log ID ${this.logId}, there ${logId})`;
+    const reason = `this server's log (ID ${this.logId}) is not the one that a majority of the cluster has (ID ${logId})`;
     this.parts.send({ type: 'damaged', reason });
   }
 

@@ -24,7 +24,7 @@ const BACKOFF_TIMEOUTS = 6;
 interface Job {
   /** The number of rounds committed here when the job began; undefined if the job only replaces a damaged segment. */
   readonly committed: number | undefined;
-  /** Peers whose latest snapshot does not help. */
+  /** Peers whose latest snapshot is too old, or lists the same unavailable segment. */
   readonly useless: Set<number>;
   /** The outstanding request for a peer's latest snapshot, if any. */
   requested: { readonly peer: number; readonly atMs: number } | undefined;
@@ -86,7 +86,7 @@ export class Restoring {
 
   /** Starts a restore from a snapshot, because `peer` no longer has the rounds that this server lacks. */
   start(peer: number): void {
-    // A server must not write to its data folder until it has an incarnation number.
+    // A server must not write to its data folder until its peers have recorded that it exists (paxos/identity.ts).
     if (this.active || this.parts.view().standing === 'new') return;
     this.parts.log('info', `this server is too far behind: asking server ${peer} for a snapshot`);
     this.findSnapshot(this.begin(this.parts.view().committed), peer);
@@ -196,7 +196,7 @@ export class Restoring {
         const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
         if (refusals.includes('all') || refusals.includes('some')) {
           job.file = undefined;
-          // The snapshot lists the unavailable segment too. If a peer was silent, it may still have that, so retry later.
+          // This snapshot also needs the unavailable segment. A peer that did not respond may still have it, so retry later.
           return refusals.includes('all') ? this.onUseless(job, job.namedBy) : this.setAside(job, job.namedBy);
         }
         job.snapshot = snapshot;

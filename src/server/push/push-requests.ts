@@ -45,7 +45,7 @@ const ACTIVE_AT_ONCE = 4;
 type Filter = (runs: readonly EventRun[]) => readonly EventRun[];
 
 interface Gateway {
-  /** The value of `situation()` at the gateway's last query: the sending session, and whether there were subscriptions. */
+  /** What the gateway learned from its last query: which gateway sends the pushes, and whether anybody is subscribed. */
   known: string;
   /** Whether the gateway has queried since it was last sent `pushes-due`. */
   isWaiting: boolean;

@@ -29,7 +29,7 @@ interface Listener {
   readonly subscriptions: readonly Subscription[];
 }
 
-/** The subscribers in a room. */
+/** The members of a room who subscribe to push notifications. */
 interface Audience {
   readonly everybody: readonly Listener[];
   readonly ofAllMessages: readonly Listener[];

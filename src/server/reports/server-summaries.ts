@@ -51,7 +51,7 @@ function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, parts: Ser
 /** The state of this server. @param permille how much is restored; undefined if nothing is being restored */
 export function ownState(view: ReplicaView, permille: number | undefined, serving: boolean): ServerStatus['state'] {
   if (permille !== undefined) return 'restoring';
-  // All members are peers, so this server is not a member itself.
+  // `peers` is the members without this server. If the two lists are equally long, this server is not a member.
   if (view.peers.length === view.servers.length) return 'new';
   if (view.standing !== 'voter') return view.standing;
   return view.role === 'follower' && !serving ? 'catching-up' : view.role;

@@ -92,7 +92,7 @@ export class Indexer {
     return logId === chat.logId && !isAhead && (position === 0 || chat.epochs.at(position) === epoch);
   }
 
-  /** Takes the result of the task of an `index` effect. */
+  /** Handles the result of the search index operation that an `index` effect requested. */
   onResult(id: number, result: IndexResult): void {
     const { progress, isChecked, failure } = result;
     const then = this.running.get(id);

@@ -75,7 +75,8 @@ export async function examine(storage: Storage): Promise<Examined> {
     }
   }
   const round = latest?.round ?? 0;
-  if (log.first > round) problems.push(`the log begins at round ${log.first}, the last snapshot ends at ${round}`);
+  if (log.first > round)
+    problems.push(`rounds are missing: the log begins at round ${log.first}, the last snapshot ends at ${round}`);
   const history = latest && (await historyOf(latest, storage));
   problems.push(...(history?.problems ?? []));
   const { committed: end } = log.state;

@@ -32,7 +32,7 @@ const Head = record({
   segments: listOf(SegmentInfo, ANY_SIZE),
   /** The segment after this position is not full, so the next checkpoint extends it. */
   since: count,
-  /** Erasures that are still pending because they need a damaged segment. Usually empty. */
+  /** Deletions that could not be erased from disk yet, because a segment that they affect is damaged. Usually empty. */
   owed: listOf(StoredErasure, ANY_SIZE),
   /** The size in bytes of each chunk of the chat state. */
   chunks: listOf(count, ANY_SIZE),
@@ -90,7 +90,7 @@ function* readChunks(file: KeptFile, reader: SnapshotReader): Work<{ head: Head;
     const image = reader.end();
     const { position } = image.head;
     if (position === head.position) return { head, image };
-    return { bad: `it ends at position ${position}, not ${head.position}` };
+    return { bad: `the snapshot's state ends at position ${position}, but its header says ${head.position}` };
   } catch (error) {
     if (error instanceof SchemaError) return { bad: error.message };
     throw error;
@@ -98,6 +98,6 @@ function* readChunks(file: KeptFile, reader: SnapshotReader): Work<{ head: Head;
 }
 
 function readHead([version, ...row]: readonly unknown[]): Head {
-  if (version !== VERSION) throw new SchemaError('a snapshot of an unknown version');
+  if (version !== VERSION) throw new SchemaError('the snapshot has an unknown format version');
   return fromRow(Head, row, 'the head of a snapshot');
 }

@@ -12,7 +12,7 @@ export interface StoredServer {
   readonly snapshot: Snapshot | undefined;
   /** The segments that the snapshot lists but that are not on disk. */
   readonly missing: readonly KeptFile[];
-  /** The mark of the last erasure that the store has finished (`Storage.erase`). */
+  /** The ID of the last erasure of deleted content that the store has completed (`Storage.erase`). */
   readonly erased?: string;
 }
 

@@ -88,7 +88,7 @@ export class BlockWriter {
     }
     invariant(
       messagesBefore === this.messages && position >= this.position,
-      `${room}: position ${position} is out of order`,
+      `the events of ${room} must be added in order, but position ${position} is out of order`,
     );
     const { writer } = this;
     const author = this.authorOf(run);
@@ -218,7 +218,7 @@ export function runsOf(block: Block): readonly EventRun[] {
     const author = authors[number];
     const code = reader.number();
     const kind = kindOfNumber(Math.floor(code / 2));
-    if (!author || !kind) throw new HistoryError('an unknown kind or author');
+    if (!author || !kind) throw new HistoryError('a history block has an event of unknown kind or author');
     const target = (code % 2 === 1 && reader.number()) || undefined;
     const details = (code % 2 === 1 && reader.text()) || undefined;
     position += reader.number();
@@ -227,7 +227,8 @@ export function runsOf(block: Block): readonly EventRun[] {
     const seq = author.seq + reader.signed();
     const texts = readTexts(reader, BINARY.has(kind));
     const isMessage = ALL_MESSAGE_KINDS.has(kind);
-    if (seq < 0 || time < 0 || (texts.count > 1 && !isMessage)) throw new HistoryError('an invalid run of events');
+    if (seq < 0 || time < 0 || (texts.count > 1 && !isMessage))
+      throw new HistoryError('a history block has an event with an invalid sequence number, time or count');
     const { session, nick, person } = author;
     const index = isMessage ? messages + 1 : messages;
     runs.push({ kind, position, round, time, room, index, session, nick, author: person, seq, texts, target, details });
@@ -236,7 +237,7 @@ export function runsOf(block: Block): readonly EventRun[] {
     if (isMessage) messages += texts.count;
   }
   if (position !== block.last + 1 || messages !== block.messages)
-    throw new HistoryError('a block whose range does not match its contents');
+    throw new HistoryError('the header of a history block does not match the events in it');
   return runs;
 }
 
@@ -248,6 +249,7 @@ function readTexts(reader: ByteReader, isBinary: boolean): Texts {
     ends.push(end);
   }
   const bytes = reader.raw(end);
-  if (ends.length === 0 || !(isBinary || areUtf8(bytes, ends))) throw new HistoryError('an invalid text');
+  if (ends.length === 0 || !(isBinary || areUtf8(bytes, ends)))
+    throw new HistoryError('a text in a history block is missing or is not valid UTF-8');
   return new Texts(bytes, ends);
 }

@@ -109,7 +109,7 @@ export class ByteReader {
     for (;;) {
       const byte = this.bytes[this.skip(1)] as number;
       value += (byte % MORE) * unit;
-      if (value > Number.MAX_SAFE_INTEGER) throw new HistoryError('a number is too large');
+      if (value > Number.MAX_SAFE_INTEGER) throw new HistoryError('a number in a history file is too large');
       if (byte < MORE) return value;
       unit *= MORE;
     }
@@ -150,7 +150,7 @@ export class ByteReader {
   /** Advances by `length` bytes. @returns the offset before advancing */
   private skip(length: number): number {
     const { at } = this;
-    if (at + length > this.bytes.length) throw new HistoryError('the data is truncated');
+    if (at + length > this.bytes.length) throw new HistoryError('the data in a history file is truncated');
     this.at = at + length;
     return at;
   }

@@ -83,7 +83,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     if (!reached.has(room) && lastPosition <= floor.position) continue;
     onNext(room, messages, { position: lastPosition + 1, time: lastTime });
     if (reachedIn(room).messages > messages) {
-      problems.push(`${room}: the last message is ${reachedIn(room).messages}, it should be ${messages}`);
+      problems.push(`${room}: the history ends at message ${reachedIn(room).messages}, the snapshot at ${messages}`);
     }
   }
   return { bytes, events, lost, damaged, holes, problems };

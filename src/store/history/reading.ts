@@ -150,7 +150,7 @@ export function lastMessages(runs: readonly EventRun[], { before, limit, floor, 
     if (from < to) found.push(sliceRun(run, from, to));
     more ||= kept < Math.min(from, texts.count);
   }
-  // Limit events with and without a target separately, so that many reactions cannot push out a topic change.
+  // Limit events that refer to a message separately from the others, so that many reactions cannot push out a topic change.
   const max = OTHERS_A_MESSAGE * limit;
   const withFewUntargeted = thinned(found, max, ({ target }) => !target);
   return { runs: thinned(withFewUntargeted, max, ({ target }) => !!target), more };
@@ -228,7 +228,7 @@ export function* editedMessage(history: History, room: string, index: number): W
   return run && withEdits([run], yield* readIndex(history, indexKey(room, index), run.position, history.position))[0];
 }
 
-/** Reads a target index's events in (after, through], only the latest if there are too many. Skips damaged data. */
+/** Reads the indexed edits, reactions and replies at positions in (after, through]; the latest, if too many. Skips damaged data. */
 function* readIndex(history: History, key: string, after: number, through: number): Work<readonly EventRun[]> {
   const hash = hashOf(key);
   const runs: EventRun[] = [];

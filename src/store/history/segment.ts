@@ -91,14 +91,15 @@ export class Segment {
     const isWhole = version === VERSION && words > 0 && words % CHUNK_WORDS === 0;
     this.rooms = reader.words(isWhole ? ROOM_WORDS * rooms : 0);
     this.table = reader.words(isWhole ? words : 0);
-    if (!isWhole || this.startOf(this.chunks) !== 2 * rooms) throw new HistoryError(`${info.name}: not a directory`);
+    if (!isWhole || this.startOf(this.chunks) !== 2 * rooms)
+      throw new HistoryError(`${info.name}: the table of contents of this history file is invalid`);
   }
 
   get chunks(): number {
     return this.table.length / CHUNK_WORDS - 1;
   }
 
-  /** One part per room that has this hash and at least the given message count. Several only if hashes collide. */
+  /** Finds a room's data in this segment, if its message count reaches `messages`. There are several results only if hashes collide. */
   partsOf(room: string, hash: number, messages = 0): readonly RoomPart[] {
     const parts: RoomPart[] = [];
     const hashAt = (number: number) => (this.rooms[ROOM_WORDS * number] as number) >>> 8;
@@ -181,7 +182,7 @@ interface RoomEvents {
   /** The full blocks. `writer` holds the unfinished one. */
   readonly blocks: Block[];
   readonly writer: BlockWriter;
-  /** Set only if this entry is a target index (targets.ts) rather than a room. It then holds the events. */
+  /** Set if this entry is not a room, but an index of the edits, reactions and replies to a range of messages (targets.ts). */
   readonly index: TargetIndex | undefined;
   /** The position of the room's last searchable event. 0 if there is none, and for a target index. */
   lastSearched: number;

@@ -23,7 +23,7 @@ const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
 
 /**
  * Wraps a file system error in a `StorageError`. A `StorageError` or `InvariantError` is returned unchanged.
- * @param code by default derived from the system error. Pass `failed` after a failed write: the server must go silent
+ * @param code by default derived from the system error. Pass `failed` after a failed write: the server must stop sending
  */
 export function systemFailure(path: string, what: string, cause: unknown, code?: StorageErrorCode): Error {
   if (cause instanceof StorageError || cause instanceof InvariantError) return cause;

@@ -181,7 +181,7 @@ export class KeptFiles {
     let [buffer, length, last] = [Buffer.allocUnsafe(2 * MIN_WRITE_BYTES), 0, 0];
     let logBytesBefore = this.logBytes;
     for (const chunk of chunks) {
-      if (this.isStopping) throw new Error('the storage is closed');
+      if (this.isStopping) throw new Error('cannot finish writing a file: the storage is closed');
       const needed = length + CHUNK_EXTRA_BYTES + chunk.length + TRAILER_BYTES;
       if (needed > buffer.length) buffer = Buffer.concat([buffer.subarray(0, length)], 2 * needed);
       length = buffer.writeUInt32BE(crc32(chunk, sum), length);
@@ -228,7 +228,9 @@ export class KeptFiles {
   /** Validates a file name, because names also come from peers. */
   private checked(name: string): string {
     if (NAME.test(name)) return name;
-    throw failure('damaged-file', `${this.place}/${name}`, 'is not the name of a file', { file: name });
+    throw failure('damaged-file', `${this.place}/${name}`, 'is not a valid name for a history or snapshot file', {
+      file: name,
+    });
   }
 }
 

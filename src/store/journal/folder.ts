@@ -34,7 +34,7 @@ const MAX_MARK_BYTES = 256;
 type OwnerState = 'creating' | 'restoring' | 'ready';
 
 export interface FolderOwner extends StorageIdentity {
-  /** `members` is binding only once the state is 'ready'. */
+  /** How far the folder's creation has got. The stored `members` must match the configuration only once this is 'ready'. */
   readonly state: OwnerState;
 }
 
@@ -140,7 +140,7 @@ async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
     if (!(cause instanceof SyntaxError || cause instanceof TypeError))
       throw systemFailure(path, 'cannot be read', cause);
   }
-  throw failure('corrupt', path, 'its contents are not what was written');
+  throw failure('corrupt', path, 'the file is damaged');
 }
 
 function otherFormat(place: string, format: number): StorageError {

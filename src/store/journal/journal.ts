@@ -1,10 +1,10 @@
 /**
  * The write-ahead log for the Paxos state, in append-only files. Each write is one frame:
  *
- *   frame   seed u32 · CRC-32 u32 · number u48 · length of the facts u32 · length of the values u32 · facts · values
+ *   frame   seed u32 · CRC-32 u32 · number u48 · length of the metadata u32 · length of the values u32 · metadata · values
  *   value   round f64 · counter of the ballot f64 · its server u16 · length u32 · bytes
  *
- * The facts (`Facts`, a JSON array) are the complete state at the time of the write, so only those of the last frame are read.
+ * The metadata (a JSON array) is the complete state at the time of the write, so only that of the last frame is read.
  * Numbers are big-endian.
  *
  * A file whose rounds are all truncated is recycled under a new name, because syncing overwritten blocks takes half as long. The
@@ -114,20 +114,20 @@ export class Journal {
   /** @throws StorageError `corrupt`, and system errors */
   async load(): Promise<StoredState | undefined> {
     const lastWriteMarker = await LastWriteMarker.open(this.disk);
-    if (!lastWriteMarker) throw this.damage('the number of the last write is missing or damaged');
+    if (!lastWriteMarker) throw this.damage("the journal's last-write marker is missing or damaged");
     this.lastWriteMarker = lastWriteMarker;
     const found = await this.readAll();
     const newest = found.findLast(({ last }) => last);
     const last = newest?.last;
     const lost = lastWriteMarker.number - (last?.number ?? 0);
-    if (lost > 0) throw this.damage(`the last ${lost} writes of ${lastWriteMarker.number} are missing`);
+    if (lost > 0) throw this.damage(`the last ${lost} of ${lastWriteMarker.number} journal writes are missing`);
     const facts = newest && factsOf(newest);
     const needed = found.filter(({ part }) => facts && part.first >= facts.oldest);
     this.free = found.filter((one) => !needed.includes(one)).map(({ part }) => part);
     if (!newest || !last || !facts) return undefined;
     let next = facts.oldest;
     for (const { part, last: end, isTorn } of needed) {
-      if (part.first !== next || isTorn) throw this.damage(`write ${next} or a later one is damaged`);
+      if (part.first !== next || isTorn) throw this.damage(`journal write ${next} or a later one is damaged`);
       next = (end as Frame).number + 1;
     }
     [this.parts, this.facts, this.number] = [needed.map(({ part }) => part), facts, last.number];
@@ -156,11 +156,11 @@ export class Journal {
     const newest = writes.findLast((write) => write.state)?.state;
     const state = newest ?? this.facts.state;
     const { members } = newest ?? this.facts;
-    invariant(state, 'nothing is accepted before there is a state');
+    invariant(state, 'the first write to a journal must include the Paxos state');
     const first = Math.max(this.facts.first, ...writes.map(({ cut = 0 }) => cut));
     const number = this.number + 1;
     const current = this.parts.at(-1);
-    // The size check ignores the facts: they are small, and the file size limit is approximate.
+    // The size check ignores the frame's metadata: it is small, and the file size limit is approximate.
     const isFull = !current || current.end + lengthOf(values) > this.options.journalFileBytes;
     const part = isFull ? await this.nextPart(number) : current;
     const needed = this.parts.findIndex((one) => one === part || one.highest >= first);
@@ -189,12 +189,12 @@ export class Journal {
    */
   async rewrite(): Promise<void> {
     const { state, ...facts } = this.facts;
-    invariant(state, 'a journal without a state has nothing to erase');
+    invariant(state, 'a journal cannot be rewritten before its first write');
     const found: FoundPart[] = [];
     for (const part of this.parts) {
       const read = await this.read(part.name);
       if (read.isTorn || read.part.first !== part.first || read.part.end !== part.end)
-        throw this.damage(`write ${part.first} or a later one is damaged`);
+        throw this.damage(`journal write ${part.first} or a later one is damaged`);
       found.push(read);
     }
     const { accepted } = storedIn(found, { ...facts, state });
@@ -348,7 +348,7 @@ function nextFrame(bytes: Buffer, place: number, seed: Buffer, sum: number): Fra
   return undefined;
 }
 
-/** Decodes the facts of a file's last frame. The file must have a frame. */
+/** Decodes the metadata of a file's last frame. The file must have a frame. */
 function factsOf({ bytes, last }: FoundPart): Facts {
   const { at, valuesAt } = last as Frame;
   return fromRow(Facts, JSON.parse(bytes.toString('utf8', at + HEAD_BYTES, valuesAt)), 'journal');

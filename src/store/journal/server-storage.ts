@@ -157,7 +157,7 @@ class ServerStorage extends KeptFiles implements Storage {
   }
 
   async write(writes: readonly DurableWrite[]): Promise<void> {
-    invariant(this.phase === 'idle', `a storage that is ${this.phase} is not written to`);
+    invariant(this.phase === 'idle', `the storage must be idle before a write, but is ${this.phase}`);
     this.phase = 'writing';
     for (const write of writes) this.logBytes += valueBytesOf(write);
     try {

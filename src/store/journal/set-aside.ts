@@ -65,6 +65,6 @@ async function freeName(disk: Disk, place: string): Promise<string> {
     const name = number === 1 ? ASIDE : `${ASIDE}-${number}`;
     if ((await disk.list(name)).length === 0) return name;
   }
-  const what = `${place}: the data of this server were put aside ${MAX_ASIDE} times before; find out why, then delete ${place}/${ASIDE}*`;
+  const what = `${place}: damaged data of this server was set aside ${MAX_ASIDE} times before; find out why, then delete ${place}/${ASIDE}*`;
   throw new StorageError('corrupt', what);
 }

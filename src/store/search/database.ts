@@ -125,7 +125,7 @@ class Opened {
       this.db.exec(SETTINGS);
       const version = this.db.get('PRAGMA user_version')?.user_version;
       if (version === 0) this.db.exec(`BEGIN; ${TABLES}; COMMIT`);
-      else if (version !== VERSION) throw new Error('it is of another version');
+      else if (version !== VERSION) throw new Error('the search index was built by another version');
       this.progress =
         this.rows<Progress>('SELECT log_id AS logId, position, epoch, erased FROM progress')[0] ?? NO_PROGRESS;
       this.rooms = new Map(
@@ -165,7 +165,7 @@ class Opened {
   private check(): void {
     const table = this.unchecked.pop();
     const verdict = table === undefined ? 'ok' : this.db.get(`PRAGMA quick_check(${table})`)?.quick_check;
-    if (verdict !== 'ok') throw new Error(`its table ${table} is damaged`);
+    if (verdict !== 'ok') throw new Error(`the search index's table ${table} is damaged`);
   }
 
   /** Runs `act` and updates the stored progress in one transaction. */

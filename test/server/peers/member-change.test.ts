@@ -45,7 +45,7 @@ test('it is done once all new members vote', () => {
 });
 
 test.each([
-  [[1], [4], {}, 'the id 1 was used before; choose 5'],
+  [[1], [4], {}, 'the server id 1 was used before; choose 5'],
   [[], [4], {}, 'would have 2 members'],
   [[], [3, 4], { members: [2, 3, 4, 5, 6] }, 'would leave no majority'],
 ])('adding %j and removing %j with %j is refused', (add, remove, state, reason) => {

@@ -134,7 +134,7 @@ test('what waits to be written stays readable, and is given away in order', () =
   history.append(runsFrom(events.slice(20)));
   expect(page()).toEqual(events);
   const [one, other] = [store.run(writeSegment(first)), store.run(writeSegment(second))];
-  expect(() => history.onKept(other)).toThrow('out of turn');
+  expect(() => history.onKept(other)).toThrow('must be stored in order');
   history.onKept(one);
   expect(page()).toEqual(events);
   history.onKept(other);

@@ -48,7 +48,7 @@ const disk = smallDisk();
     });
     expect(acknowledged).toBeGreaterThan(5);
     writeFileSync(ballast, '');
-    await expect(write()).rejects.toThrow('failed is not written to');
+    await expect(write()).rejects.toThrow('must be idle before a write, but is failed');
     await folders.close(storage);
     const found = await read(folder);
     // The one that failed may be there as well: nobody was told of it.
