@@ -61,12 +61,12 @@ export class CatchUp {
     outbox.reply(from, requestId, message);
   }
 
-  /** Handles a reply whose values the learner has already received. @param news whether they advanced the commit position */
-  onAnswer(from: ServerId, answer: Values, news: boolean): void {
+  /** Handles a reply whose values the learner has already received. @param hasAdvanced whether they advanced the commit position */
+  onAnswer(from: ServerId, answer: Values, hasAdvanced: boolean): void {
     if (this.requested?.peer !== from || this.requested.from !== answer.from) return this.parts.ignore('late answer');
     this.requested = undefined;
     if (answer.first > this.parts.memory.committed) this.onCutOff(from, answer.first);
-    if (!news) {
+    if (!hasAdvanced) {
       if (this.behind > 0) this.onNoProgress();
       return;
     }

@@ -124,7 +124,7 @@ export class Election {
   // ---- following a leader -------------------------------------------------------------------------------------------
 
   /** An Accept or Heartbeat has arrived. @returns whether its sender is the leader that this server follows */
-  onLeaderSign(from: ServerId, ballot: Ballot): boolean {
+  onLeaderMessage(from: ServerId, ballot: Ballot): boolean {
     this.note(ballot);
     const { memory } = this.parts;
     const stale = compareBallots(ballot, memory.promised) < 0 || compareBallots(ballot, this.leader) < 0;

@@ -58,7 +58,7 @@ export class Identity {
     const { memory, membership, nowMs } = this.parts;
     this.startedMs = nowMs;
     if (membership.peers.length === 0 && memory.standing !== 'recovering') this.becomeVoter();
-    else if (memory.incarnation === 0 || this.isOver) this.beginAnew();
+    else if (memory.incarnation === 0 || this.isSuperseded) this.beginAnew();
     else if (memory.standing === 'starting') this.requests.requestAll();
     else this.recovery = new Recovery(this.parts, this.behind);
   }
@@ -73,13 +73,13 @@ export class Identity {
   /** Replies to a peer's Recover request, once everything that the reply reveals is durable. */
   onRecover(from: ServerId, message: Recover, requestId: RequestId): void {
     this.parts.outbox.afterDurable({ type: 'reply', to: from, requestId, message: replyTo(this.parts, from, message) });
-    this.onSign(from);
+    this.onReachable(from);
   }
 
   /** Rechecks this server's state on a new connection to a peer, which may have records of it that are newer than the disk. */
   onConnectionUp(peer: ServerId): void {
     if (this.mayVote) this.requests.sendRequest(peer);
-    else this.onSign(peer);
+    else this.onReachable(peer);
   }
 
   /** Handles a RecoverReply. The caller has already merged the reply's crash vector. */
@@ -94,7 +94,7 @@ export class Identity {
     else
       this.answers.set(from, { standing: reply.standing, incarnation, known: reply.known, promised: reply.promised });
     this.conclude();
-    this.recovery?.checkHope();
+    this.recovery?.haltIfUnrecoverable();
   }
 
   /**
@@ -102,7 +102,7 @@ export class Identity {
    * is an older copy, or its data folder was moved away and came back after another had taken its place.
    */
   onIncarnations(): void {
-    if (this.isOver && !this.becoming) return this.beginAnew();
+    if (this.isSuperseded && !this.becoming) return this.beginAnew();
     if (this.recovery) return this.recovery.onIncarnations();
     if (this.mayVote) return;
     for (const [peer, { incarnation }] of this.answers) {
@@ -121,7 +121,7 @@ export class Identity {
   }
 
   /** Whether the crash vector has a later incarnation of this server than its disk, which is therefore outdated. */
-  private get isOver(): boolean {
+  private get isSuperseded(): boolean {
     return this.parts.incarnationOf(this.parts.me) > this.parts.memory.incarnation;
   }
 
@@ -135,8 +135,8 @@ export class Identity {
   }
 
   /** Called when a peer turns out to be reachable. Sends it a request soon if its reply is still needed. */
-  private onSign(peer: ServerId): void {
-    if (this.recovery) this.recovery.onSign(peer);
+  private onReachable(peer: ServerId): void {
+    if (this.recovery) this.recovery.onReachable(peer);
     else if (!this.mayVote && !this.answers.has(peer)) this.requests.requestSoon(peer);
   }
 

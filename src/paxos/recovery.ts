@@ -24,7 +24,7 @@ import { ROUNDS_AHEAD } from './options';
 import type { Parts } from './parts';
 
 /** The progress of one peer's recovery replies, in that peer's current incarnation. */
-interface Told {
+interface Report {
   readonly standing: VoterStanding;
   readonly incarnation: number;
   /** Whether the peer has recorded this server's new incarnation. */
@@ -37,14 +37,14 @@ interface Told {
 
 export class Recovery {
   readonly requests: RecoveryRequests;
-  private readonly told = new Map<ServerId, Told>();
+  private readonly reports = new Map<ServerId, Report>();
   /** The highest ballot that a peer has promised. */
   private promised: Ballot = NO_BALLOT;
   /** For each round, the value with the highest ballot that a peer has accepted. */
   private readonly accepted = new Map<Round, AcceptedValue>();
-  /** The peers that have replied since the last check in `checkHope`. `hopelessAsOf` lists those that had lost their state then. */
+  /** The peers that have replied since the last check in `haltIfUnrecoverable`. `lostAtLastCheck` lists those that had lost their state then. */
   private readonly heard = new Set<ServerId>();
-  private hopelessAsOf = '';
+  private lostAtLastCheck = '';
   private halted = false;
 
   constructor(
@@ -61,13 +61,13 @@ export class Recovery {
     const end = memory.committed + ROUNDS_AHEAD;
     const tooFar = reply.next >= end || reply.accepted.some(({ round }) => round >= end);
     const isLast = reply.next < 0 && !tooFar;
-    const before = this.told.get(from);
-    const hasToldAll = isLast || (before?.complete === true && before.standing === reply.standing);
-    this.told.set(from, {
+    const before = this.reports.get(from);
+    const isComplete = isLast || (before?.complete === true && before.standing === reply.standing);
+    this.reports.set(from, {
       standing: reply.standing,
       incarnation: reply.vector[membership.position(from)] ?? 0,
       noted: (reply.vector[membership.position(this.parts.me)] ?? 0) >= memory.incarnation,
-      complete: remembersAll(reply.standing) && hasToldAll,
+      complete: remembersAll(reply.standing) && isComplete,
       first: Math.max(before?.first ?? 0, reply.first > reply.from ? reply.first : 0),
     });
     this.heard.add(from);
@@ -78,17 +78,17 @@ export class Recovery {
   }
 
   /** Called when a peer turns out to be reachable. Sends it a request soon, unless its report is already complete. */
-  onSign(peer: ServerId): void {
-    const told = this.told.get(peer);
-    const isDone = told?.noted && (told.complete || this.parts.memory.standing === 'new');
+  onReachable(peer: ServerId): void {
+    const report = this.reports.get(peer);
+    const isDone = report?.noted && (report.complete || this.parts.memory.standing === 'new');
     if (!isDone) this.requests.requestSoon(peer);
   }
 
   /** Discards the reports of peers that have lost their state since, and requests them again from the start. */
   onIncarnations(): void {
-    for (const [peer, { incarnation }] of this.told) {
+    for (const [peer, { incarnation }] of this.reports) {
       if (incarnation >= this.parts.incarnationOf(peer)) continue;
-      this.told.delete(peer);
+      this.reports.delete(peer);
       this.requests.requestAnew(peer);
     }
   }
@@ -96,10 +96,10 @@ export class Recovery {
   /** Whether this server knows enough to vote. */
   get isComplete(): boolean {
     const { memory, membership } = this.parts;
-    const told = [...this.told.values()];
+    const reports = [...this.reports.values()];
     const all = membership.peers.length;
-    if (memory.standing === 'new') return told.length === all && told.every(({ noted }) => noted);
-    const whole = told.filter(({ noted, complete, first }) => noted && complete && first <= memory.committed);
+    if (memory.standing === 'new') return reports.length === all && reports.every(({ noted }) => noted);
+    const whole = reports.filter(({ noted, complete, first }) => noted && complete && first <= memory.committed);
     const voters = whole.filter(({ standing }) => standing === 'voter');
     return voters.length >= membership.majority || (memory.standing === 'outdated' && whole.length === all);
   }
@@ -120,18 +120,18 @@ export class Recovery {
    * replies are from different moments, and a peer that was recovering may be a voter by now, so two consecutive sets of replies
    * from all peers must show the same result.
    */
-  checkHope(): void {
+  haltIfUnrecoverable(): void {
     const { membership, memory } = this.parts;
     const { peers, majority } = membership;
-    if (this.heard.size < peers.length || this.told.size < peers.length) return;
+    if (this.heard.size < peers.length || this.reports.size < peers.length) return;
     this.heard.clear();
-    const lost = [...this.told].filter(([, { standing }]) => standing === 'recovering' || standing === 'outdated');
+    const lost = [...this.reports].filter(([, { standing }]) => standing === 'recovering' || standing === 'outdated');
     const standings = [memory.standing, ...lost.map(([, { standing }]) => standing)];
-    const isHopeless =
+    const isUnrecoverable =
       memory.standing !== 'new' && peers.length - lost.length < majority && standings.includes('recovering');
-    const asOf = isHopeless ? JSON.stringify(lost.map(([peer, { incarnation }]) => [peer, incarnation])) : '';
-    if (isHopeless && asOf === this.hopelessAsOf && !this.halted) this.halt(lost.map(([peer]) => peer));
-    this.hopelessAsOf = asOf;
+    const asOf = isUnrecoverable ? JSON.stringify(lost.map(([peer, { incarnation }]) => [peer, incarnation])) : '';
+    if (isUnrecoverable && asOf === this.lostAtLastCheck && !this.halted) this.halt(lost.map(([peer]) => peer));
+    this.lostAtLastCheck = asOf;
   }
 
   private collect(reply: RecoverReply): void {
@@ -229,7 +229,7 @@ export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start
   const known = parts.incarnationOf(from);
   // Record it only if this server has an incarnation itself. Otherwise no peer could detect a later loss of the record.
   if (incarnation > 0 && memory.incarnation > 0) memory.noteIncarnation(membership.position(from), incarnation);
-  const tells = incarnation > 0 && remembersAll(memory.standing);
+  const includesValues = incarnation > 0 && remembersAll(memory.standing);
   return {
     type: 'RecoverReply',
     incarnation,
@@ -238,7 +238,7 @@ export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start
     standing: memory.standing,
     promised: memory.promised,
     from: start,
-    ...(tells ? pageFrom(parts, start) : { accepted: [], next: -1 }),
+    ...(includesValues ? pageFrom(parts, start) : { accepted: [], next: -1 }),
     first: memory.log.first,
     committed: memory.committed,
     vector: memory.vector,

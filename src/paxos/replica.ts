@@ -371,7 +371,7 @@ export class Replica {
   /** Phase 2a: accept the leader's value, and commit what the leader knows to be chosen. */
   private onAccept(from: ServerId, { ballot, round, value, committed }: Accept): void {
     this.notePeerCommitted(from, committed);
-    const isFollowed = this.election.onLeaderSign(from, ballot);
+    const isFollowed = this.election.onLeaderMessage(from, ballot);
     if (this.parts.isOverloaded) this.parts.ignore('overloaded');
     else if (isFollowed) this.acceptor.accept({ round, ballot, value });
     this.learner.onLeaderCommitted(ballot, committed);
@@ -387,7 +387,7 @@ export class Replica {
   private onHeartbeat(from: ServerId, message: Heartbeat): void {
     this.notePeerCommitted(from, message.committed);
     this.notePeerServing(from, message.clients, true);
-    const followed = this.election.onLeaderSign(from, message.ballot);
+    const followed = this.election.onLeaderMessage(from, message.ballot);
     this.learner.onLeaderCommitted(message.ballot, message.committed);
     const alive = this.election.answerTo(message, followed);
     if (alive) this.parts.outbox.broadcast(alive);

@@ -60,12 +60,12 @@ export class Applier {
   /** Stops the server if these entries enable a protocol version newer than it supports (it may just have been downgraded). */
   private stopIfTooOld(entries: readonly Entry[]): void {
     const { chat, options, send } = this.parts;
-    const { speaks = PROTOCOL_VERSION } = options;
+    const { maxVersion = PROTOCOL_VERSION } = options;
     let { version } = chat.cluster;
     for (const entry of entries) if (entry.type === 'version') version = Math.max(version, entry.version);
-    if (version <= speaks) return;
+    if (version <= maxVersion) return;
     this.isTooOld = true;
-    const reason = `the cluster now uses protocol version ${version}, but this server supports only ${speaks}; install the newer version again`;
+    const reason = `the cluster now uses protocol version ${version}, but this server supports only ${maxVersion}; install the newer version again`;
     send({ type: 'stop', status: EXIT.config, reason });
   }
 
@@ -86,7 +86,7 @@ export class Applier {
     this.indexer.onApplied(result, erasedAt);
     for (const run of result.runs) if (isPostedMessage(run)) this.parts.counters.posts += run.texts.count;
     for (const opened of result.opened) this.onOpened(opened);
-    for (const closed of result.closed) this.cutOff(closed);
+    for (const closed of result.closed) this.stopDelivery(closed);
     this.acknowledge(result);
     this.settle(batch.entries);
     for (const { clients, runs } of deliveriesOf(result, this.parts.chat, this.parts.clients)) {
@@ -95,15 +95,15 @@ export class Applier {
     }
     this.presence.onChanged(result.changed);
     this.pushes.onApplied(result);
-    for (const person of result.newLevels) this.tellLevels(person);
-    this.pay(batch, result);
+    for (const person of result.newLevels) this.sendLevels(person);
+    this.chargeRateLimits(batch, result);
     for (const session of result.stale) this.parts.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
     return result;
   }
 
-  private tellLevels(person: PersonKey): void {
+  private sendLevels(person: PersonKey): void {
     const { chat, clients, sendToAll } = this.parts;
     const live = clients.liveOf(person);
     if (live.length > 0) sendToAll(live, { type: 'answer', id: 0, what: 'levels', rows: levelRows(chat, person) });
@@ -113,7 +113,7 @@ export class Applier {
    * Charges each person's rate limit for the fan-out of their commands, and for commands submitted through other servers, so that
    * the limit holds across the cluster. Deferred commands are proposed again once the rate limit allows it.
    */
-  private pay({ entries, sizes }: DecodedBatch, { work, deferred }: Applied): void {
+  private chargeRateLimits({ entries, sizes }: DecodedBatch, { work, deferred }: Applied): void {
     const { chat, clients, rateLimiter, pending, options } = this.parts;
     for (const session of deferred) pending.defer(session);
     // A server without clients may be catching up, and must not charge rate limits now for old rounds.
@@ -171,7 +171,7 @@ export class Applier {
    */
   private acknowledge({ outcomes, runs }: Applied): void {
     const now = this.parts.nowMs();
-    const told = new Map<AssignedClient, Outcome[]>();
+    const byClient = new Map<AssignedClient, Outcome[]>();
     const postedBy = new Map<SessionId, EventRun[]>();
     for (const run of runs) if (isPostedMessage(run)) pushTo(postedBy, run.session, run);
     for (const outcome of outcomes) {
@@ -180,9 +180,10 @@ export class Applier {
       const client = this.parts.clients.ofSession(session);
       if (!client) continue;
       if (!refusal && client.live && countPosted(postedBy.get(session) ?? [], outcome) === count) continue;
-      pushTo(told, client, outcome);
+      pushTo(byClient, client, outcome);
     }
-    for (const [client, own] of told) for (const message of messagesOf(own)) this.parts.sendTo(client, message);
+    for (const [client, ofClient] of byClient)
+      for (const message of messagesOf(ofClient)) this.parts.sendTo(client, message);
   }
 
   /**
@@ -209,7 +210,7 @@ export class Applier {
    * Stops live delivery to a removed device before this round is delivered, because the round may contain messages posted after
    * the removal. This also applies if the device had closed its session just before.
    */
-  private cutOff({ session, refusal }: Closed): void {
+  private stopDelivery({ session, refusal }: Closed): void {
     const client = this.parts.clients.ofSession(session);
     if (!client) return;
     const person = this.parts.chat.people.get(client.person);

@@ -101,7 +101,7 @@ export class ServerCore {
   /** Messages held back until this server knows which replicated log it joins: the latest of each type from each peer. */
   private readonly held = new Map<string, { readonly from: number; readonly message: MessageOfServer }>();
   private out: ServerEffect[] = [];
-  private agenda: Effect[] = [];
+  private paxosEffects: Effect[] = [];
   private draining = false;
   private retryDueMs = 0;
   /** Whether there has been activity since the last tick, and when a tick last saw activity. */
@@ -158,7 +158,7 @@ export class ServerCore {
         this.clients.unassign(assignment);
         send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
       },
-      cut: (below) => this.carry(this.replica.cut(below, this.nowMs())),
+      cut: (below) => this.execute(this.replica.cut(below, this.nowMs())),
       restored: (snapshot) => this.onRestored(snapshot),
       propose: (commands) => this.propose(commands),
       view: () => this.replica.view(),
@@ -184,7 +184,9 @@ export class ServerCore {
     this.housekeeping = new Housekeeping(this.parts);
     this.leases = new Leases(this.parts);
     this.balancers = new Balancers(this.parts, this.housekeeping);
-    this.members = new Members(this.parts, () => this.carry(this.replica.issueTicket(options.instance, this.nowMs())));
+    this.members = new Members(this.parts, () =>
+      this.execute(this.replica.issueTicket(options.instance, this.nowMs())),
+    );
     this.divergence = new Divergence(this.parts);
     this.restoring = new Restoring(this.parts, this.checkpoints);
     this.fileSender = new FileSender(this.parts, this.checkpoints, this.restoring);
@@ -193,16 +195,16 @@ export class ServerCore {
       this.parts,
       this.logs,
       () => this.members.ticket?.disk,
-      (value) => this.carry(this.replica.beginWith(value, this.nowMs())),
+      (value) => this.execute(this.replica.beginWith(value, this.nowMs())),
     );
   }
 
   /** Call this once, before anything else. Applies the rounds that are known to be committed, and sends the first requests to peers. */
   start(): readonly ServerEffect[] {
-    this.carry(this.replica.start(this.nowMs()));
+    this.execute(this.replica.start(this.nowMs()));
     // The server may have stopped after storing a peer's snapshot, but before the replica installed it.
     const { snapshot, missing } = this.stored;
-    if (snapshot) this.carry(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster.change));
+    if (snapshot) this.execute(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster.change));
     // Posts replayed from the journal do not count in the metrics.
     this.counters.posts = 0;
     for (const file of missing) this.restoring.repair(file);
@@ -223,10 +225,10 @@ export class ServerCore {
     if (message.type === 'NoLogId') founding.onNoLogId(from, logId, message.disk);
     if (message.type === 'Values' && founding.isWaiting) {
       founding.onValues(logId, message);
-      if (this.mayHear(from, message) && message.first > this.replica.view().committed) this.restoring.start(from);
+      if (this.accepts(from, message) && message.first > this.replica.view().committed) this.restoring.start(from);
     }
     if (this.held.size > 0 && this.logId !== '') this.takeHeld();
-    if (this.mayHear(from, message)) this.onAdmitted(from, message, requestId);
+    if (this.accepts(from, message)) this.onAdmitted(from, message, requestId);
     else if (requestId !== undefined) {
       // Reply anyway: until it has replied, the REP socket blocks the requests of all other peers.
       this.out.push({
@@ -250,7 +252,7 @@ export class ServerCore {
     this.isActive = true;
     this.members.onConnectionChange(peer, state);
     if (state === 'down') this.logs.onConnectionDown(peer);
-    this.carry(this.replica.onConnectionChange(peer, state, this.nowMs()));
+    this.execute(this.replica.onConnectionChange(peer, state, this.nowMs()));
     return this.take();
   }
 
@@ -286,7 +288,7 @@ export class ServerCore {
 
   /** Call when a write is durable. Performs the Paxos effects that waited for it. */
   onDurable(then: readonly Effect[]): readonly ServerEffect[] {
-    this.carry(then);
+    this.execute(then);
     return this.take();
   }
 
@@ -363,7 +365,7 @@ export class ServerCore {
   /** Call this about every `tickMs`. Nothing depends on the exact interval. */
   tick(): readonly ServerEffect[] {
     this.founding.tick();
-    if (!this.founding.isWaiting) this.carry(this.replica.tick(this.nowMs()));
+    if (!this.founding.isWaiting) this.execute(this.replica.tick(this.nowMs()));
     this.housekeeping.tick();
     this.leases.tick(this.nowMs());
     this.balancers.tick(this.nowMs());
@@ -397,7 +399,7 @@ export class ServerCore {
 
   /** Call when the delay of a `wake` effect has passed, so that waiting commands are proposed. */
   wake(): readonly ServerEffect[] {
-    this.carry(this.replica.tick(this.nowMs()));
+    this.execute(this.replica.tick(this.nowMs()));
     return this.take();
   }
 
@@ -463,7 +465,7 @@ export class ServerCore {
       const person = chat.sessions.get(id)?.person ?? '';
       return isExempt(chat, person) || maySend(chat, id) ? undefined : payerFor(chat, person);
     };
-    return new RateLimiter(this.options.limits.server, payerOf, (session) => this.requests.tellSlowed(session));
+    return new RateLimiter(this.options.limits.server, payerOf, (session) => this.requests.sendSlowed(session));
   }
 
   private nowMs(): number {
@@ -483,11 +485,11 @@ export class ServerCore {
   private takeHeld(): void {
     const held = [...this.held.values()];
     this.held.clear();
-    for (const { from, message } of held) if (this.mayHear(from, message)) this.onAdmitted(from, message);
+    for (const { from, message } of held) if (this.accepts(from, message)) this.onAdmitted(from, message);
   }
 
   /** Whether to process a peer's message. A restored server that awaits its log ID accepts only files and committed rounds. */
-  private mayHear(from: number, { type }: MessageOfServer): boolean {
+  private accepts(from: number, { type }: MessageOfServer): boolean {
     if (!this.founding.isWaiting)
       return this.logs.admits(from) || (type === 'RequestValue' && this.logs.isBehind(from));
     return this.logs.ahead.includes(from) && this.logs.admits(from) && CATCHING_UP.includes(type);
@@ -495,11 +497,11 @@ export class ServerCore {
 
   private onAdmitted(from: number, message: MessageOfServer, requestId?: RequestId): void {
     if (message.type === 'StateDigest') {
-      this.eraser.onTold(from, message.erased);
+      this.eraser.onErased(from, message.erased);
       this.uploads.onDisk(from, message.freeBytes);
       return this.divergence.onDigest(from, message);
     }
-    if (message.type === 'Typing') return this.typing.tell(message);
+    if (message.type === 'Typing') return this.typing.deliver(message);
     if (message.type === 'NoLogId' || message.type === 'Declined') return;
     this.agreementTimer.onMessage(message, this.nowMs());
     switch (message.type) {
@@ -516,7 +518,7 @@ export class ServerCore {
         this.restoring.fetching.onChunk(from, message);
         break;
       default:
-        this.carry(this.replica.step(from, message, this.nowMs(), requestId));
+        this.execute(this.replica.step(from, message, this.nowMs(), requestId));
     }
   }
 
@@ -537,25 +539,25 @@ export class ServerCore {
     const { retryMs } = this.options.limits.server;
     this.retryDueMs = this.nowMs() + retryMs / 4;
     this.openings.proposeOlderThan(retryMs);
-    this.parts.pending.overdueAgain(retryMs, this.nowMs());
+    this.parts.pending.requeueOverdue(retryMs, this.nowMs());
     this.parts.rateLimiter.cleanUp(this.nowMs());
   }
 
   private propose(commands: readonly Uint8Array[]): void {
-    if (commands.length > 0) this.carry(this.replica.propose(commands, this.nowMs()));
+    if (commands.length > 0) this.execute(this.replica.propose(commands, this.nowMs()));
   }
 
   /** Carries out Paxos effects in order, including new ones that this causes. */
-  private carry(effects: readonly Effect[]): void {
-    for (const effect of effects) this.agenda.push(effect);
+  private execute(effects: readonly Effect[]): void {
+    for (const effect of effects) this.paxosEffects.push(effect);
     if (this.draining) return;
     this.draining = true;
-    for (let next = 0; next < this.agenda.length; next += 1) this.carryOne(this.agenda[next] as Effect);
-    this.agenda = [];
+    for (let next = 0; next < this.paxosEffects.length; next += 1) this.executeOne(this.paxosEffects[next] as Effect);
+    this.paxosEffects = [];
     this.draining = false;
   }
 
-  private carryOne(effect: Effect): void {
+  private executeOne(effect: Effect): void {
     switch (effect.type) {
       case 'broadcast':
         this.agreementTimer.onMessage(effect.message, this.nowMs());
@@ -571,7 +573,7 @@ export class ServerCore {
         this.out.push(effect);
         break;
       case 'loopback':
-        this.carry(this.replica.step(this.options.id, effect.message, this.nowMs()));
+        this.execute(this.replica.step(this.options.id, effect.message, this.nowMs()));
         break;
       case 'commit':
         this.onCommit(effect);
@@ -621,7 +623,7 @@ export class ServerCore {
     this.applier.continueFrom(round);
     this.checkpoints.continueFrom(snapshot);
     this.parts.log('info', `continuing from the snapshot at round ${round}`);
-    this.carry(this.replica.install(round, this.nowMs(), chat.cluster.change));
+    this.execute(this.replica.install(round, this.nowMs(), chat.cluster.change));
   }
 
   private onMembers(servers: readonly number[]): void {
@@ -643,7 +645,7 @@ export class ServerCore {
     this.counters.leaderChanges += 1;
     this.housekeeping.onLeader(leader);
     this.openings.proposeOlderThan(0);
-    this.parts.pending.allAgain();
+    this.parts.pending.requeueAll();
     this.uploads.propose();
   }
 }

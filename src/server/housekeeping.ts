@@ -23,10 +23,10 @@ export class Housekeeping {
   /** When the current leader was elected. */
   private leaderSinceMs = Number.NEGATIVE_INFINITY;
   /** The problem that the clients were told about; '' if there is none. */
-  private told = '';
+  private outage = '';
   private lostMajorityAtMs: number | undefined;
   /** Sessions whose client disconnected, by open ID, and when each is marked offline unless the client reconnects. */
-  private readonly vanished = new Map<string, { readonly session: string; readonly dueMs: number }>();
+  private readonly disconnected = new Map<string, { readonly session: string; readonly dueMs: number }>();
 
   /** When each client was first noticed to be disconnected although the log shows its session as online, by assignment. */
   private missed = new Map<string, number>();
@@ -40,7 +40,7 @@ export class Housekeeping {
     this.parts.logClock.tick();
     this.watchMajority(now);
     if (now >= this.touchDueMs) this.touch(now);
-    this.unassignVanished(now);
+    this.unassignDisconnected(now);
   }
 
   /** Call on a leader change. The first leader of a new cluster proposes the log ID; any later log ID entry is ignored. */
@@ -74,15 +74,15 @@ export class Housekeeping {
   /** Tells a newly assigned client about an ongoing outage, because it cannot open a session without a majority. */
   onAssigned(assignment: Assignment): void {
     const client = this.parts.clients.get(assignment);
-    if (!client || this.told === '') return;
-    this.parts.sendTo(client, { type: 'state', majority: false, reason: this.told });
+    if (!client || this.outage === '') return;
+    this.parts.sendTo(client, { type: 'state', majority: false, reason: this.outage });
   }
 
   onGone(assignment: Assignment): void {
     const client = this.parts.clients.unassign(assignment);
     if (!client || client.session === '') return;
     const dueMs = this.parts.nowMs() + this.parts.options.limits.server.unassignGraceMs;
-    this.vanished.set(client.openId, { session: client.session, dueMs });
+    this.disconnected.set(client.openId, { session: client.session, dueMs });
   }
 
   /** Whether this server can serve clients: there is a leader, this server has caught up, and the log has a log ID. */
@@ -131,10 +131,10 @@ export class Housekeeping {
     propose(entries);
   }
 
-  private unassignVanished(now: number): void {
-    for (const [assignment, { session, dueMs }] of this.vanished) {
+  private unassignDisconnected(now: number): void {
+    for (const [assignment, { session, dueMs }] of this.disconnected) {
       if (now < dueMs) break;
-      this.vanished.delete(assignment);
+      this.disconnected.delete(assignment);
       if (this.parts.chat.sessions.get(session)?.assignment !== assignment) continue;
       this.parts.propose([encodeEntry({ type: 'unassign', session, assignment })]);
     }
@@ -144,8 +144,8 @@ export class Housekeeping {
     const { majority, leader } = this.parts.view();
     if (majority) {
       this.lostMajorityAtMs = undefined;
-      if (this.told === '') return;
-      this.told = '';
+      if (this.outage === '') return;
+      this.outage = '';
       this.parts.sendToAll([...this.parts.clients.all()], {
         type: 'state',
         majority,
@@ -154,8 +154,8 @@ export class Housekeeping {
       return;
     }
     this.lostMajorityAtMs ??= now;
-    if (this.told !== '' || now - this.lostMajorityAtMs < this.parts.options.limits.server.noMajorityAfterMs) return;
-    this.told = leader === 0 ? NO_MAJORITY : NO_LEADER;
-    this.parts.sendToAll([...this.parts.clients.all()], { type: 'state', majority, reason: this.told });
+    if (this.outage !== '' || now - this.lostMajorityAtMs < this.parts.options.limits.server.noMajorityAfterMs) return;
+    this.outage = leader === 0 ? NO_MAJORITY : NO_LEADER;
+    this.parts.sendToAll([...this.parts.clients.all()], { type: 'state', majority, reason: this.outage });
   }
 }

@@ -34,7 +34,7 @@ export interface ServerCoreOptions {
   /** The membership generation that the cluster is known to have reached. See `ReplicaOptions`. */
   readonly generation?: number | undefined;
   /** The newest protocol version that this server supports. See `RunServerOptions`. */
-  readonly speaks?: number | undefined;
+  readonly maxVersion?: number | undefined;
   /** 16 random hexadecimal digits, new for each process. */
   readonly instance: string;
   readonly pid: number;

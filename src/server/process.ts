@@ -64,7 +64,7 @@ export interface RunServerOptions {
   readonly random: Random;
   readonly log: Logger;
   /** The newest protocol version that the server supports. Defaults to this build's; the simulator overrides it to mix versions. */
-  readonly speaks?: number;
+  readonly maxVersion?: number;
   /** Examines this host for `synod doctor`. Never rejects. */
   readonly checkHost?: () => Promise<Checkup>;
 }
@@ -128,7 +128,7 @@ class ServerProcess implements RunningServer {
     private readonly publisher: Publisher,
   ) {
     const { config, storage, machine } = options;
-    this.peerCodec = createPeerCodec(config.cluster, options.speaks);
+    this.peerCodec = createPeerCodec(config.cluster, options.maxVersion);
     this.clientCodec = createClientCodec(config.cluster);
     // Half of the peer's request timeout, so that the peer can retry once before it gives up.
     this.requests = new PeerRequests(machine.timers, config.limits.paxos.requestTimeoutMs / 2);
@@ -155,7 +155,7 @@ class ServerProcess implements RunningServer {
     measureDisk();
     this.timers = [
       ...(freeBytes ? [timers.every(DISK_MS, measureDisk)] : []),
-      timers.after(UNREACHED_MS, () => this.tellUnreached()),
+      timers.after(UNREACHED_MS, () => this.logUnreached()),
     ];
     this.alarm = new Alarm(this.options.machine, () => this.perform(core.tick()));
     this.alarm.within(core.tickMs);
@@ -196,7 +196,7 @@ class ServerProcess implements RunningServer {
         cluster: config.cluster,
         servers: config.founders,
         generation: config.generation,
-        speaks: this.options.speaks,
+        maxVersion: this.options.maxVersion,
         instance: Buffer.from(machine.randomBytes(8)).toString('hex'),
         pid: machine.pid,
         clock: machine.clock,
@@ -232,7 +232,7 @@ class ServerProcess implements RunningServer {
   }
 
   /** Logs the peers and balancers that were never reached, to help find a wrong address when a cluster is first set up. */
-  private tellUnreached(): void {
+  private logUnreached(): void {
     if (this.unreached.size === 0) return;
     const who = [...this.unreached].map(([name, address]) => `${name} at ${address}`).join(', ');
     this.options.log.warn(`cannot reach ${who}: is it running, and does that address lead to it from this host?`);
@@ -261,7 +261,7 @@ class ServerProcess implements RunningServer {
         storage.raiseFormat().catch((error) => this.onDiskFailure(error));
         break;
       case 'broadcast':
-        this.publisher.publish(this.encode(effect.message, this.core.members.speaks));
+        this.publisher.publish(this.encode(effect.message, this.core.members.maxVersion));
         break;
       case 'request':
         void this.sendRequest(effect.to, effect.message);
@@ -335,7 +335,7 @@ class ServerProcess implements RunningServer {
     if ('bad' in envelope) return this.onBadInput(`PUB of server ${from}`, envelope.bad);
     if (envelope.from !== from)
       return this.onBadInput(`PUB of server ${from}`, `it claims to be server ${envelope.from}`);
-    this.core.members.onSpeaks(from, envelope.requestId);
+    this.core.members.onPeerVersion(from, envelope.requestId);
     this.toCore(envelope);
   }
 

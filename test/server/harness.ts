@@ -47,7 +47,7 @@ export class ServerHarness {
     randomBytes = (count: number): Uint8Array => new Uint8Array(count).fill(7),
     access = OPEN_TO_ALL,
     balancers = ['the balancer'],
-    speaks = PROTOCOL_VERSION,
+    maxVersion = PROTOCOL_VERSION,
     chat = LIMITS.chat,
   ) {
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + this.nowMs + this.aheadMs };
@@ -65,7 +65,7 @@ export class ServerHarness {
       balancerKey: () => '',
       access,
       limits,
-      speaks,
+      maxVersion,
     };
     this.core = new ServerCore(options, NOTHING_STORED);
     this.perform(this.core.start());

@@ -364,7 +364,7 @@ export class VirtualCluster {
       const { message: arrived, logId } = envelope;
       if (!node || isToolMessage(arrived)) return;
       node.core.logClock.onHeard(from, envelope.wallMs);
-      node.core.members.onSpeaks(from, this.options.isUpgrading ? OLDEST_VERSION : PROTOCOL_VERSION);
+      node.core.members.onPeerVersion(from, this.options.isUpgrading ? OLDEST_VERSION : PROTOCOL_VERSION);
       this.perform(to, node.core.onPeer(from, logId, arrived, requestId, envelope.tip));
     });
   }

@@ -158,7 +158,7 @@ export class Checks {
 
   /** Whether the log has switched on what all of these servers speak. */
   isSwitchedOn(servers: readonly Watched[]): boolean {
-    return servers.some(({ core }) => core.members.speaks <= this.version);
+    return servers.some(({ core }) => core.members.maxVersion <= this.version);
   }
 
   get members(): readonly number[] {
@@ -598,7 +598,7 @@ export class Checks {
       );
     }
     // Both versions have one data format here, so an old one may start from a snapshot that a real one would refuse.
-    if (seen.applied > 0 && applied > seen.applied && parts.chat.cluster.version > core.members.speaks) {
+    if (seen.applied > 0 && applied > seen.applied && parts.chat.cluster.version > core.members.maxVersion) {
       throw new Violation('versions', `server ${id} applies rounds of a version that it does not speak`);
     }
     if (parts.chat.digest() !== this.digests[applied]) {

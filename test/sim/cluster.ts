@@ -311,7 +311,7 @@ export class VirtualCluster {
         id: slot.id,
         storage,
         index: this.indexOf(slot, process),
-        speaks,
+        maxVersion: speaks,
         transport: this.transportOf(process),
         machine: process,
         random: seededRandom(randomInt(this.bytes, 0, 2 ** 31)),

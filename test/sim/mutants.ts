@@ -223,7 +223,7 @@ export const mutants: readonly Mutant[] = [
   mutant('applies-with-a-hole', {
     path: 'src/server/core.ts',
     from: 'this.restoring.start(effect.peer);',
-    to: 'this.applier.applied = effect.first; this.carry(this.replica.install(effect.first, this.nowMs()));',
+    to: 'this.applier.applied = effect.first; this.execute(this.replica.install(effect.first, this.nowMs()));',
   }),
   mutant('acknowledges-before-the-commit', {
     path: 'src/server/clients/client-requests.ts',
@@ -358,11 +358,11 @@ export const mutants: readonly Mutant[] = [
   mutant('a-version-is-switched-on-without-the-silent', {
     path: 'src/server/peers/members.ts',
     from: 'this.versionOfPeer.get(id) ?? 0',
-    to: 'this.versionOfPeer.get(id) ?? this.speaks',
+    to: 'this.versionOfPeer.get(id) ?? this.maxVersion',
   }),
   mutant('a-version-is-never-switched-on', {
     path: 'src/server/process.ts',
-    from: 'this.core.members.speaks',
+    from: 'this.core.members.maxVersion',
     to: 'this.core.members.version',
   }),
   mutant('a-lost-device-hears-the-rest-of-the-round', {

@@ -335,7 +335,7 @@ class Run {
     const servers = cluster.servers.map(({ id, watched, process }) => {
       if (!watched || !process?.isAlive) return `${id} down`;
       const { state, committed, applied } = watched.core.status();
-      return `${id} ${state} ${committed}/${applied} speaks ${watched.core.members.speaks}`;
+      return `${id} ${state} ${committed}/${applied} speaks ${watched.core.members.maxVersion}`;
     });
     return `after ${Math.round((cluster.nowMs - sinceMs) / 1000)} s without other faults ${waiting.join(' ') || 'nobody'} still waits, ${unheard} is unheard; servers ${servers.join(', ')}; ${cluster.checks.chosen.length} rounds, version ${cluster.checks.version}`;
   }

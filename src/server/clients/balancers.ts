@@ -21,7 +21,7 @@ interface Balancer {
   heardMs: number | undefined;
   beatDueMs: number;
   /** The state reported to the balancer in the last heartbeat. */
-  told: { readonly serving: boolean; readonly clients: number };
+  reported: { readonly serving: boolean; readonly clients: number };
   refuses: boolean;
   /** The assignments that were dropped because the balancer went silent; undefined while it is not silent. */
   abandoned: readonly Assignment[] | undefined;
@@ -39,17 +39,17 @@ export class Balancers {
       instance: '',
       heardMs: undefined,
       beatDueMs: Number.NEGATIVE_INFINITY,
-      told: { serving: false, clients: 0 },
+      reported: { serving: false, clients: 0 },
       refuses: false,
       abandoned: undefined,
     }));
   }
 
   tick(nowMs: number): void {
-    for (const [at, { beatDueMs, told }] of this.all.entries()) {
+    for (const [at, { beatDueMs, reported }] of this.all.entries()) {
       // Send a heartbeat early if this server's readiness has changed, or, with several balancers, its client count.
-      const isRecounted = this.all.length > 1 && told.clients !== this.parts.clients.size;
-      if (nowMs >= beatDueMs || isRecounted || told.serving !== this.takesClients(at, nowMs)) this.beat(at, nowMs);
+      const hasNewCount = this.all.length > 1 && reported.clients !== this.parts.clients.size;
+      if (nowMs >= beatDueMs || hasNewCount || reported.serving !== this.takesClients(at, nowMs)) this.beat(at, nowMs);
     }
   }
 
@@ -81,7 +81,7 @@ export class Balancers {
     balancer.refuses = true;
     const reason = `${balancer.name} refused this server: ${REFUSAL_TEXTS[why]}`;
     const byAll = this.all.every(({ refuses }) => refuses);
-    if (why === 'unknown-server' && byAll && !this.mayBeEarly()) {
+    if (why === 'unknown-server' && byAll && !this.mayBeNewServer()) {
       this.parts.send({ type: 'stop', status: EXIT.removed, reason: `${reason}, unless this server was removed` });
     } else if (why === 'duplicate-server' || (why !== 'unknown-server' && byAll)) {
       this.parts.send({ type: 'stop', status: EXIT.refused, reason });
@@ -89,7 +89,7 @@ export class Balancers {
   }
 
   /** Whether this may be a newly added server. It can start, and even vote, before any balancer has the new configuration. */
-  private mayBeEarly(): boolean {
+  private mayBeNewServer(): boolean {
     const { options, chat, view } = this.parts;
     const hasLeft = chat.cluster.used.includes(options.id) && !view().servers.includes(options.id);
     return !options.servers.includes(options.id) && !hasLeft;
@@ -115,7 +115,7 @@ export class Balancers {
     const view = this.parts.view();
     const balancer = this.get(at);
     balancer.beatDueMs = nowMs + options.limits.server.beatMs;
-    balancer.told = { serving: this.takesClients(at, nowMs), clients: clients.size };
+    balancer.reported = { serving: this.takesClients(at, nowMs), clients: clients.size };
     send({
       type: 'toBalancer',
       balancer: at,
@@ -128,7 +128,7 @@ export class Balancers {
         leads: view.leader === options.id,
         majority: view.majority,
         established: chat.logId !== '',
-        ...balancer.told,
+        ...balancer.reported,
       },
     });
   }

@@ -107,12 +107,12 @@ export class ClientRequests {
     else if (request.type === 'open') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
     else if (request.type === 'content') this.onContent(client, request);
-    else if (client.session === '' || client.opening) this.tellNotOpen(client, request);
+    else if (client.session === '' || client.opening) this.sendNotOpen(client, request);
     else this.onOpened(client, request);
   }
 
   /** Notifies the client that it is being rate limited, so its commands are delayed. */
-  tellSlowed(session: SessionId): void {
+  sendSlowed(session: SessionId): void {
     const { clients, options } = this.parts;
     const client = clients.ofSession(session);
     if (client) this.parts.sendTo(client, { type: 'slowed', perSecond: options.limits.server.postsPerSecond });
@@ -129,7 +129,7 @@ export class ClientRequests {
       sendTo(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
       done(0);
     };
-    if (!queries.enqueue(`assignment ${client.assignment}`, start)) this.tellTooMany(client, id);
+    if (!queries.enqueue(`assignment ${client.assignment}`, start)) this.sendTooMany(client, id);
   }
 
   private onOpened(
@@ -151,11 +151,11 @@ export class ClientRequests {
     const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
     // Uploads and searches may wait for the log or the index, so they get their own queues and do not block the session's reads.
     const queue = request.type === 'chunk' || request.type === 'search' ? `${request.type} ${session}` : session;
-    const isTaken = this.parts.queries.enqueue(queue, start, payerFor(this.parts.chat, person));
-    if (!isTaken) this.tellTooMany(client, id);
+    const isQueued = this.parts.queries.enqueue(queue, start, payerFor(this.parts.chat, person));
+    if (!isQueued) this.sendTooMany(client, id);
   }
 
-  private tellTooMany(client: AssignedClient, id: number): void {
+  private sendTooMany(client: AssignedClient, id: number): void {
     const message = `too many queries at once: ${this.parts.options.limits.server.queriesOfClient} are still in progress; try again in a moment`;
     this.sendError(client, id, TOO_MANY_QUERIES, message);
   }
@@ -223,7 +223,7 @@ export class ClientRequests {
     const { pageEvents, pageBytes } = this.parts.options.limits.server;
     const size = { events: pageEvents, bytes: pageBytes };
     const reading = () => readMissed(this.parts.history, missedRanges(this.parts.chat, person, after), after, size);
-    const answer = (missed: Missed) => MATCHING_COST * watched.length + this.tellMissed(client, after, missed);
+    const answer = (missed: Missed) => MATCHING_COST * watched.length + this.sendMissed(client, after, missed);
     this.read(client, 0, done, reading, answer);
   }
 
@@ -269,7 +269,7 @@ export class ClientRequests {
   }
 
   /** Sends a page of missed events. @returns the approximate size of the response in bytes */
-  private tellMissed(client: AssignedClient, after: number, missed: Missed): number {
+  private sendMissed(client: AssignedClient, after: number, missed: Missed): number {
     const { chat } = this.parts;
     const events = this.shown(missed.events.filter((event) => chat.keeps(event)).map(runOf));
     const runs = this.fitting(events);
@@ -341,11 +341,11 @@ export class ClientRequests {
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);
       const indexed = progress.position >= needed ? 100 : Math.floor((100 * progress.position) / needed);
-      this.tellFound(client, request, { places: [], before: 0, ...found, indexed }, (bytes) => done(cost + bytes));
+      this.sendFound(client, request, { places: [], before: 0, ...found, indexed }, (bytes) => done(cost + bytes));
     });
   }
 
-  private tellFound(
+  private sendFound(
     client: AssignedClient,
     { id, text, room }: RequestOf<'search'>,
     { places, before, indexed }: NonNullable<IndexResult['found']> & { readonly indexed: number },
@@ -388,7 +388,7 @@ export class ClientRequests {
     };
     const start = (done: Done) => this.read(client, id, done, reading, answer);
     const payer = payerFor(this.parts.chat, client.person || 'links');
-    if (!queries.enqueue(`content ${client.assignment}`, start, payer)) this.tellTooMany(client, id);
+    if (!queries.enqueue(`content ${client.assignment}`, start, payer)) this.sendTooMany(client, id);
   }
 
   private onPlace(client: AssignedClient, request: RequestOf<'place'>, done: Done): void {
@@ -466,12 +466,12 @@ export class ClientRequests {
     this.read(client, id, done, reading, (event) => {
       if (event && this.parts.chat.keeps(event))
         this.parts.sendTo(client, { type: 'why', id, agreement: agreementOf(event, this.parts) });
-      else this.sendError(client, id, 'not-found', notThere(request));
+      else this.sendError(client, id, 'not-found', formatNotFound(request));
       return 0;
     });
   }
 
-  private tellNotOpen(client: AssignedClient, request: ClientRequest): void {
+  private sendNotOpen(client: AssignedClient, request: ClientRequest): void {
     if (this.openings.isOpening(client)) return; // The client resends the request once its session is open.
     const id = 'id' in request ? request.id : 0;
     this.sendError(client, id, 'not-open', 'no session is open on this connection');
@@ -483,7 +483,7 @@ export class ClientRequests {
   }
 }
 
-function notThere({ room, index, position }: RequestOf<'why'>): string {
+function formatNotFound({ room, index, position }: RequestOf<'why'>): string {
   if (index > 0) return `${room} has no message ${index}, or no longer keeps it`;
   return position === 0 ? `${room} has no messages yet` : `position ${position} is not in ${room}`;
 }

@@ -75,15 +75,15 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
   });
   const groups = new Map<string, { members: AssignedClient[]; reader: PersonKey; runs: readonly EventRun[] }>();
   for (const [client, numbers] of stretchesFor) {
-    const own = numbers.map((number) => stretches[number] as Stretch);
+    const received = numbers.map((number) => stretches[number] as Stretch);
     // Each member of a direct conversation sees it under a different name, so they cannot share a message.
-    const personal = own.some(({ from }) => isConversation((runs[from] as EventRun).room));
-    const same = `${personal ? client.person : ''}:${numbers.join()}`;
-    const group = groups.get(same);
+    const personal = received.some(({ from }) => isConversation((runs[from] as EventRun).room));
+    const key = `${personal ? client.person : ''}:${numbers.join()}`;
+    const group = groups.get(key);
     if (group) group.members.push(client);
     else {
-      const theirs = own.flatMap(({ from, to }) => runs.slice(from, to));
-      groups.set(same, { members: [client], reader: client.person, runs: theirs });
+      const shared = received.flatMap(({ from, to }) => runs.slice(from, to));
+      groups.set(key, { members: [client], reader: client.person, runs: shared });
     }
   }
   const addressees = stretches.reduce((sum, { audience }) => sum + (live.get(audience)?.length ?? 0), 0);
@@ -96,9 +96,9 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
         : { clients: listeners, runs: runs.slice(from, to).map((run) => viewOf(run, '', chat)) };
     });
   }
-  return [...groups.values()].map(({ members, reader, runs: theirs }) => ({
+  return [...groups.values()].map(({ members, reader, runs: shared }) => ({
     clients: members,
-    runs: theirs.map((run) => viewOf(run, reader, chat)),
+    runs: shared.map((run) => viewOf(run, reader, chat)),
   }));
 }
 

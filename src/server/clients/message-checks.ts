@@ -92,13 +92,13 @@ export class MessageChecks {
 
 function checkedOf({ room, index, position, round, seq, author, kind }: Omit<ChatEvent, 'text'>): CheckedMessage {
   // A system message, such as a recovery notice, gets no author, so that the person who caused it cannot delete it as their own.
-  const isOfNobody = seq === 0 && round > 0;
+  const isSystem = seq === 0 && round > 0;
   const isText = MESSAGE_KINDS.some((one) => one === kind);
   return {
     room,
     index,
     position,
-    author: isOfNobody ? 0 : author,
+    author: isSystem ? 0 : author,
     isText,
     isDeleted: kind === 'deleted' || kind === 'lost',
   };

@@ -25,7 +25,7 @@ const OPENS_AT_ONCE = 12;
 export class Openings {
   private opens = 0;
   /** How many signatures may be verified now. Refilled on each tick. */
-  private left = 0;
+  private budget = 0;
   private refilledMs = Number.NEGATIVE_INFINITY;
   /** Open requests that wait for verification: the latest one of each assignment. */
   private readonly waiting = new Map<Assignment, OpenRequest>();
@@ -42,7 +42,7 @@ export class Openings {
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
     // Over the rate limit: drop the request. The client retries.
     if (!client.opens.take(1, now)) return;
-    if (this.left >= 1) this.open(client, request);
+    if (this.budget >= 1) this.open(client, request);
     else this.waiting.set(client.assignment, request);
   }
 
@@ -55,10 +55,10 @@ export class Openings {
     const { options } = this.parts;
     const now = this.parts.nowMs();
     const perMs = options.limits.server.opensPerSecond / 1000;
-    this.left = Math.min(this.left + (now - this.refilledMs) * perMs, MAX_AT_ONCE_MS * perMs);
+    this.budget = Math.min(this.budget + (now - this.refilledMs) * perMs, MAX_AT_ONCE_MS * perMs);
     this.refilledMs = now;
     for (const [assignment, request] of this.waiting) {
-      if (this.left < 1) break;
+      if (this.budget < 1) break;
       this.waiting.delete(assignment);
       const client = this.parts.clients.get(assignment);
       if (client) this.open(client, request);
@@ -117,7 +117,7 @@ export class Openings {
     session: string,
   ): { readonly code: string; readonly message: string } | undefined {
     const { chat, options } = this.parts;
-    this.left -= 1;
+    this.budget -= 1;
     const { cluster, balancerKey } = options;
     if (!nonce || !isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session })) {
       return {

@@ -20,7 +20,7 @@ import { type Payer, TREE_RATE_FACTOR } from './tree-rate';
 /** The retry backoff doubles at most this many times. */
 const MAX_DOUBLINGS = 4;
 /** A person's sessions and bots together may queue this multiple of one session's `pendingBytes`. */
-const SESSIONS_OF_ONE = 2;
+const PERSON_BYTES_FACTOR = 2;
 
 /** Consecutive commands of one session, encoded as the client sent them. */
 interface PendingGroup {
@@ -83,16 +83,16 @@ export class Pending {
     const { pendingCommands, pendingBytes, pendingBytesOfAll, slowedBytes, slowedBytesOfAll } = this.limits;
     if (waiting.commands + count > pendingCommands) return false;
     const slowed = this.rateLimiter.isWaiting(session);
-    const [mine, all] = slowed ? [slowedBytes, slowedBytesOfAll] : [pendingBytes, pendingBytesOfAll];
+    const [sessionLimit, totalLimit] = slowed ? [slowedBytes, slowedBytesOfAll] : [pendingBytes, pendingBytesOfAll];
     const ofAll = slowed ? this.slowedOfAll : this.bytesOfAll;
-    if (waiting.bytes + bytes.length > mine || ofAll + bytes.length > all) return false;
+    if (waiting.bytes + bytes.length > sessionLimit || ofAll + bytes.length > totalLimit) return false;
     if (waiting.payer && !this.fits(waiting.payer, bytes.length)) return false;
     waiting.groups.push({ firstSeq, lastSeq, bytes, paid: false, admitted: false, slowed });
     waiting.commands += count;
     waiting.bytes += bytes.length;
     this.count(waiting, bytes.length, slowed);
     this.sessions.set(session, waiting);
-    this.giveTurn(session, waiting);
+    this.schedule(session, waiting);
     return true;
   }
 
@@ -174,7 +174,7 @@ export class Pending {
     if (oldest.firstSeq > expectedSeq) return this.forget(session);
     if (waiting.overtakenAtMs > beforeMs) return;
     waiting.overtakenAtMs = nowMs;
-    this.again(session, waiting);
+    this.requeue(session, waiting);
   }
 
   /** Proposes a session's commands again, after the state machine postponed some because their round had reached its work limit. */
@@ -183,30 +183,30 @@ export class Pending {
     const oldest = waiting?.groups[0];
     if (!waiting || !oldest) return;
     oldest.admitted = false;
-    this.again(session, waiting);
+    this.requeue(session, waiting);
   }
 
   /** Marks all groups to be proposed again, because a leader change may have lost them. */
-  allAgain(): void {
-    for (const [session, waiting] of this.sessions) this.again(session, waiting);
+  requeueAll(): void {
+    for (const [session, waiting] of this.sessions) this.requeue(session, waiting);
   }
 
   /**
    * Marks a session's groups to be proposed again if it has made no progress for `afterMs`. The timeout doubles with each retry,
    * because more proposals would only make a slow cluster slower.
    */
-  overdueAgain(afterMs: number, nowMs: number): void {
+  requeueOverdue(afterMs: number, nowMs: number): void {
     for (const [session, waiting] of this.sessions) {
       const timeoutMs = afterMs * 2 ** Math.min(waiting.retries, MAX_DOUBLINGS);
       if (waiting.proposed === 0 || nowMs - waiting.progressAtMs < timeoutMs) continue;
       waiting.retries += 1;
-      this.again(session, waiting);
+      this.requeue(session, waiting);
     }
   }
 
-  private again(session: SessionId, waiting: PendingSession): void {
+  private requeue(session: SessionId, waiting: PendingSession): void {
     waiting.proposed = 0;
-    this.giveTurn(session, waiting);
+    this.schedule(session, waiting);
   }
 
   private admit(session: SessionId, group: PendingGroup, nowMs: number): boolean {
@@ -218,9 +218,9 @@ export class Pending {
 
   /** Checks the byte limits of the person and their invitation tree. A person's first group is exempt from the tree's limit. */
   private fits({ key, root = '' }: Payer, bytes: number): boolean {
-    const max = SESSIONS_OF_ONE * this.limits.pendingBytes;
-    const [own, ofTree] = [this.bytesByPayer.get(key) ?? 0, this.bytesByTree.get(root) ?? 0];
-    return own + bytes <= max && (own === 0 || ofTree + bytes <= TREE_RATE_FACTOR * max);
+    const max = PERSON_BYTES_FACTOR * this.limits.pendingBytes;
+    const [ofPerson, ofTree] = [this.bytesByPayer.get(key) ?? 0, this.bytesByTree.get(root) ?? 0];
+    return ofPerson + bytes <= max && (ofPerson === 0 || ofTree + bytes <= TREE_RATE_FACTOR * max);
   }
 
   private count({ payer }: PendingSession, bytes: number, slowed: boolean): void {
@@ -231,7 +231,7 @@ export class Pending {
   }
 
   /** Schedules the session, unless it is being rate limited and its next group has not been admitted yet. */
-  private giveTurn(session: SessionId, { groups, proposed }: PendingSession): void {
+  private schedule(session: SessionId, { groups, proposed }: PendingSession): void {
     if (groups[proposed]?.admitted || !this.rateLimiter.isWaiting(session)) this.turns.add(session);
   }
 }

@@ -10,7 +10,7 @@ import type { Presence } from '../../protocol/wire/client';
 import type { ServerParts } from '../parts';
 import type { AssignedClient } from './assigned';
 
-const EVERY_MS = 300;
+const BATCH_INTERVAL_MS = 300;
 /** The maximum number of people in one batch of updates. The rest wait for the next batch. */
 const MAX_AT_ONCE = 1000;
 
@@ -36,7 +36,7 @@ export class PresenceUpdates {
 
   tick(nowMs: number): void {
     if (this.changed.size === 0 || nowMs < this.dueMs) return;
-    this.dueMs = nowMs + EVERY_MS;
+    this.dueMs = nowMs + BATCH_INTERVAL_MS;
     this.edition += 1;
     const { chat, clients } = this.parts;
     const byRoom = new Map<string, Set<Presence>>();
@@ -51,16 +51,16 @@ export class PresenceUpdates {
       );
       for (const room of [...rooms.map(([one]) => one), ...chat.conversations(key)]) addTo(byRoom, room, updates);
       for (const nick of [before, updates.nick]) addTo(byNick, fold(nick), updates);
-      if (rooms.length === 0) this.tell(clients.liveOf(key), [updates]);
+      if (rooms.length === 0) this.send(clients.liveOf(key), [updates]);
     }
     for (const [key, updates] of byRoom) {
       const room = chat.roomsByKey.get(key);
       const listeners = room ? listenersOf(room).flatMap((person) => clients.liveOf(person)) : [];
-      this.tell(listeners, [...updates]);
+      this.send(listeners, [...updates]);
     }
     for (const client of clients.all()) {
       const updates = client.watched.flatMap((nick) => [...(byNick.get(nick) ?? [])]);
-      if (client.live && updates.length > 0) this.tell([client], [...new Set(updates)]);
+      if (client.live && updates.length > 0) this.send([client], [...new Set(updates)]);
     }
   }
 
@@ -73,7 +73,7 @@ export class PresenceUpdates {
     return chat.nicks.holderOf(before) ? undefined : { before, nick: before, person: 0, online: false, away: '' };
   }
 
-  private tell(clients: readonly AssignedClient[], people: readonly Presence[]): void {
+  private send(clients: readonly AssignedClient[], people: readonly Presence[]): void {
     const { chat, sendToAll } = this.parts;
     sendToAll(clients, { type: 'presence', position: chat.position, edition: this.edition, people });
   }

@@ -10,7 +10,7 @@ import { type Payer, TreeRate } from './tree-rate';
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */
 const QUERY_BYTES = 16 * 1024;
 /** The maximum number of queries of one person that run concurrently. */
-const BUSY_OF_ONE = 4;
+const MAX_RUNNING_PER_PERSON = 4;
 
 /** Runs a query, possibly asynchronously. It must call `done` exactly once, with the size of the response in bytes. */
 export type Start = (done: (bytes: number) => void) => void;
@@ -77,7 +77,7 @@ export class QueryQueue {
   }
 
   private next(reader: Reader, session: string, queue: Queue): void {
-    if (queue.isBusy || reader.busy >= BUSY_OF_ONE || reader.credit <= 0) return;
+    if (queue.isBusy || reader.busy >= MAX_RUNNING_PER_PERSON || reader.credit <= 0) return;
     if (this.trees.waitMs(reader.payer, this.nowMs ?? 0) > 0) return;
     const start = queue.waiting.shift();
     if (!start) return;

@@ -44,15 +44,15 @@ export class RateLimiter {
   admits(session: SessionId, count: number, bytes: number, nowMs: number): boolean {
     const payer = this.payerOf(session);
     if (payer === undefined) return true;
-    const [own, account] = [this.bucketOf(session, nowMs), this.accountOf(payer.key, nowMs)];
+    const [bucket, account] = [this.bucketOf(session, nowMs), this.accountOf(payer.key, nowMs)];
     const cost = Math.max(count, bytes / COMMAND_BYTES);
-    const ownMs = own.waitMs(count, nowMs);
+    const sessionMs = bucket.waitMs(count, nowMs);
     const sharedMs = Math.max(account.bucket.waitMs(cost, nowMs), this.trees.waitMs(payer, nowMs));
-    if (ownMs === 0 && sharedMs === 0) {
+    if (sessionMs === 0 && sharedMs === 0) {
       this.trees.charge(payer, cost, nowMs);
-      return own.take(count, nowMs) && account.bucket.take(cost, nowMs);
+      return bucket.take(count, nowMs) && account.bucket.take(cost, nowMs);
     }
-    let dueMs = nowMs + ownMs;
+    let dueMs = nowMs + sessionMs;
     if (sharedMs > 0) {
       const turnMs = (1000 * Math.max(1, cost)) / (SESSIONS_AT_FULL_RATE * this.limits.postsPerSecond);
       account.lastDueMs = Math.max(nowMs + sharedMs, account.lastDueMs + turnMs);

@@ -10,7 +10,7 @@ import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 import type { AssignedClient } from './assigned';
 
-const EVERY_MS = 250;
+const BATCH_INTERVAL_MS = 250;
 /** The maximum number of typing people per room in one batch. Readers have no use for more names. */
 const MAX_IN_ROOM = 2;
 /** Rooms with more members get no typing indicators, because somebody would always be typing. */
@@ -30,27 +30,27 @@ export class TypingUpdates {
     const room = person && !refuseMuted(chat, key) && roomOrConversation(chat, person, name);
     if (!room || room.members.length > MAX_LISTENERS || requireVoice(chat, room, key)) return;
     const payer = payerOf(chat, key);
-    const others = [...this.waiting].flatMap(([other, hint]) => (other === payer ? [] : hint));
+    const others = [...this.waiting].flatMap(([other, typing]) => (other === payer ? [] : typing));
     if (others.length >= MAX_TYPING || others.filter((one) => one.room === room.key).length >= MAX_IN_ROOM) return;
     this.waiting.set(payer, { person: key, room: room.key, on });
   }
 
   /** Drops the unsent indicator of a person who has just posted. Arriving after the message, it would show them as typing again. */
   onSubmit({ person }: AssignedClient): void {
-    for (const [payer, hint] of this.waiting) if (hint.person === person) this.waiting.delete(payer);
+    for (const [payer, typing] of this.waiting) if (typing.person === person) this.waiting.delete(payer);
   }
 
   tick(nowMs: number): void {
     if (this.waiting.size === 0 || nowMs < this.dueMs) return;
-    this.dueMs = nowMs + EVERY_MS;
+    this.dueMs = nowMs + BATCH_INTERVAL_MS;
     const message = { type: 'Typing', people: [...this.waiting.values()] } as const;
     this.waiting.clear();
     this.parts.send({ type: 'broadcast', message });
-    this.tell(message);
+    this.deliver(message);
   }
 
   /** Delivers typing indicators to the clients of this server. */
-  tell({ people }: Typing): void {
+  deliver({ people }: Typing): void {
     const { chat, clients, sendToAll } = this.parts;
     for (const { person: key, room: where, on } of people) {
       const [person, room] = [chat.people.get(key), chat.roomsByKey.get(where)];

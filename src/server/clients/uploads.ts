@@ -24,20 +24,20 @@ interface Waiting {
 }
 
 /** Each uploaded byte counts as this many bytes against the query rate limit, which keeps an uploader below the balancer's rate limit. */
-const COST = 4;
+const BYTE_COST = 4;
 /** For how long a server's report of its free disk space stays valid, milliseconds. */
-const TOLD_MS = 10_000;
+const DISK_REPORT_TTL_MS = 10_000;
 /** Rate limit for long uploads. Every server writes each byte twice, so endless full-speed uploads would slow everybody's posts. */
 const SUSTAINED_BYTES_PER_SEC = 1024 * 1024;
 /** Uploads are rate limited only within this time after a post, milliseconds. */
-const TALK_MS = 1000;
+const AFTER_POST_MS = 1000;
 
 export class Uploads {
   private proposed: Waiting | undefined;
   private waiting: readonly Waiting[] = [];
   private readonly rate: TreeRate;
   /** The post counter's last seen value, and when it last changed. */
-  private talk = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
+  private lastPost = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
   private readonly disks = new Map<number, { readonly freeBytes: number; readonly atMs: number }>();
 
   constructor(private readonly parts: ServerParts) {
@@ -47,7 +47,7 @@ export class Uploads {
   /** The free disk space of this or another server, in bytes; undefined if there is no recent report. */
   freeOn(server: number): number | undefined {
     const disk = this.disks.get(server);
-    return disk && disk.atMs > this.parts.nowMs() - TOLD_MS ? disk.freeBytes : undefined;
+    return disk && disk.atMs > this.parts.nowMs() - DISK_REPORT_TTL_MS ? disk.freeBytes : undefined;
   }
 
   onDisk(server: number, freeBytes: number | undefined): void {
@@ -61,7 +61,7 @@ export class Uploads {
     const isNext = file && index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index);
     if (!isNext || answer.type === 'error') {
       this.parts.sendTo(client, answer);
-      return done(COST * bytes.length);
+      return done(BYTE_COST * bytes.length);
     }
     const entry = encodeEntry({ type: 'chunk', file: file.id, number: file.number, index, bytes });
     const untilMs = this.parts.nowMs() + this.parts.options.limits.server.retryMs;
@@ -75,7 +75,7 @@ export class Uploads {
   /** Acknowledges the chunk in flight if it is committed, drops chunks that have timed out, and proposes the next one. */
   settle(): void {
     const { posts } = this.parts.counters;
-    if (posts !== this.talk.posts) this.talk = { posts, atMs: this.parts.nowMs() };
+    if (posts !== this.lastPost.posts) this.lastPost = { posts, atMs: this.parts.nowMs() };
     const { proposed } = this;
     if (proposed && (this.isStored(proposed) || this.parts.nowMs() >= proposed.untilMs)) {
       this.proposed = undefined;
@@ -99,7 +99,7 @@ export class Uploads {
     const next = this.waiting.find(({ payer }) => this.rate.waitMs(payer, nowMs) === 0);
     if (!next) return;
     this.rate.cleanUp(nowMs);
-    if (nowMs - this.talk.atMs < TALK_MS) this.rate.charge(next.payer, next.request.bytes.length, nowMs);
+    if (nowMs - this.lastPost.atMs < AFTER_POST_MS) this.rate.charge(next.payer, next.request.bytes.length, nowMs);
     this.waiting = this.waiting.filter((one) => one !== next);
     this.proposed = next;
     this.propose();
@@ -114,7 +114,7 @@ export class Uploads {
     const { client, request, done } = chunk;
     if (this.isStored(chunk) && this.parts.clients.get(client.assignment) === client)
       this.parts.sendTo(client, this.answerTo(client, request));
-    done(COST * request.bytes.length);
+    done(BYTE_COST * request.bytes.length);
   }
 
   private fileOf({ person }: AssignedClient, { file }: ChunkRequest) {

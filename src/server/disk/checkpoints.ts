@@ -25,7 +25,7 @@ import { type KeptFile, numberOf } from '../../store/journal/storage';
 import { call, type Work } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 
-const KEPT = 2;
+const KEPT_SNAPSHOTS = 2;
 /** How many snapshots in a row may be skipped when checkpoints come due faster than they can be written. */
 const MAX_SKIPPED = 4;
 /** While a checkpoint is blocked on a damaged file, only this many later ones keep their snapshot state in memory. */
@@ -108,7 +108,7 @@ export class Checkpoints {
 
   /** Whether checkpoints lag so far behind the log that this server must hold back its clients' posts (backpressure). */
   get isFarBehind(): boolean {
-    return this.due.length > KEPT && this.areTooMany(this.due.filter(({ isFull }) => isFull).length);
+    return this.due.length > KEPT_SNAPSHOTS && this.areTooMany(this.due.filter(({ isFull }) => isFull).length);
   }
 
   /** Whether the unwritten history has reached twice the threshold of `isFarBehind`. This server then accepts no more rounds. */
@@ -118,7 +118,7 @@ export class Checkpoints {
 
   /** Whether an erasure is being written. False while a damaged file holds up the work, because that may take days. */
   get isErasing(): boolean {
-    return this.due.some(({ erasure }) => erasure) && !this.parts.files.isOwnWorkHeld;
+    return this.due.some(({ erasure }) => erasure) && !this.parts.files.isBackgroundBlocked;
   }
 
   /** Looks up a snapshot or segment by file name; undefined if it is no longer in use. */
@@ -198,13 +198,13 @@ export class Checkpoints {
   private areTooMany(checkpoints: number): boolean {
     const { files, options } = this.parts;
     const { snapshotBytes, waitingBytes } = options.limits.server;
-    return checkpoints > KEPT && checkpoints * snapshotBytes >= waitingBytes && !files.isOwnWorkHeld;
+    return checkpoints > KEPT_SNAPSHOTS && checkpoints * snapshotBytes >= waitingBytes && !files.isBackgroundBlocked;
   }
 
   /** Drops the snapshots of older queued checkpoints, and restarts the blocked one so that it flushes the events of all of them. */
   private saveMemory(): void {
     for (const checkpoint of this.due.slice(1, -MAX_DUE)) checkpoint.walk = undefined;
-    this.parts.files.restartOwn();
+    this.parts.files.restartBackground();
   }
 
   private write(checkpoint: Checkpoint): void {
@@ -244,7 +244,7 @@ export class Checkpoints {
     history.onRewritten(rewritten);
     if (owed.length + rewritten.replacements.length > 0) this.rewrittenAt = round;
     const { walk } = checkpoint;
-    if (!walk || (this.due.length > KEPT && this.skipped < MAX_SKIPPED)) this.skipped += 1;
+    if (!walk || (this.due.length > KEPT_SNAPSHOTS && this.skipped < MAX_SKIPPED)) this.skipped += 1;
     else {
       const segments = history.segments.filter(({ through }) => through <= position);
       const undone = owed.filter((erasure) => !rewritten.done.includes(erasure));
@@ -275,10 +275,10 @@ export class Checkpoints {
     this.skipped = 0;
     const kept = { round, file, segments, lastErasure, isErased: undone.length === 0 };
     const isAlike = (one: Kept) => one.round >= lastErasure.round && one.isErased === kept.isErased;
-    this.kept = [...this.kept.filter(isAlike), kept].slice(-KEPT);
+    this.kept = [...this.kept.filter(isAlike), kept].slice(-KEPT_SNAPSHOTS);
     yield* this.removeUnused();
     const [oldest] = this.kept;
-    if (this.kept.length === KEPT && oldest) this.parts.cut(oldest.round);
+    if (this.kept.length === KEPT_SNAPSHOTS && oldest) this.parts.cut(oldest.round);
   }
 
   private *removeUnused(): Work<void> {

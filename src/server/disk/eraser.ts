@@ -40,7 +40,7 @@ export class Eraser {
     return this.positions.get(server) ?? 0;
   }
 
-  onTold(server: number, position: number): void {
+  onErased(server: number, position: number): void {
     this.positions.set(server, position);
   }
 
@@ -51,7 +51,7 @@ export class Eraser {
     if (checkpoints.cleanedUp.round > finished.round) this.maybeFinish(checkpoints.cleanedUp, nowMs);
     const { latest, hasUnerased } = checkpoints;
     const isErased = latest?.isErased && !hasUnerased && latest.lastErasure.round === finished.round;
-    if (isErased && this.indexer.hasErased(finished.round)) this.onTold(parts.options.id, finished.position);
+    if (isErased && this.indexer.hasErased(finished.round)) this.onErased(parts.options.id, finished.position);
   }
 
   /** On the leader, proposes `erase`. Waits until its own previous erasure is written, so that erasures cannot outpace the disk. */

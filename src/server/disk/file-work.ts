@@ -16,7 +16,7 @@ type Restart = () => void;
 interface Held {
   readonly restart: Restart;
   /** Whether this is the server's background work, rather than a read for a client. */
-  readonly isOwn: boolean;
+  readonly isBackground: boolean;
 }
 
 interface Running {
@@ -66,11 +66,11 @@ export class FileWork {
         act();
         this.queue.shift()?.();
       };
-      this.carry(
+      this.drive(
         begin(),
         (result, bytes) => end(() => finish(() => then(result, bytes))),
         () => end(() => finish(refuse)),
-        (file) => end(() => this.hold(file, { restart: enter, isOwn: false })),
+        (file) => end(() => this.hold(file, { restart: enter, isBackground: false })),
       );
     };
     const enter = () => {
@@ -83,8 +83,8 @@ export class FileWork {
 
   /** Starts background work at once, bypassing the read queue. The result is undefined if a file is lost. */
   run<Result>(begin: () => Work<Result>, then: (result: Result | undefined) => void): void {
-    const wait = (file: string) => this.hold(file, { restart: () => this.run(begin, then), isOwn: true });
-    this.carry(begin(), then, () => then(undefined), wait);
+    const wait = (file: string) => this.hold(file, { restart: () => this.run(begin, then), isBackground: true });
+    this.drive(begin(), then, () => then(undefined), wait);
   }
 
   /** Like `run`, but does not wait for a damaged file. Then the result is undefined. */
@@ -93,12 +93,12 @@ export class FileWork {
       this.onDamaged(file);
       then(undefined);
     };
-    this.carry(begin(), then, () => then(undefined), giveUp);
+    this.drive(begin(), then, () => then(undefined), giveUp);
   }
 
   /** Whether any background work is blocked on a damaged file. */
-  get isOwnWorkHeld(): boolean {
-    return [...this.held.values()].flat().some(({ isOwn }) => isOwn);
+  get isBackgroundBlocked(): boolean {
+    return [...this.held.values()].flat().some(({ isBackground }) => isBackground);
   }
 
   /** Resumes the work that emitted the `files` effect `id`, with the task's result. */
@@ -129,14 +129,14 @@ export class FileWork {
   }
 
   /** Restarts the background work that is blocked on a damaged file. It may make more progress before it blocks again. */
-  restartOwn(): void {
+  restartBackground(): void {
     for (const [file, all] of [...this.held]) {
-      const own = all.filter(({ isOwn }) => isOwn);
+      const background = all.filter(({ isBackground }) => isBackground);
       this.held.set(
         file,
-        all.filter(({ isOwn }) => !isOwn),
+        all.filter(({ isBackground }) => !isBackground),
       );
-      for (const { restart } of own) restart();
+      for (const { restart } of background) restart();
     }
   }
 
@@ -146,29 +146,29 @@ export class FileWork {
     for (const { restart } of held) restart();
   }
 
-  private carry<Result>(
+  private drive<Result>(
     work: Work<Result>,
     then: (result: Result, bytes: number) => void,
     refuse: () => void,
     wait: (file: string) => void,
   ): void {
     let bytes = 0;
-    const step = (go: () => IteratorResult<FileTask, Result>): void => {
-      let gone: IteratorResult<FileTask, Result>;
+    const step = (resume: () => IteratorResult<FileTask, Result>): void => {
+      let yielded: IteratorResult<FileTask, Result>;
       try {
-        gone = go();
+        yielded = resume();
       } catch (error) {
         if (isDamagedFile(error)) return refuse();
         throw error;
       }
-      if (gone.done) return then(gone.value, bytes);
+      if (yielded.done) return then(yielded.value, bytes);
       const next = (result: unknown) => {
         bytes += sizeOf(result);
         step(() => work.next(result));
       };
       this.lastTask += 1;
       this.running.set(this.lastTask, { next, fail: (error) => step(() => work.throw(error)), wait });
-      this.send({ type: 'files', id: this.lastTask, task: gone.value });
+      this.send({ type: 'files', id: this.lastTask, task: yielded.value });
     };
     step(() => work.next());
   }

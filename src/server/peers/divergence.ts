@@ -23,7 +23,7 @@ import type { StateDigest } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
 /** How often each server sends its digest, milliseconds. */
-const TELL_MS = 1000;
+const DIGEST_INTERVAL_MS = 1000;
 /** How many rounds' digests are kept, for peers that are behind. */
 const KEPT_ROUNDS = 4096;
 
@@ -40,7 +40,7 @@ export class Divergence {
   private readonly equalAt = new Map<ServerId, Round>();
   /** The first round at which each peer differed; removed once it is equal again. */
   private readonly differsAt = new Map<ServerId, Round>();
-  private tellDueMs = 0;
+  private sendDueMs = 0;
 
   constructor(private readonly parts: ServerParts) {}
 
@@ -53,9 +53,9 @@ export class Divergence {
     if (!isLegacy) this.digests[round % KEPT_ROUNDS] = { round, digest: chain, values, since };
   }
 
-  onDigest(from: ServerId, told: StateDigest): void {
-    this.waiting.set(from, told);
-    this.compareWith(from, told);
+  onDigest(from: ServerId, remote: StateDigest): void {
+    this.waiting.set(from, remote);
+    this.compareWith(from, remote);
   }
 
   /**
@@ -63,17 +63,17 @@ export class Divergence {
    * @param restoring this server is getting the state of a peer
    */
   tick(applied: Round, restoring: boolean): void {
-    for (const [from, told] of this.waiting) this.compareWith(from, told);
+    for (const [from, remote] of this.waiting) this.compareWith(from, remote);
     const nowMs = this.parts.nowMs();
-    if (nowMs < this.tellDueMs || restoring || !hasLogId(this.parts.chat.logId)) return;
-    this.tellDueMs = nowMs + TELL_MS;
+    if (nowMs < this.sendDueMs || restoring || !hasLogId(this.parts.chat.logId)) return;
+    this.sendDueMs = nowMs + DIGEST_INTERVAL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
     const { chain, isLegacy } = this.parts.chat;
     // Just after loading a snapshot there is no digest of values. During an upgrade, send round 0, which no peer compares.
-    const own = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
+    const local = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
     const erased = this.parts.erasedOn(this.parts.options.id);
     const freeBytes = this.parts.freeBytes();
-    this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...own, equal, erased, freeBytes } });
+    this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...local, equal, erased, freeBytes } });
   }
 
   /** Discards the comparison state of servers that are not in `peers`. */
@@ -89,16 +89,16 @@ export class Divergence {
   }
 
   private at(round: Round): Digests | undefined {
-    const own = this.digests[round % KEPT_ROUNDS];
-    return own?.round === round ? own : undefined;
+    const local = this.digests[round % KEPT_ROUNDS];
+    return local?.round === round ? local : undefined;
   }
 
-  private compareWith(from: ServerId, told: StateDigest): void {
-    const { round, equal } = told;
-    const own = this.at(round);
-    if (!own) return;
+  private compareWith(from: ServerId, remote: StateDigest): void {
+    const { round, equal } = remote;
+    const local = this.at(round);
+    if (!local) return;
     this.waiting.delete(from);
-    if (own.digest === told.digest && (own.since !== told.since || own.values === told.values)) {
+    if (local.digest === remote.digest && (local.since !== remote.since || local.values === remote.values)) {
       this.equalAt.set(from, round);
       this.differsAt.delete(from);
       return;

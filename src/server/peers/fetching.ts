@@ -91,8 +91,8 @@ export class Fetching {
     transfer.silent.delete(from);
     this.sources.backOff(from, this.parts.nowMs(), waitMs);
     const isTooLong = offset + bytes.length > transfer.file.bytes;
-    if (isTooLong || (bytes.length === 0 && waitMs === 0)) this.leave(transfer);
-    else if (bytes.length === 0) this.onNothing(transfer);
+    if (isTooLong || (bytes.length === 0 && waitMs === 0)) this.giveUpOnPeer(transfer);
+    else if (bytes.length === 0) this.onNoData(transfer);
     else {
       transfer.offset += bytes.length;
       transfer.progressAtMs = this.parts.nowMs();
@@ -117,7 +117,7 @@ export class Fetching {
       const { peer, requestedAtMs } = transfer;
       if (requestedAtMs === undefined || requestedAtMs > lateMs) continue;
       transfer.requestedAtMs = undefined;
-      this.onNothing(transfer);
+      this.onNoData(transfer);
       if (transfer.peer !== 0) continue;
       this.sources.backOff(peer, this.parts.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
       transfer.silent.add(peer);
@@ -170,13 +170,13 @@ export class Fetching {
       this.parts.log('warn', text);
       transfer.wrong.push(transfer.peer);
       if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MAX_WRONG_COPIES) this.restart(transfer);
-      else this.leave(transfer);
+      else this.giveUpOnPeer(transfer);
       this.sendRequests();
     });
   }
 
   /** Gives up on the transfer's current peer, which lacks the file or has a damaged copy. */
-  private leave(transfer: Transfer): void {
+  private giveUpOnPeer(transfer: Transfer): void {
     transfer.without.add(transfer.peer);
     this.restart(transfer);
     this.endIfGone(transfer);
@@ -190,7 +190,7 @@ export class Fetching {
   }
 
   /** Handles a timeout or a busy reply. Releases the peer if it has sent nothing yet, or the transfer has stalled for too long. */
-  private onNothing(transfer: Transfer): void {
+  private onNoData(transfer: Transfer): void {
     const isStuck = transfer.progressAtMs <= this.parts.nowMs() - this.timeouts(STALL_TIMEOUTS);
     if (transfer.offset === 0 || isStuck) this.restart(transfer);
   }

@@ -37,20 +37,20 @@ export class FileSender {
 
   /** Replies without waiting, if need be with only a retry delay, because the peer's other requests queue behind this one. */
   onFetchChunk(from: number, { name, offset }: FetchChunk, requestId: RequestId): void {
-    const tell = (bytes: Uint8Array, waitMs: number) => {
+    const reply = (bytes: Uint8Array, waitMs: number) => {
       const message = { type: 'FileChunk', name, offset, bytes, waitMs } as const;
       this.parts.send({ type: 'reply', to: from, requestId, message });
     };
     const file = this.checkpoints.find(name) ?? this.restoring.find(name);
-    if (!file) return tell(NOTHING, 0);
+    if (!file) return reply(NOTHING, 0);
     const waitMs = this.reading ? BUSY_MS : Math.min(BUSY_MS, this.pauseMs());
-    if (waitMs > 0) return tell(NOTHING, waitMs);
+    if (waitMs > 0) return reply(NOTHING, waitMs);
     const { transferChunkBytes, restorePauseMs, restorePauseEvents, restoreCreditMs, restoreShare } =
       this.parts.options.limits.server;
     const startedAtMs = this.parts.nowMs();
-    const said = this.parts.chat.position - this.position;
+    const newEvents = this.parts.chat.position - this.position;
     // Do not throttle under very heavy posting: the peer must receive data faster than it is posted, or it never catches up.
-    const isBusy = said > 0 && said <= restorePauseEvents;
+    const isBusy = newEvents > 0 && newEvents <= restorePauseEvents;
     this.position = this.parts.chat.position;
     this.reading = true;
     const length = Math.max(0, Math.min(isBusy ? transferChunkBytes / 2 : transferChunkBytes, file.bytes - offset));
@@ -63,7 +63,7 @@ export class FileSender {
         const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;
         this.freeAtMs = Math.max(sharedMs, isBusy ? nowMs + restorePauseMs : 0);
         // An empty reply with no retry delay tells the peer to give up on this server's copy, which is damaged or too short.
-        tell(bytes ?? NOTHING, bytes?.length ? this.pauseMs() : 0);
+        reply(bytes ?? NOTHING, bytes?.length ? this.pauseMs() : 0);
       },
     );
   }

@@ -27,7 +27,7 @@ export class Founding {
   /** The IDs of the restored data folders that are ready to start the new log, and since when that set has been unchanged. */
   private ready = { disks: '', sinceMs: 0 };
   private readonly requestedAtMs = new Map<number, number>();
-  private tellDueMs = 0;
+  private announceDueMs = 0;
   private hasWarned = false;
 
   /**
@@ -60,8 +60,8 @@ export class Founding {
   tick(): void {
     if (hasLogId(this.parts.chat.logId)) return;
     if (this.isWaiting) this.requestRounds();
-    if (hasLogId(this.logs.logId) || this.parts.nowMs() < this.tellDueMs) return;
-    this.tellDueMs = this.parts.nowMs() + 2 * this.parts.options.limits.paxos.heartbeatMs;
+    if (hasLogId(this.logs.logId) || this.parts.nowMs() < this.announceDueMs) return;
+    this.announceDueMs = this.parts.nowMs() + 2 * this.parts.options.limits.paxos.heartbeatMs;
     this.parts.send({ type: 'broadcast', message: { type: 'NoLogId', disk: this.offer } });
     this.maybeWarn();
     if (this.offer !== '') this.maybeFound();

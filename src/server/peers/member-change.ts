@@ -51,11 +51,11 @@ export class ChangeOfMembers {
     const reason = this.refusal(leader);
     if (reason !== undefined) return { type: 'refuse', reason };
     const members = this.futureOf(leader);
-    if (this.givesUp(leader)) return { type: 'done', generation, members };
+    if (this.cancelsAddition(leader)) return { type: 'done', generation, members };
     const reportOf = (id: number) => reports.find((report) => report.id === id);
     const reasons = members.flatMap((id) => {
-      const lack = this.lackOf(reportOf(id), leader);
-      return lack === undefined ? [] : [`server ${id} ${lack}`];
+      const problem = this.whyNotReady(reportOf(id), leader);
+      return problem === undefined ? [] : [`server ${id} ${problem}`];
     });
     this.goal = latest.committed;
     if (reasons.length > 0) return { type: 'wait', reasons };
@@ -69,7 +69,7 @@ export class ChangeOfMembers {
   }
 
   /** Whether the change only cancels the addition of servers that never joined. That must work even while a member is down. */
-  private givesUp({ used }: MemberReport): boolean {
+  private cancelsAddition({ used }: MemberReport): boolean {
     return this.add.length === 0 && !this.remove.some((id) => used.includes(id));
   }
 
@@ -86,15 +86,15 @@ export class ChangeOfMembers {
   }
 
   /** Why a future member is not ready yet; undefined if it is ready. */
-  private lackOf(report: MemberReport | undefined, leader: MemberReport): string | undefined {
+  private whyNotReady(report: MemberReport | undefined, leader: MemberReport): string | undefined {
     if (!report) return 'does not answer';
     if (report.speaks < leader.version) return `supports only protocol version ${report.speaks}; upgrade it`;
     if (report.restored !== undefined) return `is getting the history: ${Math.floor(report.restored / 10)} %`;
     if (this.isAgreed(leader)) {
       return report.votes && report.generation === leader.generation ? undefined : 'does not vote yet';
     }
-    const strangers = this.futureOf(leader).filter((id) => id !== report.id && !report.connected.includes(id));
-    if (strangers.length > 0) return `has no connection to server ${strangers.join(', ')}`;
+    const unconnected = this.futureOf(leader).filter((id) => id !== report.id && !report.connected.includes(id));
+    if (unconnected.length > 0) return `has no connection to server ${unconnected.join(', ')}`;
     if (areOtherLogs(report.logId, leader.logId))
       return 'has the log of another cluster; stop it, move its data folder away, and start it again';
     return report.ticket && report.committed >= Math.min(this.goal, leader.committed) ? undefined : 'is catching up';

@@ -23,7 +23,7 @@ export class Members {
   private folderVersion = OLDEST_VERSION;
   private proposeDueMs = 0;
   /** When `warnIfLost` last ran, and how many rounds were committed then. */
-  private looked: { readonly atMs: number; readonly committed: number } | undefined;
+  private lastCheck: { readonly atMs: number; readonly committed: number } | undefined;
   private hasWarned = false;
 
   constructor(
@@ -32,8 +32,8 @@ export class Members {
   ) {}
 
   /** The newest protocol version that this server supports. */
-  get speaks(): number {
-    return this.parts.options.speaks ?? PROTOCOL_VERSION;
+  get maxVersion(): number {
+    return this.parts.options.maxVersion ?? PROTOCOL_VERSION;
   }
 
   /** The protocol version that is enabled in the log. */
@@ -41,7 +41,7 @@ export class Members {
     return Math.max(this.parts.chat.cluster.version, OLDEST_VERSION);
   }
 
-  onSpeaks(peer: number, version: number): void {
+  onPeerVersion(peer: number, version: number): void {
     this.versionOfPeer.set(peer, version);
   }
 
@@ -54,11 +54,11 @@ export class Members {
 
   /** @param isRestoring a peer's history is being fetched, and nothing is committed until all of it is here */
   tick(nowMs: number, isRestoring = false): void {
-    if (isRestoring) this.looked = undefined;
-    else if (!this.looked || nowMs - this.looked.atMs >= LOST_MS) this.warnIfLost(nowMs);
-    if (this.version < this.speaks && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
+    if (isRestoring) this.lastCheck = undefined;
+    else if (!this.lastCheck || nowMs - this.lastCheck.atMs >= LOST_MS) this.warnIfLost(nowMs);
+    if (this.version < this.maxVersion && nowMs >= this.proposeDueMs) this.maybeEnableVersion(nowMs);
     // Raise the folder's format only once this server's version is enabled. Until then a downgrade must be able to open it.
-    if (this.version >= this.speaks && this.version > this.folderVersion) {
+    if (this.version >= this.maxVersion && this.version > this.folderVersion) {
       this.folderVersion = this.version;
       this.parts.send({ type: 'raiseFormat' });
     }
@@ -79,7 +79,7 @@ export class Members {
     const { generation, servers, committed, standing, role } = this.parts.view();
     return {
       id: options.id,
-      speaks: this.speaks,
+      speaks: this.maxVersion,
       version: this.version,
       logId: chat.logId,
       generation,
@@ -98,8 +98,8 @@ export class Members {
   private warnIfLost(nowMs: number): void {
     const { options, log, view } = this.parts;
     const { generation, committed } = view();
-    const isStuck = committed === this.looked?.committed;
-    this.looked = { atMs: nowMs, committed };
+    const isStuck = committed === this.lastCheck?.committed;
+    this.lastCheck = { atMs: nowMs, committed };
     const isLost = options.generation !== undefined && (committed === 0 || generation < options.generation);
     if (!isLost || !isStuck || this.hasWarned) return;
     this.hasWarned = true;
@@ -108,10 +108,10 @@ export class Members {
     log('warn', text);
   }
 
-  private maybeSwitchOn(nowMs: number): void {
+  private maybeEnableVersion(nowMs: number): void {
     const { options, chat, propose, log, view } = this.parts;
     const { role, peers } = view();
-    const version = Math.min(this.speaks, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? 0));
+    const version = Math.min(this.maxVersion, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? 0));
     if (role !== 'leader' || !hasLogId(chat.logId) || version <= this.version) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
     log('info', `enabling protocol version ${version}, as all servers support it`);

@@ -166,7 +166,7 @@ export class PeerLogs {
     return 2 * peers.filter((id) => servers.includes(id)).length > servers.length;
   }
 
-  private peersWith(isSo: (peerLog: PeerLog) => boolean): readonly number[] {
-    return [...this.peerLogs].flatMap(([id, peerLog]) => (isSo(peerLog) ? [id] : [])).sort((a, b) => a - b);
+  private peersWith(matches: (peerLog: PeerLog) => boolean): readonly number[] {
+    return [...this.peerLogs].flatMap(([id, peerLog]) => (matches(peerLog) ? [id] : [])).sort((a, b) => a - b);
   }
 }

@@ -13,7 +13,7 @@ interface PeerRequest {
   /** The request ID assigned by this server. */
   readonly id: number;
   /** The socket's reply callback and its timeout, while the socket is blocked on this request. */
-  port: { readonly answer: SendReply; readonly cancel: Cancel } | undefined;
+  socket: { readonly answer: SendReply; readonly cancel: Cancel } | undefined;
   /** The reply, if it became ready after the socket was freed. Kept for the peer's retry. */
   late: Uint8Array | undefined;
 }
@@ -30,7 +30,7 @@ export class PeerRequests {
   constructor(
     private readonly timers: Timers,
     /** How long the socket waits for a reply before it sends an empty one. */
-    private readonly portMs: number,
+    private readonly timeoutMs: number,
   ) {}
 
   /** Registers a request. @returns the ID to reply with; undefined if it is a retry of a request that is already being handled */
@@ -45,7 +45,7 @@ export class PeerRequests {
       return undefined;
     }
     this.count += 1;
-    const request = { number, id: this.count, port: undefined, late: undefined };
+    const request = { number, id: this.count, socket: undefined, late: undefined };
     requests.set(kind, request);
     this.wait(request, answer);
     return request.id;
@@ -56,7 +56,7 @@ export class PeerRequests {
     for (const [kind, request] of this.peers.get(to) ?? []) {
       if (request.id !== id) continue;
       const payload = encode(request.number);
-      if (request.port) this.peers.get(to)?.delete(kind);
+      if (request.socket) this.peers.get(to)?.delete(kind);
       else request.late = payload;
       this.free(request, payload);
     }
@@ -70,13 +70,13 @@ export class PeerRequests {
 
   private wait(request: PeerRequest, answer: SendReply): void {
     this.free(request, NO_ANSWER);
-    request.port = { answer, cancel: this.timers.after(this.portMs, () => this.free(request, NO_ANSWER)) };
+    request.socket = { answer, cancel: this.timers.after(this.timeoutMs, () => this.free(request, NO_ANSWER)) };
   }
 
   private free(request: PeerRequest, payload: Uint8Array): void {
-    const { port } = request;
-    request.port = undefined;
-    port?.cancel();
-    port?.answer(payload);
+    const { socket } = request;
+    request.socket = undefined;
+    socket?.cancel();
+    socket?.answer(payload);
   }
 }

@@ -30,7 +30,7 @@ interface Job {
   requested: { readonly peer: number; readonly atMs: number } | undefined;
   /** The snapshot whose files are being fetched, and the peer that offered it. */
   file: FileInfo | undefined;
-  namedBy: number;
+  offeredBy: number;
   snapshot: Snapshot | undefined;
   /** The names of the snapshot's segments that have not arrived yet. */
   readonly missing: Set<string>;
@@ -111,7 +111,7 @@ export class Restoring {
     if (isOver) return this.stop();
     const { requestTimeoutMs } = this.parts.options.limits.paxos;
     if (job.requested && job.requested.atMs <= this.parts.nowMs() - 2 * requestTimeoutMs)
-      this.setAside(job, job.requested.peer);
+      this.backOff(job, job.requested.peer);
     if (!job.file || (job.snapshot && job.missing.size === 0)) this.findSnapshot(job);
   }
 
@@ -124,14 +124,14 @@ export class Restoring {
       this.complete(job, job.snapshot, from);
     } else {
       job.file = file;
-      job.namedBy = from;
+      job.offeredBy = from;
       job.snapshot = undefined;
       this.fetching.add([file]);
     }
   }
 
   private begin(committed: number | undefined): Job {
-    const nothing = { requested: undefined, file: undefined, namedBy: 0, snapshot: undefined };
+    const nothing = { requested: undefined, file: undefined, offeredBy: 0, snapshot: undefined };
     if (this.job) this.forgetFiles();
     this.checkpoints.keepsAll = true;
     this.job = { committed, useless: new Set(), ...nothing, missing: new Set() };
@@ -164,7 +164,7 @@ export class Restoring {
   /** Installs the snapshot, now that it and all its segments are on disk. */
   private complete(job: Job, snapshot: Snapshot, from: number): void {
     // When only replacing a segment, wait until this server has committed the rounds before the snapshot, which will be soon.
-    if (job.committed === undefined && this.parts.view().committed < snapshot.round) return this.setAside(job, from);
+    if (job.committed === undefined && this.parts.view().committed < snapshot.round) return this.backOff(job, from);
     this.stop();
     this.parts.restored(snapshot);
     // Work that waits for a damaged file starts again. If it still needs the file, that is fetched again.
@@ -191,13 +191,13 @@ export class Restoring {
           this.parts.log('warn', `cannot use ${file.name}: ${snapshot.bad}`);
           job.file = undefined;
           // Back off from this peer, which may be running another version.
-          return this.setAside(job, job.namedBy);
+          return this.backOff(job, job.offeredBy);
         }
         const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
         if (refusals.includes('all') || refusals.includes('some')) {
           job.file = undefined;
           // This snapshot also needs the unavailable segment. A peer that did not respond may still have it, so retry later.
-          return refusals.includes('all') ? this.onUseless(job, job.namedBy) : this.setAside(job, job.namedBy);
+          return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
         }
         job.snapshot = snapshot;
         job.missing.clear();
@@ -238,7 +238,7 @@ export class Restoring {
 
   /** Records that the peer's latest snapshot does not help. If no peer's does, gives up on the files that none of them has. */
   private onUseless(job: Job, peer: number): void {
-    this.setAside(job, peer);
+    this.backOff(job, peer);
     job.useless.add(peer);
     if (job.committed !== undefined || job.useless.size < this.sources.count) return;
     this.stop();
@@ -264,7 +264,7 @@ export class Restoring {
   }
 
   /** Puts the peer in backoff. */
-  private setAside(job: Job, peer: number): void {
+  private backOff(job: Job, peer: number): void {
     job.requested = undefined;
     this.sources.backOff(peer, this.parts.nowMs(), this.backoffMs);
   }

@@ -18,7 +18,7 @@ import type { EndedNotification } from '../../protocol/wire/pushes';
 import { levelOf, mayBePushed } from './recipients';
 
 /** A person who is still active this long after an unpushed message is assumed to have seen it, and gets no push. */
-const KNOWN_MS = 10 * 60_000;
+const ASSUME_SEEN_MS = 10 * 60_000;
 
 export type Due =
   | { readonly type: 'message'; readonly notification: PushNotification }
@@ -85,7 +85,7 @@ function whyOver(
   // The read marker counts only if the person was active after the message: idle windows and most IRC clients advance it too.
   const markers = chat.table(ReadMarkers).of(key);
   const isRead = active.at >= time && markers.some((one) => one.room === room && one.index >= index);
-  if (!isShown) return isDeleted || isGone || isRead || active.at > time + KNOWN_MS ? 'quietly' : undefined;
+  if (!isShown) return isDeleted || isGone || isRead || active.at > time + ASSUME_SEEN_MS ? 'quietly' : undefined;
   if (isDeleted) return 'deleted';
   // The web app closes its own notifications, so the device on which the message was read needs no push.
   if (isRead) return form === 'web' && device === active.device ? 'quietly' : 'read';

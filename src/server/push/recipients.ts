@@ -96,10 +96,10 @@ function audienceOf(chat: ChatState, room: Room): Audience {
 }
 
 function notifiedBy(chat: ChatState, message: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
-  const said = new Set(audience.byWord.size > 0 ? wordsIn(message.text) : []);
-  const named = [...said]
+  const textWords = new Set(audience.byWord.size > 0 ? wordsIn(message.text) : []);
+  const named = [...textWords]
     .flatMap((word) => [...(audience.byWord.get(word) ?? [])])
-    .filter(({ words }) => words.every((word) => said.has(word)));
+    .filter(({ words }) => words.every((word) => textWords.has(word)));
   const isHere = ({ level, person }: Listener) =>
     level === 'mentions' && chat.sessionsOf(person.key).some(({ online, since }) => online && since < message.position);
   const here = isForAllHere(message.text) ? audience.everybody.filter(isHere) : [];

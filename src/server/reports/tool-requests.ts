@@ -4,7 +4,7 @@ import type { ServerCore } from '../core';
 
 type Message = PeerEnvelope['message'];
 
-const OF_TOOLS = [
+const TOOL_MESSAGES = [
   'StatusRequest',
   'StatusReply',
   'TrafficRequest',
@@ -18,8 +18,8 @@ const OF_TOOLS = [
 ] as const;
 
 /** Whether the message is a tool's request, or the reply to one. */
-export function isToolMessage(message: Message): message is Extract<Message, { type: (typeof OF_TOOLS)[number] }> {
-  return (OF_TOOLS as readonly string[]).includes(message.type);
+export function isToolMessage(message: Message): message is Extract<Message, { type: (typeof TOOL_MESSAGES)[number] }> {
+  return (TOOL_MESSAGES as readonly string[]).includes(message.type);
 }
 
 export class ToolRequests {

@@ -40,10 +40,10 @@ export function* rewrite(
   const replacements: Replacement[] = [];
   const undone = new Set<Erasure>();
   for (const old of groups) {
-    const own = erasures.filter((erasure) => old.some((info) => touched.get(erasure)?.has(info)));
-    if (own.length === 0 && old.length < 2) continue;
-    const by = yield* writeAgain(old, own);
-    if (by === 'damaged') for (const erasure of own) undone.add(erasure);
+    const relevant = erasures.filter((erasure) => old.some((info) => touched.get(erasure)?.has(info)));
+    if (relevant.length === 0 && old.length < 2) continue;
+    const by = yield* writeAgain(old, relevant);
+    if (by === 'damaged') for (const erasure of relevant) undone.add(erasure);
     else if (by !== 'as it is') replacements.push({ old, by });
   }
   return { replacements, done: erasures.filter((erasure) => !undone.has(erasure)) };

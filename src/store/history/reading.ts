@@ -11,7 +11,7 @@ import { hashOf, lowest, type RoomPart } from './segment';
 import { INDEXED_MESSAGES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './targets';
 
 /** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */
-const OTHERS_A_MESSAGE = 3;
+const OTHER_EVENTS_PER_MESSAGE = 3;
 /** The maximum number of later events (such as reactions to its messages) returned with a page. */
 export const MAX_LATER = 2048;
 /** The approximate number of blocks read for one page of a session's missed events, over all its rooms. */
@@ -151,7 +151,7 @@ export function lastMessages(runs: readonly EventRun[], { before, limit, floor, 
     more ||= kept < Math.min(from, texts.count);
   }
   // Limit events that refer to a message separately from the others, so that many reactions cannot push out a topic change.
-  const max = OTHERS_A_MESSAGE * limit;
+  const max = OTHER_EVENTS_PER_MESSAGE * limit;
   const withFewUntargeted = thinned(found, max, ({ target }) => !target);
   return { runs: thinned(withFewUntargeted, max, ({ target }) => !!target), more };
 }
@@ -203,9 +203,9 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
     const through = history.position;
     for (let index = to; index >= from; index -= 1 + (index % INDEXED_MESSAGES)) {
       const found = yield* readIndex(history, indexKey(query.room, index), after, through);
-      const own = found.filter(({ target = 0 }) => target >= from && target <= to);
-      later = later.concat(own.filter(({ kind }) => kind !== 'edit'));
-      edits = edits.concat(own.filter(({ kind }) => kind === 'edit'));
+      const inPage = found.filter(({ target = 0 }) => target >= from && target <= to);
+      later = later.concat(inPage.filter(({ kind }) => kind !== 'edit'));
+      edits = edits.concat(inPage.filter(({ kind }) => kind === 'edit'));
       if (later.length > MAX_LATER) from = Math.max(from, index - (index % INDEXED_MESSAGES));
     }
     after = through;

@@ -51,10 +51,10 @@ export class TargetIndex {
     if (run.kind === 'edit') return void this.edits.set(run.target, entry);
     // An imported author may have no person number, so fall back to the nick.
     const author = run.author || run.nick;
-    const own = this.byAuthor.get(author) ?? [];
-    own.push(entry);
-    if (own.length > MAX_OF_AUTHOR) own.shift();
-    this.byAuthor.set(author, own);
+    const events = this.byAuthor.get(author) ?? [];
+    events.push(entry);
+    if (events.length > MAX_OF_AUTHOR) events.shift();
+    this.byAuthor.set(author, events);
   }
 }
 

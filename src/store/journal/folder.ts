@@ -56,9 +56,13 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
     if (isDeepStrictEqual({ ...owner, members }, identity)) return state;
     throw failure('foreign', place, `holds the data of ${formatIdentity(owner)}, not of ${formatIdentity(identity)}`);
   }
-  const stranger = entries.find(isOfServer);
-  if (stranger !== undefined) {
-    throw failure('corrupt', place, `holds ${stranger} but no ${OWNER}: not a data folder of Synod, or a damaged one`);
+  const unexpected = entries.find(isOfServer);
+  if (unexpected !== undefined) {
+    throw failure(
+      'corrupt',
+      place,
+      `holds ${unexpected} but no ${OWNER}: not a data folder of Synod, or a damaged one`,
+    );
   }
   return 'new';
 }

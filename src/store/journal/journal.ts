@@ -37,7 +37,7 @@ const STEP = Buffer.alloc(256 * 1024);
 /** The maximum number of unused files kept for recycling. Any others are deleted. */
 const MAX_FREE = 4;
 
-const Facts = record({
+const Metadata = record({
   state: record({
     promised: Ballot,
     committed: count,
@@ -53,7 +53,7 @@ const Facts = record({
   /** The cluster membership. It belongs to `state`, but is stored as a separate field. */
   members: optional(record({ generation: count, servers: listOf(ServerId), disk: text })),
 });
-type Facts = Of<typeof Facts>;
+type Metadata = Of<typeof Metadata>;
 
 export interface StorageOptions {
   readonly identity: StorageIdentity;
@@ -81,7 +81,7 @@ interface Part {
 }
 
 export class Journal {
-  private facts: Omit<Facts, 'state'> & Partial<Facts> = { first: 0, oldest: 0 };
+  private metadata: Omit<Metadata, 'state'> & Partial<Metadata> = { first: 0, oldest: 0 };
   private number = 0;
   /** The files in use, oldest first. Writes go to the last one. */
   private parts: Part[] = [];
@@ -91,7 +91,7 @@ export class Journal {
   private highestName = 0;
   private lastWriteMarker: LastWriteMarker | undefined;
   /** Rounds uncommitted at the last `rewrite`. They may hold erased text, so replacing one triggers another rewrite. */
-  private doubtful = new Set<number>();
+  private uncommittedAtRewrite = new Set<number>();
 
   constructor(
     private readonly disk: Disk,
@@ -108,7 +108,7 @@ export class Journal {
 
   /** The lowest round that has not been truncated. */
   get first(): number {
-    return this.facts.first;
+    return this.metadata.first;
   }
 
   /** @throws StorageError `corrupt`, and system errors */
@@ -121,21 +121,21 @@ export class Journal {
     const last = newest?.last;
     const lost = lastWriteMarker.number - (last?.number ?? 0);
     if (lost > 0) throw this.damage(`the last ${lost} of ${lastWriteMarker.number} journal writes are missing`);
-    const facts = newest && factsOf(newest);
-    const needed = found.filter(({ part }) => facts && part.first >= facts.oldest);
+    const metadata = newest && metadataOf(newest);
+    const needed = found.filter(({ part }) => metadata && part.first >= metadata.oldest);
     this.free = found.filter((one) => !needed.includes(one)).map(({ part }) => part);
-    if (!newest || !last || !facts) return undefined;
-    let next = facts.oldest;
+    if (!newest || !last || !metadata) return undefined;
+    let next = metadata.oldest;
     for (const { part, last: end, isTorn } of needed) {
       if (part.first !== next || isTorn) throw this.damage(`journal write ${next} or a later one is damaged`);
       next = (end as Frame).number + 1;
     }
-    [this.parts, this.facts, this.number] = [needed.map(({ part }) => part), facts, last.number];
+    [this.parts, this.metadata, this.number] = [needed.map(({ part }) => part), metadata, last.number];
     this.file = await this.disk.open(`${JOURNAL}/${newest.part.name}`, false);
     // Write the last frame again before relying on it: the previous process may have died, or its disk failed, mid-sync.
     await this.file.writeDurably(last.at, [newest.bytes.subarray(last.at, last.end)]);
     lastWriteMarker.note(this.number);
-    return storedIn(needed, facts);
+    return storedIn(needed, metadata);
   }
 
   /**
@@ -146,7 +146,7 @@ export class Journal {
     const found = await this.readAll();
     const newest = found.findLast(({ last }) => last);
     this.number = Math.max(this.lastWriteMarker?.number ?? 0, newest?.last?.number ?? 0);
-    return newest && storedIn(found, factsOf(newest));
+    return newest && storedIn(found, metadataOf(newest));
   }
 
   /** Appends `writes` as one durable frame. @throws system errors */
@@ -154,18 +154,18 @@ export class Journal {
     const accepted = writes.flatMap((write) => write.accepted ?? []);
     const values = accepted.flatMap((value) => [headOf(value), value.value]);
     const newest = writes.findLast((write) => write.state)?.state;
-    const state = newest ?? this.facts.state;
-    const { members } = newest ?? this.facts;
+    const state = newest ?? this.metadata.state;
+    const { members } = newest ?? this.metadata;
     invariant(state, 'the first write to a journal must include the Paxos state');
-    const first = Math.max(this.facts.first, ...writes.map(({ cut = 0 }) => cut));
+    const first = Math.max(this.metadata.first, ...writes.map(({ cut = 0 }) => cut));
     const number = this.number + 1;
     const current = this.parts.at(-1);
     // The size check ignores the frame's metadata: it is small, and the file size limit is approximate.
     const isFull = !current || current.end + lengthOf(values) > this.options.journalFileBytes;
     const part = isFull ? await this.nextPart(number) : current;
     const needed = this.parts.findIndex((one) => one === part || one.highest >= first);
-    const facts = { state, members, first, oldest: (this.parts[needed] as Part).first };
-    const buffers = frameOf(part, number, facts, values);
+    const metadata = { state, members, first, oldest: (this.parts[needed] as Part).first };
+    const buffers = frameOf(part, number, metadata, values);
     const end = part.end + lengthOf(buffers);
     if (end > part.size) {
       part.size = Math.max(end, Math.min(end + STEP.length, this.options.journalFileBytes));
@@ -174,13 +174,14 @@ export class Journal {
     await (this.file as DiskFile).writeDurably(part.end, buffers);
     part.end = end;
     part.highest = Math.max(part.highest, highestOf(accepted));
-    [this.facts, this.number] = [facts, number];
+    [this.metadata, this.number] = [metadata, number];
     this.free.push(...this.parts.splice(0, needed));
     this.lastWriteMarker ??= await LastWriteMarker.create(this.disk);
     this.lastWriteMarker.note(number);
     // Sync the marker after starting a new file, so that losing that file is detected even after a power failure.
     if (isFull) await this.lastWriteMarker.sync();
-    if (this.doubtful.size > 0 && accepted.some(({ round }) => this.doubtful.has(round))) await this.rewrite();
+    if (this.uncommittedAtRewrite.size > 0 && accepted.some(({ round }) => this.uncommittedAtRewrite.has(round)))
+      await this.rewrite();
   }
 
   /**
@@ -188,7 +189,7 @@ export class Journal {
    * @throws StorageError `corrupt`, and system errors
    */
   async rewrite(): Promise<void> {
-    const { state, ...facts } = this.facts;
+    const { state, ...metadata } = this.metadata;
     invariant(state, 'a journal cannot be rewritten before its first write');
     const found: FoundPart[] = [];
     for (const part of this.parts) {
@@ -197,13 +198,13 @@ export class Journal {
         throw this.damage(`journal write ${part.first} or a later one is damaged`);
       found.push(read);
     }
-    const { accepted } = storedIn(found, { ...facts, state });
+    const { accepted } = storedIn(found, { ...metadata, state });
     const old = [...this.free, ...this.parts];
-    [this.parts, this.free, this.doubtful] = [[], [], new Set()];
+    [this.parts, this.free, this.uncommittedAtRewrite] = [[], [], new Set()];
     await this.write([{ accepted }]);
     for (const { name } of old) await this.disk.remove(`${JOURNAL}/${name}`);
     await this.disk.syncFolder(JOURNAL);
-    this.doubtful = new Set(accepted.map(({ round }) => round).filter((round) => round >= state.committed));
+    this.uncommittedAtRewrite = new Set(accepted.map(({ round }) => round).filter((round) => round >= state.committed));
   }
 
   async close(): Promise<void> {
@@ -311,8 +312,8 @@ function headOf({ round, ballot, value }: AcceptedValue): Buffer {
 }
 
 /** Encodes a frame as a list of buffers, so that no value is copied. */
-function frameOf({ seed, sum }: Part, number: number, facts: Facts, values: readonly Uint8Array[]): Uint8Array[] {
-  const row = Buffer.from(JSON.stringify(toRow(Facts, facts)));
+function frameOf({ seed, sum }: Part, number: number, metadata: Metadata, values: readonly Uint8Array[]): Uint8Array[] {
+  const row = Buffer.from(JSON.stringify(toRow(Metadata, metadata)));
   const head = Buffer.allocUnsafe(HEAD_BYTES);
   head.set(seed);
   head.writeUIntBE(number, 8, 6);
@@ -349,12 +350,12 @@ function nextFrame(bytes: Buffer, place: number, seed: Buffer, sum: number): Fra
 }
 
 /** Decodes the metadata of a file's last frame. The file must have a frame. */
-function factsOf({ bytes, last }: FoundPart): Facts {
+function metadataOf({ bytes, last }: FoundPart): Metadata {
   const { at, valuesAt } = last as Frame;
-  return fromRow(Facts, JSON.parse(bytes.toString('utf8', at + HEAD_BYTES, valuesAt)), 'journal');
+  return fromRow(Metadata, JSON.parse(bytes.toString('utf8', at + HEAD_BYTES, valuesAt)), 'journal');
 }
 
-function storedIn(parts: readonly FoundPart[], { state, first, members }: Facts): StoredState {
+function storedIn(parts: readonly FoundPart[], { state, first, members }: Metadata): StoredState {
   const latest = new Map(parts.flatMap(({ values }) => values.map((value) => [value.round, value])));
   const accepted = [...latest.values()].filter(({ round }) => round >= first).sort((a, b) => a.round - b.round);
   return { state: { ...state, ...(members && { members }) }, first, accepted };

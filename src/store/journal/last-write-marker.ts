@@ -12,7 +12,7 @@ import type { Disk, DiskFile } from './disk';
 
 export const LAST_WRITE_MARKER = 'last-write';
 const BYTES = 10;
-const PLACES = [0, 512];
+const SLOT_OFFSETS = [0, 512];
 
 export class LastWriteMarker {
   private written = Promise.resolve();
@@ -35,7 +35,7 @@ export class LastWriteMarker {
   static async open(disk: Disk): Promise<LastWriteMarker | undefined> {
     if (!(await disk.list('')).includes(LAST_WRITE_MARKER)) return undefined;
     const file = await disk.open(LAST_WRITE_MARKER, false);
-    const numbers = await Promise.all(PLACES.map(async (at) => numberIn(await file.read(at, BYTES))));
+    const numbers = await Promise.all(SLOT_OFFSETS.map(async (at) => numberIn(await file.read(at, BYTES))));
     const number = Math.max(...numbers);
     if (number >= 0) return new LastWriteMarker(file, number);
     await file.close();
@@ -48,7 +48,7 @@ export class LastWriteMarker {
     const bytes = Buffer.alloc(BYTES);
     bytes.writeUIntBE(number, 0, 6);
     bytes.writeUInt32BE(crc32(bytes.subarray(0, 6)), 6);
-    this.written = this.written.then(() => this.file.write(PLACES[number % 2] as number, [bytes]));
+    this.written = this.written.then(() => this.file.write(SLOT_OFFSETS[number % 2] as number, [bytes]));
     this.written.catch(() => {});
   }
 

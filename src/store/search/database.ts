@@ -68,7 +68,7 @@ interface Part {
 }
 
 export class IndexDatabase {
-  private opened: Opened | undefined;
+  private opened: OpenIndex | undefined;
 
   constructor(private readonly options: DatabaseOptions) {}
 
@@ -76,7 +76,7 @@ export class IndexDatabase {
   run(task: IndexTask): IndexResult {
     try {
       if (task.type === 'clear') this.delete();
-      this.opened ??= new Opened(this.options);
+      this.opened ??= new OpenIndex(this.options);
       const found = this.opened.run(task);
       return { progress: this.opened.progress, isChecked: this.opened.unchecked.length === 0, ...(found && { found }) };
     } catch (error) {
@@ -109,7 +109,7 @@ function attempt(act: () => void): void {
   }
 }
 
-class Opened {
+class OpenIndex {
   progress: Progress;
   /** The tables that existed when the index was opened and have not been checked for damage yet. */
   readonly unchecked: string[];
@@ -263,8 +263,8 @@ class Opened {
     for (const { author, through } of authors) note('author = ? AND position <= ?', author, through);
     this.parts.forEach((part, at) => {
       const [table, end] = [tableOf(part), this.parts[at + 1]?.first ?? Number.MAX_SAFE_INTEGER];
-      const own = 'SELECT position FROM gone WHERE position >= ? AND position < ?';
-      if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${own})`, part.first, end) > 0)
+      const inTable = 'SELECT position FROM gone WHERE position >= ? AND position < ?';
+      if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${inTable})`, part.first, end) > 0)
         this.db.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`);
     });
     this.db.exec('DELETE FROM messages WHERE position IN gone; DELETE FROM gone');

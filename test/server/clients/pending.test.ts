@@ -34,10 +34,10 @@ test('keeps groups until the log has them', () => {
   expect(taken(pending)).toEqual(['one', 'two']);
   expect(taken(pending)).toEqual([]);
   pending.settle('a', 2, 5);
-  pending.allAgain();
+  pending.requeueAll();
   expect(taken(pending)).toEqual(['two']);
   pending.settle('a', 3, 5);
-  pending.allAgain();
+  pending.requeueAll();
   expect(taken(pending)).toEqual([]);
 });
 
@@ -78,7 +78,7 @@ test('commands are forgotten if the log needs earlier ones that only the client 
   const pending = new Pending(LIMITS, unlimited());
   pending.add('a', 4, 5, 1, bytes('five'));
   pending.overtaken('a', 3, 0, 100);
-  pending.allAgain();
+  pending.requeueAll();
   expect(taken(pending)).toEqual([]);
 });
 
@@ -111,10 +111,10 @@ test('what has no result is proposed again, after twice the time at each attempt
   const pending = new Pending(LIMITS, unlimited());
   pending.add('a', 0, 1, 1, bytes('one'));
   pending.add('a', 0, 2, 1, bytes('two'));
-  pending.overdueAgain(100, 1000);
+  pending.requeueOverdue(100, 1000);
   expect(taken(pending, 1000, 1000)).toEqual(['one', 'two']);
   const overdue = (nowMs: number) => {
-    pending.overdueAgain(100, nowMs);
+    pending.requeueOverdue(100, nowMs);
     return taken(pending, 1000, nowMs);
   };
   expect(overdue(1099)).toEqual([]);
@@ -171,7 +171,7 @@ describe('a session that posts too fast', () => {
     const { pending } = paced();
     say(pending, 'a', 1, 5);
     proposed(pending, 0);
-    pending.allAgain();
+    pending.requeueAll();
     expect(proposed(pending, 1)).toEqual(['a1', 'a2', 'a3', 'a4']);
     expect(proposed(pending, 500)).toEqual(['a5']);
   });

@@ -123,7 +123,7 @@ test("the server's own work that waits for a damaged file can begin again, while
   );
   start('one', 1);
   for (const id of [...requested]) files.onDamagedFile(id, DAMAGE);
-  files.restartOwn();
+  files.restartBackground();
   expect(requested).toHaveLength(3);
   files.onDamagedFile(requested[2] as number, DAMAGE);
   expect([results, done]).toEqual([[], []]);

@@ -11,7 +11,7 @@ const NEXT_VERSION = OLDEST_VERSION + 1;
 function leader(version: number, generation?: number) {
   const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
   const parts = {
-    options: { generation, speaks: NEXT_VERSION, limits: { server: { retryMs: 100 } } },
+    options: { generation, maxVersion: NEXT_VERSION, limits: { server: { retryMs: 100 } } },
     chat: { logId: 'a', cluster: { version } },
     view: () => ({ role: 'leader', generation: 0, committed: 5, peers: [{ id: 2 }, { id: 3 }] }),
     send,
@@ -23,11 +23,11 @@ function leader(version: number, generation?: number) {
 
 test('a version is proposed once all members speak it on their present connection, and again after a while', () => {
   const { members, propose } = leader(OLDEST_VERSION);
-  for (const peer of [2, 3]) members.onSpeaks(peer, NEXT_VERSION);
+  for (const peer of [2, 3]) members.onPeerVersion(peer, NEXT_VERSION);
   members.onConnectionChange(3, 'down');
   members.tick(0);
   expect(propose).not.toHaveBeenCalled();
-  members.onSpeaks(3, NEXT_VERSION + 1);
+  members.onPeerVersion(3, NEXT_VERSION + 1);
   for (const nowMs of [0, 99, 100]) members.tick(nowMs);
   const entry = encodeEntry({ type: 'version', version: NEXT_VERSION });
   expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
