@@ -85,7 +85,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'protocol/transport': 'types',
   },
   'config/keys': { lib: 'all', config: 'all', 'protocol/transport': ['security'] },
-  'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'work'] },
+  'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'file-tasks'] },
   balancer: {
     lib: 'all',
     'protocol/wire': ['frames', 'bundles'],
@@ -98,7 +98,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: 'all',
     'protocol/wire': 'all',
     'store/history': 'all',
-    'store/journal': ['storage', 'work'],
+    'store/journal': ['storage', 'file-tasks'],
   },
   server: {
     lib: 'all',
@@ -109,7 +109,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'store/history': 'all',
     'store/search': ['tasks'],
     'protocol/transport': 'types',
-    'store/journal': ['storage', 'work'],
+    'store/journal': ['storage', 'file-tasks'],
     config: 'types',
   },
   // A client may not know how the state machine works, but what a name and a text may be.
@@ -198,7 +198,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: 'all',
     'store/history': 'all',
     backup: 'all',
-    'store/journal': ['work'],
+    'store/journal': ['file-tasks'],
     config: ['problems'],
     'store/data-folder': 'types',
     'gateway/irc': ['text'],

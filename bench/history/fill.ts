@@ -9,10 +9,10 @@ import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
 import { snapshotChunks } from '../../src/store/data-folder/snapshot-file';
 import { History } from '../../src/store/history/history';
 import { writeSegment } from '../../src/store/history/segment';
+import { finish } from '../../src/store/journal/file-tasks';
 import { KINDS } from '../../src/store/journal/files';
 import { openStorage } from '../../src/store/journal/server-storage';
 import type { Storage } from '../../src/store/journal/storage';
-import { finish } from '../../src/store/journal/work';
 
 const SPEAKERS = 10;
 const BATCH = 500;

@@ -8,7 +8,7 @@ import { decodeBatch } from '../../src/protocol/wire/batch';
 import { loadStored, type StoredServer } from '../../src/store/data-folder/stored';
 import { runsOf } from '../../src/store/history/block';
 import { readSegment } from '../../src/store/history/segment';
-import { finish } from '../../src/store/journal/work';
+import { finish } from '../../src/store/journal/file-tasks';
 
 /** Some at a time, each once; those of the history room by room. @throws StorageError, HistoryError */
 export async function* storedEvents(

@@ -25,11 +25,11 @@ import { rewrite } from '../store/history/erasing';
 import type { History } from '../store/history/history';
 import { type SegmentInfo, writeSegment } from '../store/history/segment';
 import { systemFailure } from '../store/journal/failures';
+import { finish } from '../store/journal/file-tasks';
 import { KINDS } from '../store/journal/files';
 import { FORMAT, LOCK, OLDEST_FORMAT, OWNER } from '../store/journal/folder';
 import { openFiles } from '../store/journal/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../store/journal/storage';
-import { finish } from '../store/journal/work';
 
 const LABEL = 'backup.json';
 const NEXT_LABEL = `${LABEL}.new`;

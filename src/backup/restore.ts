@@ -15,9 +15,9 @@ import type { DurableWrite } from '../paxos/effects';
 import type { Snapshot } from '../store/data-folder/snapshot-file';
 import { loadStored } from '../store/data-folder/stored';
 import { keepSegment, readSegment } from '../store/history/segment';
+import { finish } from '../store/journal/file-tasks';
 import { createStorage, isFree, openStorage } from '../store/journal/server-storage';
 import { type Storage, StorageError, type StorageIdentity } from '../store/journal/storage';
-import { finish } from '../store/journal/work';
 import { type Backup, keepSnapshot } from './folder';
 
 /**

@@ -9,23 +9,23 @@
  */
 import { invariant } from '../lib/assert';
 import { type Ballot, compareBallots, type Round, sameBallot } from './ballot';
+import type { ReplicaContext } from './context';
 import type { RequestId } from './effects';
 import type { AcceptedValue, BroadcastMessage, Prepare, PromiseMessage, RoundRange } from './messages';
 import { ROUNDS_AHEAD } from './options';
-import type { Parts } from './parts';
 
 export class Acceptor {
   /** The votes cast during the current call. They are sent in one message. */
   private votes: { ballot: Ballot; rounds: RoundRange[] } | undefined;
 
-  constructor(private readonly parts: Parts) {}
+  constructor(private readonly context: ReplicaContext) {}
 
   /**
    * Phase 1. Refuses a candidate that lacks rounds which this server has truncated, since it could not learn their values.
    * @returns whether this server has promised the ballot, now or earlier
    */
   onPrepare(from: number, { ballot, from: start }: Prepare, requestId: RequestId): boolean {
-    const { memory } = this.parts;
+    const { memory } = this.context;
     const granted =
       memory.standing === 'voter' && compareBallots(ballot, memory.promised) >= 0 && start >= memory.log.first;
     if (granted) memory.promise(ballot);
@@ -38,16 +38,16 @@ export class Acceptor {
    * repeated.
    */
   accept(entry: AcceptedValue): void {
-    const { memory } = this.parts;
-    if (memory.standing !== 'voter') return this.parts.ignore('not a voter');
-    if (compareBallots(entry.ballot, memory.promised) < 0) return this.parts.ignore('stale ballot');
-    if (entry.round < memory.log.first) return this.parts.ignore('cut off');
-    if (this.isTooFarAhead(entry.round)) return this.parts.ignore('too far ahead');
+    const { memory } = this.context;
+    if (memory.standing !== 'voter') return this.context.ignore('not a voter');
+    if (compareBallots(entry.ballot, memory.promised) < 0) return this.context.ignore('stale ballot');
+    if (entry.round < memory.log.first) return this.context.ignore('cut off');
+    if (this.isTooFarAhead(entry.round)) return this.context.ignore('too far ahead');
     const held = memory.log.get(entry.round);
     const again = held !== undefined && sameBallot(held.ballot, entry.ballot);
     // A conflicting value is impossible between servers with the same history. If they diverged, comparing states detects it.
     if (held && (again || entry.round < memory.committed) && !isSame(held, entry))
-      return this.parts.ignore('other value');
+      return this.context.ignore('other value');
     if (!again) memory.accept(entry);
     this.vote(entry.ballot, entry.round);
   }
@@ -55,16 +55,16 @@ export class Acceptor {
   /** Sends the votes of this call to all servers, and to this one's own learner. */
   sendVotes(): void {
     if (!this.votes) return;
-    const { vector, votes } = this.parts.memory;
+    const { vector, votes } = this.context.memory;
     const message: BroadcastMessage = { type: 'Accepted', ...this.votes, vector, votes };
     this.votes = undefined;
-    this.parts.outbox.afterDurable({ type: 'broadcast', message });
-    this.parts.outbox.afterDurable({ type: 'loopback', message });
+    this.context.outbox.afterDurable({ type: 'broadcast', message });
+    this.context.outbox.afterDurable({ type: 'loopback', message });
   }
 
   /** Whether a round is too far beyond `committed` to accept, which bounds memory. The next `windowRounds` rounds are always allowed. */
   private isTooFarAhead(round: Round): boolean {
-    const { memory, limits } = this.parts;
+    const { memory, limits } = this.context;
     const isFull = memory.log.openBytes >= limits.aheadBytes;
     return round >= memory.committed + (isFull ? limits.windowRounds : ROUNDS_AHEAD);
   }
@@ -78,7 +78,7 @@ export class Acceptor {
   }
 
   private answer(from: number, requestId: RequestId, ballot: Ballot, start: Round, granted: boolean): void {
-    const { memory, outbox, limits } = this.parts;
+    const { memory, outbox, limits } = this.context;
     const page = granted ? memory.log.page(start, limits) : { accepted: [], next: -1 };
     const message: PromiseMessage = {
       type: 'Promise',

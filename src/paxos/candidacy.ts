@@ -7,9 +7,9 @@
  * This file tracks the candidate's requests, the replies and its time limit. election.ts owns the role itself.
  */
 import { type Ballot, compareBallots, type Round, type ServerId } from './ballot';
+import type { ReplicaContext } from './context';
 import type { AcceptedValue, CrashVector, PromiseMessage } from './messages';
 import { ROUNDS_AHEAD } from './options';
-import type { Parts } from './parts';
 import { Quorum } from './quorum';
 
 /**
@@ -24,20 +24,20 @@ export class PreVotes {
   private readonly retryAtMs = new Map<ServerId, number>();
 
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     private readonly ballot: Ballot,
   ) {
-    this.granted.add(parts.me);
-    for (const peer of parts.membership.peers) this.sendRequest(peer);
+    this.granted.add(context.me);
+    for (const peer of context.membership.peers) this.sendRequest(peer);
   }
 
   get won(): boolean {
-    return this.granted.size >= this.parts.membership.majority;
+    return this.granted.size >= this.context.membership.majority;
   }
 
   /** Whether so many peers refused that a majority is no longer possible. */
   get lost(): boolean {
-    const { servers, majority } = this.parts.membership;
+    const { servers, majority } = this.context.membership;
     return servers.length - this.refused.size < majority;
   }
 
@@ -51,7 +51,7 @@ export class PreVotes {
   onRefused(from: ServerId): void {
     if (this.granted.has(from)) return;
     this.refused.add(from);
-    this.retryAtMs.set(from, this.parts.nowMs + this.parts.limits.heartbeatMs);
+    this.retryAtMs.set(from, this.context.nowMs + this.context.limits.heartbeatMs);
   }
 
   requestAgain(peer: ServerId): void {
@@ -59,11 +59,11 @@ export class PreVotes {
   }
 
   tick(): void {
-    for (const [peer, dueMs] of this.retryAtMs) if (this.parts.nowMs >= dueMs) this.sendRequest(peer);
+    for (const [peer, dueMs] of this.retryAtMs) if (this.context.nowMs >= dueMs) this.sendRequest(peer);
   }
 
   private sendRequest(peer: ServerId): void {
-    const { nowMs, limits, outbox, memory } = this.parts;
+    const { nowMs, limits, outbox, memory } = this.context;
     this.retryAtMs.set(peer, nowMs + limits.requestTimeoutMs);
     outbox.sendRequest(peer, { type: 'PreVote', ballot: this.ballot, committed: memory.committed });
   }
@@ -88,14 +88,14 @@ export class PhaseOne {
 
   /** The candidate first promises the ballot itself. Prepare is sent to the peers once that promise is durable. */
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     readonly ballot: Ballot,
   ) {
-    const { memory, membership } = parts;
+    const { memory, membership } = context;
     memory.promise(ballot);
     this.from = memory.committed;
     this.promises = new Quorum(membership);
-    this.promises.add(parts.me, memory.incarnation);
+    this.promises.add(context.me, memory.incarnation);
     for (let round = this.from; round < memory.log.end; round += 1) {
       const held = memory.log.get(round);
       if (held) this.adopt(held);
@@ -110,14 +110,14 @@ export class PhaseOne {
   /** Handles one page of a granted promise. The caller has already merged the message's crash vector. */
   onPromise(from: ServerId, promise: PromiseMessage): void {
     const awaited = this.awaited.get(from);
-    if (awaited?.from !== promise.from) return this.parts.ignore('late answer');
-    const position = this.parts.membership.position(from);
+    if (awaited?.from !== promise.from) return this.context.ignore('late answer');
+    const position = this.context.membership.position(from);
     const incarnation = promise.vector[position] ?? 0;
-    if (incarnation === 0 || incarnation < this.parts.incarnationOf(from))
-      return this.parts.ignore('stale incarnation');
-    const tooFar = promise.accepted.some(({ round }) => round >= this.parts.memory.committed + ROUNDS_AHEAD);
-    if (tooFar) return this.parts.ignore('too far ahead');
-    this.parts.memory.noteVoteSummary(position, promise.ballot, 0);
+    if (incarnation === 0 || incarnation < this.context.incarnationOf(from))
+      return this.context.ignore('stale incarnation');
+    const tooFar = promise.accepted.some(({ round }) => round >= this.context.memory.committed + ROUNDS_AHEAD);
+    if (tooFar) return this.context.ignore('too far ahead');
+    this.context.memory.noteVoteSummary(position, promise.ballot, 0);
     for (const value of promise.accepted) this.adopt(value);
     if (promise.next > promise.from) return this.sendRequest(from, promise.next);
     this.awaited.delete(from);
@@ -127,13 +127,13 @@ export class PhaseOne {
   /** Schedules an early retry after a refusal that names no higher ballot: a peer that has just started can vote a moment later. */
   onRefused(from: ServerId): void {
     const awaited = this.awaited.get(from);
-    if (awaited) awaited.retryAtMs = this.parts.nowMs + this.parts.limits.heartbeatMs;
+    if (awaited) awaited.retryAtMs = this.context.nowMs + this.context.limits.heartbeatMs;
   }
 
   /** Discards the promises of servers that lost their state, and restarts every incomplete promise from its first page. */
   onIncarnations(vector: CrashVector): void {
     this.promises.discardStale(vector);
-    for (const peer of this.parts.membership.peers) {
+    for (const peer of this.context.membership.peers) {
       if (this.promises.has(peer)) continue;
       const retryAtMs = this.awaited.get(peer)?.retryAtMs ?? Number.NEGATIVE_INFINITY;
       this.awaited.set(peer, { from: this.from, retryAtMs });
@@ -142,11 +142,11 @@ export class PhaseOne {
 
   tick(): void {
     for (const [peer, { from, retryAtMs }] of this.awaited)
-      if (this.parts.nowMs >= retryAtMs) this.sendRequest(peer, from);
+      if (this.context.nowMs >= retryAtMs) this.sendRequest(peer, from);
   }
 
   private sendRequest(peer: ServerId, from: Round): void {
-    const { nowMs, limits, outbox } = this.parts;
+    const { nowMs, limits, outbox } = this.context;
     this.awaited.set(peer, { from, retryAtMs: nowMs + limits.requestTimeoutMs });
     const message = { type: 'Prepare', ballot: this.ballot, from } as const;
     outbox.afterDurable({ type: 'request', to: peer, message });

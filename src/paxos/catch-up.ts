@@ -8,9 +8,9 @@
  * truncated the missing rounds, a `behind` effect reports that this server may need a snapshot.
  */
 import type { Round, ServerId } from './ballot';
+import type { ReplicaContext } from './context';
 import type { RequestId } from './effects';
 import type { RequestValue, Values } from './messages';
-import type { Parts } from './parts';
 
 export class CatchUp {
   /** This server has been waiting since `sinceMs` for all rounds below `round`. */
@@ -22,7 +22,7 @@ export class CatchUp {
   private cutOff: { readonly peer: ServerId; readonly missing: Round; readonly atMs: number } | undefined;
 
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     /** All rounds below this are known to be chosen, from the votes that this server received. */
     private readonly chosen: () => Round,
     private readonly leader: () => ServerId,
@@ -30,12 +30,12 @@ export class CatchUp {
 
   /** How many rounds are known to be chosen, but not committed here. */
   get behind(): number {
-    const { committed } = this.parts.memory;
-    return Math.max(this.parts.peers.highestCommitted(), this.chosen(), committed) - committed;
+    const { committed } = this.context.memory;
+    return Math.max(this.context.peers.highestCommitted(), this.chosen(), committed) - committed;
   }
 
   tick(): void {
-    const { memory, nowMs, limits } = this.parts;
+    const { memory, nowMs, limits } = this.context;
     if (this.requested && nowMs - this.requested.sinceMs >= this.timeoutMs(this.requested.peer)) this.onNoProgress();
     if (this.behind === 0) this.goal = undefined;
     else if (!this.goal || memory.committed >= this.goal.round) this.setGoal();
@@ -48,7 +48,7 @@ export class CatchUp {
   }
 
   onRequest(from: ServerId, request: RequestValue, requestId: RequestId): void {
-    const { memory, limits, outbox } = this.parts;
+    const { memory, limits, outbox } = this.context;
     const { log } = memory;
     const values = request.from < log.first ? [] : log.committedPage(request.from, limits);
     const message: Values = {
@@ -63,16 +63,16 @@ export class CatchUp {
 
   /** Handles a reply whose values the learner has already received. @param hasAdvanced whether they advanced the commit position */
   onAnswer(from: ServerId, answer: Values, hasAdvanced: boolean): void {
-    if (this.requested?.peer !== from || this.requested.from !== answer.from) return this.parts.ignore('late answer');
+    if (this.requested?.peer !== from || this.requested.from !== answer.from) return this.context.ignore('late answer');
     this.requested = undefined;
-    if (answer.first > this.parts.memory.committed) this.onCutOff(from, answer.first);
+    if (answer.first > this.context.memory.committed) this.onCutOff(from, answer.first);
     if (!hasAdvanced) {
       if (this.behind > 0) this.onNoProgress();
       return;
     }
     this.failures = 0;
     this.setGoal();
-    if (answer.committed > this.parts.memory.committed) this.sendRequest(from);
+    if (answer.committed > this.context.memory.committed) this.sendRequest(from);
   }
 
   /** Called after a snapshot was installed. Requests the rounds after it at once. */
@@ -85,7 +85,7 @@ export class CatchUp {
 
   /** Reports, without repeats, that a peer has truncated rounds which this server lacks. A `new` server must first become a voter. */
   private onCutOff(peer: ServerId, first: Round): void {
-    const { memory, nowMs, limits, outbox } = this.parts;
+    const { memory, nowMs, limits, outbox } = this.context;
     const { cutOff } = this;
     if (memory.standing === 'new') return;
     if (cutOff?.peer === peer && cutOff.missing === memory.committed) return;
@@ -96,7 +96,7 @@ export class CatchUp {
 
   /** The request timeout: shorter for a disconnected peer, which is probably down. Values in a late reply are still used. */
   private timeoutMs(peer: ServerId): number {
-    const { peers, limits } = this.parts;
+    const { peers, limits } = this.context;
     return peers.get(peer).connected ? limits.requestTimeoutMs : limits.heartbeatMs;
   }
 
@@ -107,13 +107,13 @@ export class CatchUp {
   }
 
   private setGoal(): void {
-    const { memory, nowMs } = this.parts;
+    const { memory, nowMs } = this.context;
     this.goal = { round: memory.committed + this.behind, sinceMs: nowMs };
   }
 
   private sendRequest(peer: ServerId | undefined): void {
-    if (peer === undefined || this.parts.isOverloaded) return;
-    const { memory, nowMs, outbox } = this.parts;
+    if (peer === undefined || this.context.isOverloaded) return;
+    const { memory, nowMs, outbox } = this.context;
     this.requested = { peer, from: memory.committed, sinceMs: nowMs };
     outbox.sendRequest(peer, { type: 'RequestValue', from: memory.committed });
   }
@@ -123,7 +123,7 @@ export class CatchUp {
    * those are tried.
    */
   private nextPeer(): ServerId | undefined {
-    const { membership, memory, peers } = this.parts;
+    const { membership, memory, peers } = this.context;
     const leader = this.leader();
     const ahead = peers.having(memory.committed);
     const able = ahead.length > 0 ? ahead : membership.peers;

@@ -13,11 +13,11 @@
  */
 import { type Ballot, compareBallots, floorOf, NO_BALLOT, type ServerId, sameBallot } from './ballot';
 import { CandidateTime, PhaseOne, PreVotes } from './candidacy';
+import type { ReplicaContext } from './context';
 import type { RequestId, Role, RoleReason } from './effects';
 import { Heartbeats } from './heartbeats';
 import type { Alive, Heartbeat, PreVote, PreVoteReply, PromiseMessage } from './messages';
 import { RETRY_SHARE } from './options';
-import type { Parts } from './parts';
 import type { Proposer } from './proposer';
 
 export class Election {
@@ -44,15 +44,15 @@ export class Election {
   private reported: { readonly role: Role; readonly leader: Ballot } = { role: 'follower', leader: NO_BALLOT };
 
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     private readonly proposer: Proposer,
   ) {
-    this.heartbeats = new Heartbeats(parts);
+    this.heartbeats = new Heartbeats(context);
   }
 
   /** Starts the election timer, at startup or when this server becomes a voter. A single-server cluster elects itself at once. */
   start(): void {
-    const { nowMs, membership, memory } = this.parts;
+    const { nowMs, membership, memory } = this.context;
     // A candidate that got this server's promise before the restart may still be trying.
     if (memory.promised.server !== 0) this.candidateTime.start(nowMs);
     this.setTimer();
@@ -60,8 +60,8 @@ export class Election {
   }
 
   tick(): void {
-    const { nowMs, memory } = this.parts;
-    if (this.parts.isOverloaded) {
+    const { nowMs, memory } = this.context;
+    if (this.context.isOverloaded) {
       if (this.role !== 'follower') this.becomeFollower('this server is overloaded');
       return;
     }
@@ -81,7 +81,7 @@ export class Election {
 
   /** Steps down if this server has promised a higher ballot, holds a value of one, or may not vote any more. */
   stepDownIfDeposed(): void {
-    const { memory } = this.parts;
+    const { memory } = this.context;
     if (this.role === 'follower') return;
     if (memory.standing !== 'voter') this.becomeFollower('this server may not vote');
     else if (compareBallots(memory.promised, this.ballot) > 0) this.becomeFollower('a higher ballot was seen');
@@ -105,7 +105,7 @@ export class Election {
   /** The connection to a peer closed. If that was the leader, there is no need to wait for the election timeout. */
   onConnectionDown(peer: ServerId): void {
     if (this.role !== 'follower' || this.leader.server !== peer) return;
-    const { nowMs, options, limits } = this.parts;
+    const { nowMs, options, limits } = this.context;
     this.dueMs = Math.min(this.dueMs, nowMs + options.random.next() * limits.heartbeatMs);
     this.dueReason = 'the connection to the leader closed';
   }
@@ -113,7 +113,9 @@ export class Election {
   /** Whether, within the last election timeout, this leader heard from a majority, or this follower heard from its leader. */
   get majority(): boolean {
     if (this.role === 'leader') return this.heartbeats.hasQuorum;
-    return this.followed.server !== 0 && this.parts.nowMs - this.leaderHeardMs < this.parts.limits.electionTimeoutMs;
+    return (
+      this.followed.server !== 0 && this.context.nowMs - this.leaderHeardMs < this.context.limits.electionTimeoutMs
+    );
   }
 
   /** The current leader's ballot; NO_BALLOT if there is no leader, or if this server is a candidate to replace it. */
@@ -126,14 +128,14 @@ export class Election {
   /** An Accept or Heartbeat has arrived. @returns whether its sender is the leader that this server follows */
   onLeaderMessage(from: ServerId, ballot: Ballot): boolean {
     this.note(ballot);
-    const { memory } = this.parts;
+    const { memory } = this.context;
     const stale = compareBallots(ballot, memory.promised) < 0 || compareBallots(ballot, this.leader) < 0;
     if (stale || ballot.server !== from) {
-      this.parts.ignore('stale ballot');
+      this.context.ignore('stale ballot');
       return false;
     }
     if (!sameBallot(ballot, this.leader)) this.becomeFollower('heard from it', ballot);
-    this.leaderHeardMs = this.parts.nowMs;
+    this.leaderHeardMs = this.context.nowMs;
     this.setTimer();
     return true;
   }
@@ -153,7 +155,7 @@ export class Election {
   onPromised(ballot: Ballot): void {
     this.note(ballot);
     if (sameBallot(ballot, this.leader)) return;
-    this.candidateTime.start(this.parts.nowMs);
+    this.candidateTime.start(this.context.nowMs);
     this.becomeFollower('another server stands for election', NO_BALLOT, this.candidateTime.timeouts);
   }
 
@@ -170,7 +172,7 @@ export class Election {
    * @param followed whether the heartbeat came from the leader that this server follows
    */
   answerTo({ ballot, beat }: Heartbeat, followed: boolean): Alive | undefined {
-    const { memory, options } = this.parts;
+    const { memory, options } = this.context;
     if (!followed && !this.isStuck) return undefined;
     const voted = followed ? ballot : memory.promised;
     // A server that may not vote is alive, but must not count towards the leader's majority.
@@ -183,7 +185,7 @@ export class Election {
    * it answers that leader's heartbeats with the promised ballot, which triggers a new election.
    */
   private get isStuck(): boolean {
-    const { memory, nowMs, limits } = this.parts;
+    const { memory, nowMs, limits } = this.context;
     const isWaiting = !this.candidateTime.isOver(nowMs, limits.electionTimeoutMs);
     return memory.standing === 'voter' && this.followed.server === 0 && !isWaiting;
   }
@@ -192,18 +194,18 @@ export class Election {
 
   /** Becomes a candidate: requests pre-votes for a ballot higher than any that this server has seen. */
   stand(reason: RoleReason): void {
-    const { memory, me } = this.parts;
+    const { memory, me } = this.context;
     this.becomeFollower(reason, this.role === 'follower' ? this.leader : NO_BALLOT);
     this.role = 'candidate';
     this.dueReason = reason;
     this.note(memory.promised);
     this.ballot = { counter: this.highestCounter + 1, server: me };
-    this.preVotes = new PreVotes(this.parts, this.ballot);
+    this.preVotes = new PreVotes(this.context, this.ballot);
     if (this.preVotes.won) this.startPhaseOne();
   }
 
   onPreVote(from: ServerId, { ballot, committed }: PreVote, requestId: RequestId): void {
-    const { memory, outbox } = this.parts;
+    const { memory, outbox } = this.context;
     const message: PreVoteReply = {
       type: 'PreVoteReply',
       ballot,
@@ -217,7 +219,7 @@ export class Election {
 
   onPreVoteReply(from: ServerId, { ballot, granted, promised, leader }: PreVoteReply): void {
     this.note(promised);
-    if (!this.preVotes || !sameBallot(ballot, this.ballot)) return this.parts.ignore('late answer');
+    if (!this.preVotes || !sameBallot(ballot, this.ballot)) return this.context.ignore('late answer');
     if (granted) this.preVotes.onGranted(from);
     else if (this.mayFollow(from, leader)) return this.followUnheard(from, leader);
     else if (compareBallots(promised, ballot) >= 0) return this.stand(this.dueReason);
@@ -227,7 +229,7 @@ export class Election {
   }
 
   private wouldVote(from: ServerId, ballot: Ballot, committed: number): boolean {
-    const { memory, limits, nowMs, peers } = this.parts;
+    const { memory, limits, nowMs, peers } = this.context;
     if (memory.standing !== 'voter' || compareBallots(ballot, memory.promised) <= 0) return false;
     if (committed < memory.log.first || memory.committed > committed + limits.windowRounds) return false;
     if (this.role === 'leader') return !this.heartbeats.hasQuorum;
@@ -238,7 +240,7 @@ export class Election {
   }
 
   private mayFollow(from: ServerId, leader: Ballot): boolean {
-    const { memory, peers, membership } = this.parts;
+    const { memory, peers, membership } = this.context;
     if (!membership.peers.includes(leader.server) || compareBallots(leader, memory.promised) < 0) return false;
     return leader.server === from || peers.get(leader.server).connected;
   }
@@ -256,10 +258,10 @@ export class Election {
 
   private startPhaseOne(): void {
     const reason = this.dueReason;
-    const { nowMs } = this.parts;
+    const { nowMs } = this.context;
     this.preVotes = undefined;
     this.setLeader(NO_BALLOT);
-    this.phaseOne = new PhaseOne(this.parts, this.ballot);
+    this.phaseOne = new PhaseOne(this.context, this.ballot);
     this.candidateTime.start(nowMs);
     this.setTimer(this.candidateTime.timeouts);
     this.report(reason);
@@ -269,7 +271,7 @@ export class Election {
   /** Handles a reply to Prepare. The caller has already merged the reply's crash vector. */
   onPromise(from: ServerId, promise: PromiseMessage): void {
     this.note(promise.promised);
-    if (!this.phaseOne || !sameBallot(promise.ballot, this.ballot)) return this.parts.ignore('late answer');
+    if (!this.phaseOne || !sameBallot(promise.ballot, this.ballot)) return this.context.ignore('late answer');
     if (promise.granted) {
       this.phaseOne.onPromise(from, promise);
       if (this.phaseOne.won) this.becomeLeader(this.phaseOne);
@@ -322,7 +324,7 @@ export class Election {
 
   private setLeader(leader: Ballot): void {
     if (sameBallot(leader, this.leader)) return;
-    const { nowMs, limits } = this.parts;
+    const { nowMs, limits } = this.context;
     if (leader.server !== 0) this.candidateTime.onElected(nowMs, limits.electionTimeoutMs);
     this.leader = leader;
   }
@@ -332,12 +334,12 @@ export class Election {
     const { role, leader, reported } = this;
     if (role === reported.role && sameBallot(leader, reported.leader)) return;
     this.reported = { role, leader };
-    this.parts.outbox.emit({ type: 'role', role, leader, reason });
+    this.context.outbox.emit({ type: 'role', role, leader, reason });
   }
 
   /** Resets the election deadline to a random time between `timeouts` and 2 × `timeouts` election timeouts from now. */
   private setTimer(timeouts = 1): void {
-    this.dueMs = this.parts.laterMs(this.parts.limits.electionTimeoutMs * timeouts);
+    this.dueMs = this.context.laterMs(this.context.limits.electionTimeoutMs * timeouts);
     this.dueReason = 'no heartbeat for an election timeout';
   }
 

@@ -12,7 +12,7 @@
  */
 import { Backlog, takeBatch } from './backlog';
 import type { ServerId } from './ballot';
-import type { Parts } from './parts';
+import type { ReplicaContext } from './context';
 
 /** The leader counts as unreachable after this many request timeouts without a reply. */
 const MAX_TIMEOUTS = 2;
@@ -24,17 +24,17 @@ export class Forwarder {
   /** When the leader last answered, or this batch was first sent, whichever is later. */
   private answeredMs = 0;
 
-  constructor(private readonly parts: Parts) {
-    this.backlog = new Backlog(parts.limits.backlogBytes);
+  constructor(private readonly context: ReplicaContext) {
+    this.backlog = new Backlog(context.limits.backlogBytes);
   }
 
   enqueue(commands: readonly Uint8Array[]): void {
-    if (!this.backlog.add(commands)) this.parts.ignore('backlog full');
+    if (!this.backlog.add(commands)) this.context.ignore('backlog full');
   }
 
   /** Sends the next batch, or the last one again if no answer came in time. */
   pump(leader: ServerId): void {
-    const { nowMs, limits } = this.parts;
+    const { nowMs, limits } = this.context;
     if (this.out) {
       if (nowMs >= this.out.dueMs) this.send(leader, this.out.commands);
     } else if (this.backlog.first || nowMs - this.answeredMs >= limits.requestTimeoutMs) {
@@ -45,20 +45,20 @@ export class Forwarder {
   }
 
   onTaken(from: ServerId, serial: number): void {
-    if (!this.isAnswer(from, serial)) return this.parts.ignore('late answer');
+    if (!this.isAnswer(from, serial)) return this.context.ignore('late answer');
     this.out = undefined;
-    this.answeredMs = this.parts.nowMs;
+    this.answeredMs = this.context.nowMs;
   }
 
   /** Schedules a retry, one heartbeat interval from now, of the batch that the leader refused because its queue is full. */
   onNoCapacity(): void {
-    if (this.out) this.out.dueMs = this.parts.nowMs + this.parts.limits.heartbeatMs;
-    this.answeredMs = this.parts.nowMs;
+    if (this.out) this.out.dueMs = this.context.nowMs + this.context.limits.heartbeatMs;
+    this.answeredMs = this.context.nowMs;
   }
 
   /** Whether the leader answers what this server forwards. */
   get reachesLeader(): boolean {
-    const { nowMs, limits } = this.parts;
+    const { nowMs, limits } = this.context;
     return !this.out || nowMs - this.answeredMs < MAX_TIMEOUTS * limits.requestTimeoutMs;
   }
 
@@ -70,12 +70,12 @@ export class Forwarder {
   drop(): void {
     this.backlog.clear();
     this.out = undefined;
-    this.answeredMs = this.parts.nowMs;
+    this.answeredMs = this.context.nowMs;
   }
 
   private send(to: ServerId, commands: readonly Uint8Array[]): void {
-    const { nowMs, limits } = this.parts;
+    const { nowMs, limits } = this.context;
     this.out = { commands, to, dueMs: nowMs + limits.requestTimeoutMs };
-    this.parts.outbox.sendRequest(to, { type: 'Forward', serial: this.serial, commands });
+    this.context.outbox.sendRequest(to, { type: 'Forward', serial: this.serial, commands });
   }
 }

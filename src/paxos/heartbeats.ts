@@ -6,7 +6,7 @@
  *   Heartbeat(beat) ─▶ Alive(beat)
  */
 import type { Ballot, ServerId } from './ballot';
-import type { Parts } from './parts';
+import type { ReplicaContext } from './context';
 
 export class Heartbeats {
   private beat = 0;
@@ -14,18 +14,18 @@ export class Heartbeats {
   /** Send times of recent heartbeats, by heartbeat number. */
   private readonly sentMs = new Map<number, number>();
 
-  constructor(private readonly parts: Parts) {}
+  constructor(private readonly context: ReplicaContext) {}
 
   /** Starts the heartbeats of a newly elected leader. The election counts as a fresh reply from every peer. */
   start(ballot: Ballot): void {
-    const { peers, nowMs } = this.parts;
+    const { peers, nowMs } = this.context;
     for (const peer of peers.all()) peer.answeredMs = nowMs;
     this.sentMs.clear();
     this.send(ballot);
   }
 
   tick(ballot: Ballot): void {
-    if (this.parts.nowMs >= this.dueMs) this.send(ballot);
+    if (this.context.nowMs >= this.dueMs) this.send(ballot);
   }
 
   onAlive(from: ServerId, beat: number): void {
@@ -34,18 +34,18 @@ export class Heartbeats {
 
   /** @param sentMs when this leader sent the message that the peer answered; undefined: too long ago to matter */
   onAnswer(from: ServerId, sentMs: number | undefined): void {
-    const peer = this.parts.peers.get(from);
+    const peer = this.context.peers.get(from);
     if (sentMs !== undefined) peer.answeredMs = Math.max(peer.answeredMs, sentMs);
   }
 
   /** Whether a majority, this server included, answered something that was sent within the last election timeout. */
   get hasQuorum(): boolean {
-    const { peers, nowMs, limits, membership } = this.parts;
+    const { peers, nowMs, limits, membership } = this.context;
     return peers.answeredSince(nowMs - limits.electionTimeoutMs) + 1 >= membership.majority;
   }
 
   private send(ballot: Ballot): void {
-    const { nowMs, limits, memory, outbox, options } = this.parts;
+    const { nowMs, limits, memory, outbox, options } = this.context;
     this.beat += 1;
     this.dueMs = nowMs + limits.heartbeatMs;
     this.sentMs.set(this.beat, nowMs);

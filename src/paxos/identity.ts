@@ -21,9 +21,9 @@
  * know may be reused: it never voted, and replies to it do not outlive the process that requested them.
  */
 import { type Ballot, compareBallots, type ServerId } from './ballot';
+import type { ReplicaContext } from './context';
 import type { RequestId } from './effects';
 import type { Recover, RecoverReply, VoterStanding } from './messages';
-import type { Parts } from './parts';
 import { Recovery, RecoveryRequests, replyTo } from './recovery';
 
 /** What one peer knows of this server. */
@@ -46,21 +46,21 @@ export class Identity {
   private startedMs = 0;
 
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     /** How many rounds this server is known to be behind. */
     private readonly behind: () => number,
     private readonly onVoter: () => void,
   ) {
-    this.requests = new RecoveryRequests(parts, 0);
+    this.requests = new RecoveryRequests(context, 0);
   }
 
   start(): void {
-    const { memory, membership, nowMs } = this.parts;
+    const { memory, membership, nowMs } = this.context;
     this.startedMs = nowMs;
     if (membership.peers.length === 0 && memory.standing !== 'recovering') this.becomeVoter();
     else if (memory.incarnation === 0 || this.isSuperseded) this.beginAnew();
     else if (memory.standing === 'starting') this.requests.requestAll();
-    else this.recovery = new Recovery(this.parts, this.behind);
+    else this.recovery = new Recovery(this.context, this.behind);
   }
 
   tick(): void {
@@ -72,7 +72,12 @@ export class Identity {
 
   /** Replies to a peer's Recover request, once everything that the reply reveals is durable. */
   onRecover(from: ServerId, message: Recover, requestId: RequestId): void {
-    this.parts.outbox.afterDurable({ type: 'reply', to: from, requestId, message: replyTo(this.parts, from, message) });
+    this.context.outbox.afterDurable({
+      type: 'reply',
+      to: from,
+      requestId,
+      message: replyTo(this.context, from, message),
+    });
     this.onReachable(from);
   }
 
@@ -84,11 +89,11 @@ export class Identity {
 
   /** Handles a RecoverReply. The caller has already merged the reply's crash vector. */
   onReply(from: ServerId, reply: RecoverReply): void {
-    if (!this.openRequests.isAnswer(from, reply)) return this.parts.ignore('late answer');
+    if (!this.openRequests.isAnswer(from, reply)) return this.context.ignore('late answer');
     if (this.hasForgotten(reply)) return this.beginAnew();
     if (this.mayVote) return;
-    const incarnation = reply.vector[this.parts.membership.position(from)] ?? 0;
-    if (incarnation < this.parts.incarnationOf(from)) return this.parts.ignore('stale incarnation');
+    const incarnation = reply.vector[this.context.membership.position(from)] ?? 0;
+    if (incarnation < this.context.incarnationOf(from)) return this.context.ignore('stale incarnation');
     this.openRequests.close(from);
     if (this.recovery) this.recovery.onReply(from, reply);
     else
@@ -106,14 +111,14 @@ export class Identity {
     if (this.recovery) return this.recovery.onIncarnations();
     if (this.mayVote) return;
     for (const [peer, { incarnation }] of this.answers) {
-      if (incarnation >= this.parts.incarnationOf(peer)) continue;
+      if (incarnation >= this.context.incarnationOf(peer)) continue;
       this.answers.delete(peer);
       this.requests.requestAnew(peer);
     }
   }
 
   private get mayVote(): boolean {
-    return this.parts.memory.standing === 'voter';
+    return this.context.memory.standing === 'voter';
   }
 
   private get openRequests(): RecoveryRequests {
@@ -122,7 +127,7 @@ export class Identity {
 
   /** Whether the crash vector has a later incarnation of this server than its disk, which is therefore outdated. */
   private get isSuperseded(): boolean {
-    return this.parts.incarnationOf(this.parts.me) > this.parts.memory.incarnation;
+    return this.context.incarnationOf(this.context.me) > this.context.memory.incarnation;
   }
 
   /**
@@ -130,7 +135,7 @@ export class Identity {
    * this server is a voter: the disk may be a copy from that stage, and the server may have voted after the copy was made.
    */
   private hasForgotten({ known, voteSummary }: RecoverReply): boolean {
-    const { memory } = this.parts;
+    const { memory } = this.context;
     return !this.becoming && known === memory.incarnation && !memory.remembers(voteSummary);
   }
 
@@ -146,7 +151,7 @@ export class Identity {
       this.recovery.takeOver();
       return this.becomeVoter();
     }
-    const { memory, membership, me } = this.parts;
+    const { memory, membership, me } = this.context;
     const answers = [...this.answers.values()];
     const all = answers.length === membership.peers.length;
     if (!this.becoming) {
@@ -158,39 +163,39 @@ export class Identity {
     const voters = answers.filter(({ standing }) => standing === 'voter');
     // A `recovering` server had an earlier incarnation, so it must not start as `new` even if no peer has a record of it.
     const min = memory.standing === 'recovering' ? memory.firstIncarnation : 0;
-    const known = Math.max(min, this.parts.incarnationOf(me), ...answers.map((answer) => answer.known));
+    const known = Math.max(min, this.context.incarnationOf(me), ...answers.map((answer) => answer.known));
     if (known > 0 && (all || voters.length >= membership.majority)) this.startAs(this.becoming, known + 1);
     else if (known === 0 && all) this.startAs('new', 1);
   }
 
   /** Whether this server and the replying peers that kept their state form a majority, and the other peers have timed out. */
   private hasWaited(answers: readonly PeerReport[]): boolean {
-    const { membership, nowMs, limits } = this.parts;
+    const { membership, nowMs, limits } = this.context;
     const remembering = answers.filter(({ standing, incarnation }) => standing !== 'recovering' && incarnation > 0);
     return remembering.length + 1 >= membership.majority && nowMs - this.startedMs >= limits.requestTimeoutMs;
   }
 
   /** Called when this server has lost state. Stops voting, and asks the peers for its highest earlier incarnation. */
   private beginAnew(): void {
-    const { memory } = this.parts;
+    const { memory } = this.context;
     const { standing, incarnation } = memory;
     this.becoming = standing === 'new' || standing === 'recovering' ? 'recovering' : 'outdated';
     if (standing === 'voter') memory.become('starting', incarnation);
     this.recovery = undefined;
     this.answers.clear();
-    this.requests = new RecoveryRequests(this.parts, 0);
+    this.requests = new RecoveryRequests(this.context, 0);
     this.requests.requestAll();
   }
 
   private startAs(standing: VoterStanding, incarnation: number): void {
     this.becoming = undefined;
     this.answers.clear();
-    this.parts.memory.become(standing, incarnation);
-    this.recovery = new Recovery(this.parts, this.behind);
+    this.context.memory.become(standing, incarnation);
+    this.recovery = new Recovery(this.context, this.behind);
   }
 
   private becomeVoter(): void {
-    const { memory } = this.parts;
+    const { memory } = this.context;
     this.becoming = undefined;
     this.recovery = undefined;
     this.answers.clear();

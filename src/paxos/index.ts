@@ -94,7 +94,7 @@
  *   backlog      the queue of commands that wait to be proposed or forwarded
  *   memory, log  what must survive a crash, and the rounds in it
  *   quorum       the servers, and whether enough of them answered
- *   parts        what the roles share
+ *   context      what the roles share
  *   view         a read-only view of the state
  *   invariants   what holds after every call, for tests
  *   ballot, messages, effects, options, error: shared types

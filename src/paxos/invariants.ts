@@ -19,7 +19,7 @@ export function checkReplica(replica: Replica): void {
 }
 
 /** The committed rounds have no gap, and no value is held in a ballot above the promise. */
-function checkLog({ parts: { memory, me } }: Replica): void {
+function checkLog({ context: { memory, me } }: Replica): void {
   const { log, promised } = memory;
   invariant(log.first <= log.committed, `server ${me}: uncommitted round ${log.committed} was truncated`);
   let openBytes = 0;
@@ -42,7 +42,7 @@ function checkLog({ parts: { memory, me } }: Replica): void {
 }
 
 /** Checks that the replica's role, own ballot and leader are consistent. */
-function checkRole({ parts: { memory, me }, election }: Replica): void {
+function checkRole({ context: { memory, me }, election }: Replica): void {
   const { role, ballot, leader, phaseOne } = election;
   const where = `server ${me}, ${role}`;
   if (role === 'follower') {
@@ -59,7 +59,7 @@ function checkRole({ parts: { memory, me }, election }: Replica): void {
 }
 
 /** Only voters stand for election, and no later incarnation of a voter is known. */
-function checkStanding({ parts: { memory, me, membership }, election }: Replica): void {
+function checkStanding({ context: { memory, me, membership }, election }: Replica): void {
   const { standing, incarnation, vector } = memory;
   if (standing !== 'voter') invariant(election.role === 'follower', `server ${me}: a non-voter must be a follower`);
   else invariant(incarnation > 0, `server ${me}: a voter must have an incarnation number`);
@@ -72,7 +72,7 @@ function checkStanding({ parts: { memory, me, membership }, election }: Replica)
 }
 
 /** Checks that all queues are within their limits. */
-function checkBounds({ parts: { limits, me, membership }, proposer, learner, election }: Replica): void {
+function checkBounds({ context: { limits, me, membership }, proposer, learner, election }: Replica): void {
   invariant(proposer.inFlight <= limits.windowRounds, `server ${me}: more than windowRounds rounds are in flight`);
   invariant(election.role === 'leader' || proposer.inFlight === 0, `server ${me}: only a leader may propose rounds`);
   const waiting = membership.servers.map((id) => proposer.backlogBytes(id));

@@ -15,10 +15,10 @@
 import { invariant } from '../lib/assert';
 import { isSame } from './acceptor';
 import { type Ballot, compareBallots, type Round, type ServerId, sameBallot } from './ballot';
+import type { ReplicaContext } from './context';
 import type { Change } from './members';
 import type { Accepted, AcceptedValue, CrashVector, RoundRange } from './messages';
 import { ROUNDS_AHEAD } from './options';
-import type { Parts } from './parts';
 import { Quorum } from './quorum';
 
 /** The votes for one round, in the highest ballot that anybody voted in. */
@@ -32,34 +32,34 @@ export class Learner {
   /** Set once a committed value contains a membership change. This learner then stops; the next generation gets a new one. */
   change: Change | undefined;
 
-  constructor(private readonly parts: Parts) {}
+  constructor(private readonly context: ReplicaContext) {}
 
   /** Emits `commit` effects again for the rounds that were committed before the restart and are still in the log. */
   start(): void {
-    const { log } = this.parts.memory;
+    const { log } = this.context.memory;
     for (let round = log.first; round < log.committed; round += 1) {
       const entry = log.get(round);
       invariant(entry, `round ${round} is committed, but its value is missing from the log`);
-      this.parts.outbox.emit({ type: 'commit', ...entry });
+      this.context.outbox.emit({ type: 'commit', ...entry });
     }
   }
 
   /** Counts one server's votes. The caller has already merged the message's crash vector. */
   onAccepted(from: ServerId, { ballot, rounds, vector, votes }: Accepted): void {
     // Without an incarnation of its own, this server keeps no crash vector and cannot tell which votes are void.
-    if (this.parts.memory.incarnation === 0) return this.parts.ignore('not a voter');
-    const position = this.parts.membership.position(from);
+    if (this.context.memory.incarnation === 0) return this.context.ignore('not a voter');
+    const position = this.context.membership.position(from);
     const incarnation = vector[position] ?? 0;
-    if (incarnation === 0 || incarnation < this.parts.incarnationOf(from))
-      return this.parts.ignore('stale incarnation');
-    if (from !== this.parts.me) this.parts.memory.noteVoteSummary(position, ballot, votes);
+    if (incarnation === 0 || incarnation < this.context.incarnationOf(from))
+      return this.context.ignore('stale incarnation');
+    if (from !== this.context.me) this.context.memory.noteVoteSummary(position, ballot, votes);
     for (const range of rounds) this.count(range, ballot, from, incarnation);
     this.commitChosen();
   }
 
   /** Commits the rounds below `committed`, which the leader of `ballot` reports as chosen. */
   onLeaderCommitted(ballot: Ballot, committed: Round): void {
-    const { memory } = this.parts;
+    const { memory } = this.context;
     while (memory.committed < committed && !this.change) {
       const held = memory.log.get(memory.committed);
       // A value accepted in another ballot may not be the chosen one, so leave that round to catch-up.
@@ -72,7 +72,7 @@ export class Learner {
   /** Commits values fetched from a peer's committed log. They must be in order, with no gap after this server's committed rounds. */
   onValues(values: readonly AcceptedValue[]): void {
     for (const value of values) {
-      const { memory } = this.parts;
+      const { memory } = this.context;
       if (value.round > memory.committed || this.change) break;
       if (value.round < memory.committed) continue;
       const held = memory.log.get(value.round);
@@ -84,7 +84,7 @@ export class Learner {
 
   /** Called after a snapshot was installed. Drops the vote counts of the rounds that it covers. */
   onInstalled(): void {
-    const { committed } = this.parts.memory;
+    const { committed } = this.context.memory;
     for (const round of this.tallies.keys()) if (round < committed) this.tallies.delete(round);
     this.commitChosen();
   }
@@ -96,7 +96,7 @@ export class Learner {
 
   /** All rounds below this are known to be chosen: `committed`, plus one if the next round has a quorum but its value is missing. */
   get chosen(): Round {
-    const { committed } = this.parts.memory;
+    const { committed } = this.context.memory;
     return this.tallies.get(committed)?.voters.reached ? committed + 1 : committed;
   }
 
@@ -106,7 +106,7 @@ export class Learner {
   }
 
   private count({ from: first, to }: RoundRange, ballot: Ballot, voter: ServerId, incarnation: number): void {
-    const { committed } = this.parts.memory;
+    const { committed } = this.context.memory;
     const last = Math.min(to, committed + ROUNDS_AHEAD - 1);
     for (let round = Math.max(first, committed); round <= last; round += 1) {
       this.tallyOf(round, ballot)?.voters.add(voter, incarnation);
@@ -119,14 +119,14 @@ export class Learner {
     const order = tally ? compareBallots(tally.ballot, ballot) : -1;
     if (order > 0) return undefined;
     if (tally && order === 0) return tally;
-    const fresh = { ballot, voters: new Quorum(this.parts.membership) };
+    const fresh = { ballot, voters: new Quorum(this.context.membership) };
     this.tallies.set(round, fresh);
     return fresh;
   }
 
   private commitChosen(): void {
     while (!this.change) {
-      const { memory } = this.parts;
+      const { memory } = this.context;
       const tally = this.tallies.get(memory.committed);
       if (!tally?.voters.reached) return;
       const held = memory.log.get(memory.committed);
@@ -136,10 +136,10 @@ export class Learner {
   }
 
   private commitNext(): void {
-    const { memory, options } = this.parts;
+    const { memory, options } = this.context;
     const entry = memory.commitNext();
     this.change = options.changeIn?.(entry.value, memory.generation + 1);
     this.tallies.delete(entry.round);
-    this.parts.outbox.emit({ type: 'commit', round: entry.round, ballot: entry.ballot, value: entry.value });
+    this.context.outbox.emit({ type: 'commit', round: entry.round, ballot: entry.ballot, value: entry.value });
   }
 }

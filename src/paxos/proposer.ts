@@ -10,8 +10,8 @@ import { invariant } from '../lib/assert';
 import type { Acceptor } from './acceptor';
 import { Backlog, takeBatch } from './backlog';
 import { type Ballot, NO_BALLOT, type Round, type ServerId, sameBallot } from './ballot';
+import type { ReplicaContext } from './context';
 import type { AcceptedValue } from './messages';
-import type { Parts } from './parts';
 
 /** Fills a round for which phase 1 found no value. */
 export const NOP = new Uint8Array(0);
@@ -63,10 +63,10 @@ export class Proposer {
   private hasNewListener = false;
 
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     private readonly acceptor: Acceptor,
   ) {
-    const { limits, membership, me } = parts;
+    const { limits, membership, me } = context;
     this.backlogs = new Map([me, ...membership.peers].map((id) => [id, new Backlog(limits.backlogBytes)]));
     this.flights = Array.from({ length: limits.windowRounds }, () => ({ sentMs: 0, repeats: 0 }));
   }
@@ -75,7 +75,7 @@ export class Proposer {
   lead(ballot: Ballot, adopted: ReadonlyMap<Round, AcceptedValue>): void {
     this.ballot = ballot;
     this.adopted = adopted;
-    this.next = this.parts.memory.committed;
+    this.next = this.context.memory.committed;
     this.measured = this.next;
     this.tripMs = 0;
     this.listening.clear();
@@ -101,17 +101,17 @@ export class Proposer {
    * @returns false if the queue is full; then none of them was queued
    */
   enqueue(from: ServerId, commands: readonly Uint8Array[]): boolean {
-    const { me, limits } = this.parts;
+    const { me, limits } = this.context;
     const backlog = this.backlogs.get(from);
     // A follower keeps and retries refused commands, so its limit is lower than that of this server's own commands.
     if (backlog && (from === me || backlog.bytes < limits.capacityBytes) && backlog.add(commands)) return true;
-    this.parts.ignore('backlog full');
+    this.context.ignore('backlog full');
     return false;
   }
 
   /** Proposes as much as the window allows. */
   pump(): void {
-    const { memory, limits } = this.parts;
+    const { memory, limits } = this.context;
     // A leader that gets a value of a higher ballot promises that ballot, and steps down. Otherwise it could announce a
     // round as committed for which it had proposed another value.
     invariant(sameBallot(memory.promised, this.ballot), "a leader's highest promise must be its own ballot");
@@ -129,7 +129,7 @@ export class Proposer {
    * repeating makes it worse, so the wait depends on how long rounds usually take.
    */
   tick(): void {
-    const { memory, nowMs, limits } = this.parts;
+    const { memory, nowMs, limits } = this.context;
     const timeoutMs = Math.max(limits.retransmitMs, REPEAT_TRIPS * this.tripMs);
     const maxMs = MAX_TIMEOUTS * limits.electionTimeoutMs;
     for (let round = memory.committed; round < this.next; round += 1) {
@@ -160,16 +160,16 @@ export class Proposer {
 
   /** When the Accept of a round was last sent; undefined if the round is not in flight. */
   sentInFlightMs(round: Round): number | undefined {
-    return round >= this.parts.memory.committed && round < this.next ? this.flight(round).sentMs : undefined;
+    return round >= this.context.memory.committed && round < this.next ? this.flight(round).sentMs : undefined;
   }
 
   get inFlight(): number {
-    return Math.max(0, this.next - this.parts.memory.committed);
+    return Math.max(0, this.next - this.context.memory.committed);
   }
 
   /** Whether to propose the waiting commands now, or to wait for more. */
   private get batchReady(): boolean {
-    const { limits } = this.parts;
+    const { limits } = this.context;
     let bytes = 0;
     let isEmpty = true;
     for (const backlog of this.backlogs.values()) {
@@ -183,7 +183,7 @@ export class Proposer {
 
   /** Whether the pause between batches is over. If not, emits a `wake` effect for its end. */
   private get pauseIsOver(): boolean {
-    const { nowMs, outbox } = this.parts;
+    const { nowMs, outbox } = this.context;
     if (nowMs >= this.nextBatchMs || (this.inFlight === 0 && this.lastCommands === 1)) return true;
     if (nowMs >= this.wakeMs) {
       const afterMs = Math.ceil(this.nextBatchMs - nowMs);
@@ -194,7 +194,7 @@ export class Proposer {
   }
 
   private proposeBatch(): void {
-    const { limits, options, nowMs } = this.parts;
+    const { limits, options, nowMs } = this.context;
     const commands = takeBatch(this.backlogs.values(), limits.batchBytes);
     const value = options.assemble(commands);
     this.lastCommands = commands.length;
@@ -204,7 +204,7 @@ export class Proposer {
 
   /** Updates the round-trip estimate with the rounds committed since the last call. */
   private measure(): void {
-    const { memory, nowMs } = this.parts;
+    const { memory, nowMs } = this.context;
     for (; this.measured < Math.min(memory.committed, this.next); this.measured += 1) {
       const { sentMs, repeats } = this.flight(this.measured);
       if (repeats === 0) this.tripMs += (nowMs - sentMs - this.tripMs) * TRIP_SHARE;
@@ -214,7 +214,7 @@ export class Proposer {
 
   /** Skips rounds that were committed without this leader's proposal, for example through catch-up. */
   private skipCommitted(): void {
-    this.next = Math.max(this.next, this.parts.memory.committed);
+    this.next = Math.max(this.next, this.context.memory.committed);
   }
 
   /** Proposes a value for the next round. The Accept is sent at once; the leader's own vote waits for its disk write. */
@@ -227,7 +227,7 @@ export class Proposer {
   }
 
   private send(round: Round, value: Uint8Array): void {
-    const { memory, outbox, nowMs } = this.parts;
+    const { memory, outbox, nowMs } = this.context;
     this.flight(round).sentMs = nowMs;
     outbox.broadcast({ type: 'Accept', ballot: this.ballot, round, value, committed: memory.committed });
   }

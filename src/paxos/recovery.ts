@@ -18,10 +18,10 @@
  * server votes once all other servers have reported everything, since no further information exists.
  */
 import { type Ballot, compareBallots, NO_BALLOT, type Round, type ServerId } from './ballot';
+import type { ReplicaContext } from './context';
 import type { Page } from './log';
 import type { AcceptedValue, Recover, RecoverReply, VoterStanding } from './messages';
 import { ROUNDS_AHEAD } from './options';
-import type { Parts } from './parts';
 
 /** The progress of one peer's recovery replies, in that peer's current incarnation. */
 interface Report {
@@ -48,16 +48,16 @@ export class Recovery {
   private halted = false;
 
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     /** How many rounds this server is known to be behind. */
     private readonly behind: () => number,
   ) {
-    this.requests = new RecoveryRequests(parts, parts.memory.incarnation);
+    this.requests = new RecoveryRequests(context, context.memory.incarnation);
     this.requests.requestAll();
   }
 
   onReply(from: ServerId, reply: RecoverReply): void {
-    const { memory, membership, limits } = this.parts;
+    const { memory, membership, limits } = this.context;
     const end = memory.committed + ROUNDS_AHEAD;
     const tooFar = reply.next >= end || reply.accepted.some(({ round }) => round >= end);
     const isLast = reply.next < 0 && !tooFar;
@@ -66,12 +66,12 @@ export class Recovery {
     this.reports.set(from, {
       standing: reply.standing,
       incarnation: reply.vector[membership.position(from)] ?? 0,
-      noted: (reply.vector[membership.position(this.parts.me)] ?? 0) >= memory.incarnation,
+      noted: (reply.vector[membership.position(this.context.me)] ?? 0) >= memory.incarnation,
       complete: remembersAll(reply.standing) && isComplete,
       first: Math.max(before?.first ?? 0, reply.first > reply.from ? reply.first : 0),
     });
     this.heard.add(from);
-    if (tooFar) return this.parts.ignore('too far ahead');
+    if (tooFar) return this.context.ignore('too far ahead');
     this.collect(reply);
     // If this server is far behind, delay the next page until catch-up has run, which fetches each committed round only once.
     if (!isLast) this.requests.turnPage(from, reply.next, this.behind() <= limits.pageRounds);
@@ -80,14 +80,14 @@ export class Recovery {
   /** Called when a peer turns out to be reachable. Sends it a request soon, unless its report is already complete. */
   onReachable(peer: ServerId): void {
     const report = this.reports.get(peer);
-    const isDone = report?.noted && (report.complete || this.parts.memory.standing === 'new');
+    const isDone = report?.noted && (report.complete || this.context.memory.standing === 'new');
     if (!isDone) this.requests.requestSoon(peer);
   }
 
   /** Discards the reports of peers that have lost their state since, and requests them again from the start. */
   onIncarnations(): void {
     for (const [peer, { incarnation }] of this.reports) {
-      if (incarnation >= this.parts.incarnationOf(peer)) continue;
+      if (incarnation >= this.context.incarnationOf(peer)) continue;
       this.reports.delete(peer);
       this.requests.requestAnew(peer);
     }
@@ -95,7 +95,7 @@ export class Recovery {
 
   /** Whether this server knows enough to vote. */
   get isComplete(): boolean {
-    const { memory, membership } = this.parts;
+    const { memory, membership } = this.context;
     const reports = [...this.reports.values()];
     const all = membership.peers.length;
     if (memory.standing === 'new') return reports.length === all && reports.every(({ noted }) => noted);
@@ -106,7 +106,7 @@ export class Recovery {
 
   /** Adopts the highest promise and values that the peers reported. They must be written atomically with the `voter` standing. */
   takeOver(): void {
-    const { memory } = this.parts;
+    const { memory } = this.context;
     if (compareBallots(this.promised, memory.promised) > 0) memory.promise(this.promised);
     for (const value of [...this.accepted.values()].sort((a, b) => a.round - b.round)) {
       const held = memory.log.get(value.round);
@@ -121,7 +121,7 @@ export class Recovery {
    * from all peers must show the same result.
    */
   haltIfUnrecoverable(): void {
-    const { membership, memory } = this.parts;
+    const { membership, memory } = this.context;
     const { peers, majority } = membership;
     if (this.heard.size < peers.length || this.reports.size < peers.length) return;
     this.heard.clear();
@@ -144,7 +144,7 @@ export class Recovery {
   }
 
   private halt(others: readonly ServerId[]): void {
-    const { me, membership, outbox } = this.parts;
+    const { me, membership, outbox } = this.context;
     const lost = [me, ...others].sort((a, b) => a - b).join(', ');
     this.halted = true;
     const who = `servers ${lost} of ${membership.servers.length}`;
@@ -161,17 +161,17 @@ export class RecoveryRequests {
 
   /** @param incarnation 0 to request only what the peers have recorded about this server */
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     private readonly incarnation: number,
   ) {}
 
   requestAll(): void {
-    for (const peer of this.parts.membership.peers) this.sendRequest(peer);
+    for (const peer of this.context.membership.peers) this.sendRequest(peer);
   }
 
   /** Sends a request once this server's incarnation is durable. It skips the rounds that are committed here. */
   sendRequest(to: ServerId): void {
-    const { memory, outbox, nowMs } = this.parts;
+    const { memory, outbox, nowMs } = this.context;
     const requested = this.requested.get(to);
     // A retry requests the same page, so that a late reply to the first attempt (from a slow disk) still matches.
     const isSame = requested?.isOpen && memory.committed < requested.from + ROUNDS_AHEAD;
@@ -183,7 +183,7 @@ export class RecoveryRequests {
 
   /** Sends a request unless one was sent within a heartbeat interval. Two recovering servers would otherwise ping-pong requests. */
   requestSoon(peer: ServerId): void {
-    if (this.sinceRequestMs(peer) >= this.parts.limits.heartbeatMs) this.sendRequest(peer);
+    if (this.sinceRequestMs(peer) >= this.context.limits.heartbeatMs) this.sendRequest(peer);
   }
 
   /** Restarts the requests to a peer from the first page. */
@@ -194,14 +194,14 @@ export class RecoveryRequests {
 
   /** Advances to the peer's page that starts at `next`. @param isNow false to leave the request to the next retry */
   turnPage(peer: ServerId, next: Round, isNow: boolean): void {
-    this.requested.set(peer, { from: next, sentMs: this.parts.nowMs, isOpen: false });
+    this.requested.set(peer, { from: next, sentMs: this.context.nowMs, isOpen: false });
     if (isNow) this.sendRequest(peer);
   }
 
   /** Retries the requests that have timed out. */
   tick(): void {
-    for (const peer of this.parts.membership.peers) {
-      if (this.sinceRequestMs(peer) >= this.parts.limits.requestTimeoutMs) this.sendRequest(peer);
+    for (const peer of this.context.membership.peers) {
+      if (this.sinceRequestMs(peer) >= this.context.limits.requestTimeoutMs) this.sendRequest(peer);
     }
   }
 
@@ -216,7 +216,7 @@ export class RecoveryRequests {
   }
 
   private sinceRequestMs(peer: ServerId): number {
-    return this.parts.nowMs - (this.requested.get(peer)?.sentMs ?? Number.NEGATIVE_INFINITY);
+    return this.context.nowMs - (this.requested.get(peer)?.sentMs ?? Number.NEGATIVE_INFINITY);
   }
 }
 
@@ -224,9 +224,9 @@ export class RecoveryRequests {
  * Builds the reply to a Recover request. Records the requester's incarnation, and includes a page of this server's accepted
  * values if its own standing makes them reliable.
  */
-export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start }: Recover): RecoverReply {
-  const { memory, membership } = parts;
-  const known = parts.incarnationOf(from);
+export function replyTo(context: ReplicaContext, from: ServerId, { incarnation, from: start }: Recover): RecoverReply {
+  const { memory, membership } = context;
+  const known = context.incarnationOf(from);
   // Record it only if this server has an incarnation itself. Otherwise no peer could detect a later loss of the record.
   if (incarnation > 0 && memory.incarnation > 0) memory.noteIncarnation(membership.position(from), incarnation);
   const includesValues = incarnation > 0 && remembersAll(memory.standing);
@@ -238,7 +238,7 @@ export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start
     standing: memory.standing,
     promised: memory.promised,
     from: start,
-    ...(includesValues ? pageFrom(parts, start) : { accepted: [], next: -1 }),
+    ...(includesValues ? pageFrom(context, start) : { accepted: [], next: -1 }),
     first: memory.log.first,
     committed: memory.committed,
     vector: memory.vector,
@@ -249,7 +249,7 @@ export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start
  * The requested page of accepted values. If `start` is below the truncation point, the page is empty and only says where the log
  * starts: the requester has to catch up first, and may need the rest much later.
  */
-function pageFrom({ memory, limits }: Parts, start: Round): Page {
+function pageFrom({ memory, limits }: ReplicaContext, start: Round): Page {
   const { first } = memory.log;
   return start < first ? { accepted: [], next: first } : memory.log.page(start, limits);
 }

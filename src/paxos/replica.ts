@@ -3,6 +3,7 @@ import { invariant, unreachable } from '../lib/assert';
 import { Acceptor } from './acceptor';
 import { type Ballot, floorOf, NO_BALLOT, type Round, type ServerId } from './ballot';
 import { CatchUp } from './catch-up';
+import { ReplicaContext } from './context';
 import type { Effect, RequestId, StoredState } from './effects';
 import { Election } from './election';
 import { PaxosError } from './error';
@@ -30,7 +31,6 @@ import type {
   Values,
 } from './messages';
 import { checkOptions, HINT_WRITE_MS, type ReplicaOptions } from './options';
-import { Parts } from './parts';
 import { Proposer } from './proposer';
 import { type ReplicaView, viewOf } from './view';
 
@@ -64,9 +64,9 @@ export class Replica {
    */
   constructor(options: ReplicaOptions, stored: StoredState | undefined) {
     checkOptions(options);
-    this.parts = new Parts(options, stored);
+    this.context = new ReplicaContext(options, stored);
     this.catchUp = new CatchUp(
-      this.parts,
+      this.context,
       () => this.learner.chosen,
       () => this.election.leader.server,
     );
@@ -78,10 +78,10 @@ export class Replica {
    * is up to date.
    */
   start(nowMs: number): Effect[] {
-    this.parts.nowMs = nowMs;
+    this.context.nowMs = nowMs;
     this.learner.start();
     this.election.start();
-    if (this.parts.takesPart) this.identity.start();
+    if (this.context.takesPart) this.identity.start();
     return this.finish();
   }
 
@@ -90,10 +90,10 @@ export class Replica {
    * @param requestId for a request: any number that identifies it. The `reply` effect carries the same number
    */
   step(from: ServerId, message: PaxosMessage, nowMs: number, requestId?: RequestId): Effect[] {
-    this.parts.nowMs = nowMs;
-    if (from === this.parts.me && message.type === 'Accepted') {
-      if (senderGeneration(message) === this.parts.memory.generation) this.onAccepted(from, message);
-    } else if (!this.isPeer(from)) this.parts.ignore('unknown sender');
+    this.context.nowMs = nowMs;
+    if (from === this.context.me && message.type === 'Accepted') {
+      if (senderGeneration(message) === this.context.memory.generation) this.onAccepted(from, message);
+    } else if (!this.isPeer(from)) this.context.ignore('unknown sender');
     else this.onPeer(from, message, requestId);
     return this.finish();
   }
@@ -109,15 +109,15 @@ export class Replica {
    */
   propose(commands: readonly Uint8Array[], nowMs: number): Effect[] {
     if (!commands.every(ArrayBuffer.isView)) throw new PaxosError('bad-command', 'a command must be a Uint8Array');
-    this.parts.nowMs = nowMs;
-    if (this.election.role === 'leader') this.proposer.enqueue(this.parts.me, commands);
+    this.context.nowMs = nowMs;
+    if (this.election.role === 'leader') this.proposer.enqueue(this.context.me, commands);
     else if (this.election.leader.server !== 0) this.forwarder.enqueue(commands);
     return this.finish();
   }
 
   /** Backpressure: how many more bytes of commands `propose` should be given now. 0 if there is no leader. */
   get capacityBytes(): number {
-    const { me, limits } = this.parts;
+    const { me, limits } = this.context;
     const { role, leader } = this.election;
     if (role === 'leader') return Math.max(0, limits.capacityBytes - this.proposer.backlogBytes(me));
     return leader.server === 0 ? 0 : Math.max(0, limits.capacityBytes - this.forwarder.backlog.bytes);
@@ -125,8 +125,8 @@ export class Replica {
 
   /** Call this about every 10 ms. Nothing depends on the exact interval. */
   tick(nowMs: number): Effect[] {
-    this.parts.nowMs = nowMs;
-    if (this.parts.takesPart) this.identity.tick();
+    this.context.nowMs = nowMs;
+    if (this.context.takesPart) this.identity.tick();
     this.election.tick();
     if (this.election.role === 'leader') this.proposer.tick();
     this.catchUp.tick();
@@ -140,8 +140,8 @@ export class Replica {
    * @throws PaxosError `not-committed`
    */
   cut(below: Round, nowMs: number): Effect[] {
-    this.parts.nowMs = nowMs;
-    this.parts.memory.cut(below);
+    this.context.nowMs = nowMs;
+    this.context.memory.cut(below);
     return this.finish();
   }
 
@@ -152,10 +152,10 @@ export class Replica {
    * @param change the last membership change in these rounds, if any
    */
   install(round: Round, nowMs: number, change?: Change): Effect[] {
-    this.parts.nowMs = nowMs;
-    if (round > this.parts.memory.committed) {
-      this.parts.memory.continueFrom(round);
-      if (change && change.generation > this.parts.memory.generation) this.enter(change);
+    this.context.nowMs = nowMs;
+    if (round > this.context.memory.committed) {
+      this.context.memory.continueFrom(round);
+      if (change && change.generation > this.context.memory.generation) this.enter(change);
       this.election.onInstalled();
       this.learner.onInstalled();
       this.catchUp.onInstalled();
@@ -168,8 +168,8 @@ export class Replica {
    * value before it receives any message.
    */
   beginWith(value: Uint8Array, nowMs: number): Effect[] {
-    this.parts.nowMs = nowMs;
-    this.learner.onValues([{ round: this.parts.memory.committed, ballot: NO_BALLOT, value }]);
+    this.context.nowMs = nowMs;
+    this.learner.onValues([{ round: this.context.memory.committed, ballot: NO_BALLOT, value }]);
     return this.finish();
   }
 
@@ -183,8 +183,8 @@ export class Replica {
    * @param unique a string that no other process has used or will use, such as 16 random hexadecimal digits
    */
   issueTicket(unique: string, nowMs: number): Effect[] {
-    const { memory, membership, outbox, me } = this.parts;
-    this.parts.nowMs = nowMs;
+    const { memory, membership, outbox, me } = this.context;
+    this.context.nowMs = nowMs;
     this.process ||= unique;
     if (memory.disk === '') memory.nameDisk(unique, membership.servers);
     outbox.afterDurable({ type: 'ticket', ticket: { id: me, disk: memory.disk, process: this.process } });
@@ -193,9 +193,9 @@ export class Replica {
 
   /** Optional: the connection to a peer opened or closed. Makes elections and catching up faster. */
   onConnectionChange(id: ServerId, state: 'up' | 'down', nowMs: number): Effect[] {
-    this.parts.nowMs = nowMs;
+    this.context.nowMs = nowMs;
     if (!this.isPeer(id)) return [];
-    this.parts.peers.get(id).connected = state === 'up';
+    this.context.peers.get(id).connected = state === 'up';
     if (state === 'down') {
       this.election.onConnectionDown(id);
       this.proposer.onConnectionDown(id);
@@ -208,12 +208,12 @@ export class Replica {
 
   /** The present state, for status displays and logs. */
   view(): ReplicaView {
-    return viewOf(this.parts, this.election, this.forwarder.reachesLeader, this.catchUp.behind);
+    return viewOf(this.context, this.election, this.forwarder.reachesLeader, this.catchUp.behind);
   }
 
   /** The committed values from a round on, at most `limit` of them. For tools and tests. */
   committedValues(from: Round, limit: number): AcceptedValue[] {
-    const { log } = this.parts.memory;
+    const { log } = this.context.memory;
     const values: AcceptedValue[] = [];
     for (let round = Math.max(from, log.first); round < log.committed && values.length < limit; round += 1) {
       const entry = log.get(round);
@@ -227,43 +227,43 @@ export class Replica {
 
   /** Creates fresh Paxos roles. Called again after each membership change, so that no role keeps state of the old generation. */
   private createRoles(): void {
-    this.acceptor = new Acceptor(this.parts);
-    this.proposer = new Proposer(this.parts, this.acceptor);
-    this.learner = new Learner(this.parts);
-    this.election = new Election(this.parts, this.proposer);
-    this.forwarder = new Forwarder(this.parts);
+    this.acceptor = new Acceptor(this.context);
+    this.proposer = new Proposer(this.context, this.acceptor);
+    this.learner = new Learner(this.context);
+    this.election = new Election(this.context, this.proposer);
+    this.forwarder = new Forwarder(this.context);
     this.identity = new Identity(
-      this.parts,
+      this.context,
       () => this.catchUp.behind,
       () => this.election.start(),
     );
     this.followed = this.election.leader;
-    this.knownVector = this.parts.memory.vector;
+    this.knownVector = this.context.memory.vector;
   }
 
   /** Switches to the generation that a membership change begins. All earlier rounds must be committed on this server. */
   private enter({ generation, tickets }: Change): void {
-    const { memory, outbox, me } = this.parts;
+    const { memory, outbox, me } = this.context;
     const servers = tickets.map(({ id }) => id);
     const named = tickets.find(({ id }) => id === me);
     // One member starts an election at once: the last leader if it is still a member, otherwise the first member.
     const candidate = servers.includes(memory.promised.server) ? memory.promised.server : servers[0];
     this.acceptor.sendVotes();
-    this.parts.enter(generation, servers, standingOnEntry(named, memory.disk, this.process));
+    this.context.enter(generation, servers, standingOnEntry(named, memory.disk, this.process));
     this.createRoles();
     this.awaited = new Set(servers);
     outbox.emit({ type: 'members', servers });
     outbox.emit({ type: 'role', role: 'follower', leader: NO_BALLOT, reason: 'the members changed' });
     this.announce();
     this.election.start();
-    if (!this.parts.takesPart) return;
+    if (!this.context.takesPart) return;
     if (memory.standing !== 'voter') this.identity.start();
     else if (candidate === me && this.election.role === 'follower') this.election.stand('the members changed');
   }
 
   /** Broadcasts the current generation while there is no leader, whose heartbeats would show lagging servers the change. */
   private announce(): void {
-    const { memory, outbox, nowMs, limits, options } = this.parts;
+    const { memory, outbox, nowMs, limits, options } = this.context;
     const { generation, committed } = memory;
     this.announceDueMs = nowMs + limits.heartbeatMs;
     if (generation === 0 || this.election.followed.server !== 0) return;
@@ -272,19 +272,19 @@ export class Replica {
   }
 
   private isPeer(id: ServerId): boolean {
-    const { membership, options, me } = this.parts;
+    const { membership, options, me } = this.context;
     return options.changeIn ? id !== me : membership.peers.includes(id);
   }
 
   private votesWith(peer: ServerId): boolean {
-    return this.parts.takesPart && this.parts.membership.peers.includes(peer);
+    return this.context.takesPart && this.context.membership.peers.includes(peer);
   }
 
   /** Handles a message from a non-member or from another generation. The two servers only exchange their commit positions. */
   private onOutsider(from: ServerId, message: PaxosMessage, requestId: RequestId | undefined): void {
-    const { memory, outbox } = this.parts;
+    const { memory, outbox } = this.context;
     const { committed, log } = memory;
-    this.parts.ignore('other generation');
+    this.context.ignore('other generation');
     // A later generation proves that the cluster exists. Leave `new`, in which this server would never request a snapshot.
     if (memory.standing === 'new' && (senderGeneration(message) ?? 0) > 0)
       memory.become('recovering', memory.incarnation);
@@ -298,9 +298,9 @@ export class Replica {
   // ---- messages ----------------------------------------------------------------------------------------------------
 
   private onPeer(from: ServerId, message: PaxosMessage, requestId: RequestId | undefined): void {
-    this.parts.peers.get(from).lastHeardMs = this.parts.nowMs;
+    this.context.peers.get(from).lastHeardMs = this.context.nowMs;
     const generation = senderGeneration(message);
-    const isAlike = generation === undefined || generation === this.parts.memory.generation;
+    const isAlike = generation === undefined || generation === this.context.memory.generation;
     const isCatchUp = message.type === 'RequestValue' || message.type === 'Values';
     if (!isCatchUp && !(isAlike && this.votesWith(from))) return this.onOutsider(from, message, requestId);
     if (generation !== undefined && this.awaited.delete(from)) {
@@ -310,7 +310,7 @@ export class Replica {
     }
     if (isBroadcast(message)) this.onBroadcast(from, message);
     else if (!isRequest(message)) this.onAnswer(from, message);
-    else if (requestId === undefined) this.parts.ignore('no request');
+    else if (requestId === undefined) this.context.ignore('no request');
     else this.onRequest(from, message, requestId);
   }
 
@@ -372,7 +372,7 @@ export class Replica {
   private onAccept(from: ServerId, { ballot, round, value, committed }: Accept): void {
     this.notePeerCommitted(from, committed);
     const isFollowed = this.election.onLeaderMessage(from, ballot);
-    if (this.parts.isOverloaded) this.parts.ignore('overloaded');
+    if (this.context.isOverloaded) this.context.ignore('overloaded');
     else if (isFollowed) this.acceptor.accept({ round, ballot, value });
     this.learner.onLeaderCommitted(ballot, committed);
   }
@@ -380,7 +380,7 @@ export class Replica {
   /** Phase 2b: votes of a peer, or of this server itself. */
   private onAccepted(from: ServerId, message: Accepted): void {
     this.merge(message.vector);
-    if (from !== this.parts.me) this.election.onVote(from, message.ballot, this.newestSentMs(message));
+    if (from !== this.context.me) this.election.onVote(from, message.ballot, this.newestSentMs(message));
     this.learner.onAccepted(from, message);
   }
 
@@ -390,7 +390,7 @@ export class Replica {
     const followed = this.election.onLeaderMessage(from, message.ballot);
     this.learner.onLeaderCommitted(message.ballot, message.committed);
     const alive = this.election.answerTo(message, followed);
-    if (alive) this.parts.outbox.broadcast(alive);
+    if (alive) this.context.outbox.broadcast(alive);
   }
 
   private onAlive(from: ServerId, message: Alive): void {
@@ -401,7 +401,7 @@ export class Replica {
 
   /** Phase 1a. A candidate durably promises its own ballot before it sends Prepare, so this counts as its promise. */
   private onPrepare(from: ServerId, message: Prepare, requestId: RequestId): void {
-    this.parts.memory.noteVoteSummary(this.parts.membership.position(from), message.ballot, 0);
+    this.context.memory.noteVoteSummary(this.context.membership.position(from), message.ballot, 0);
     if (this.acceptor.onPrepare(from, message, requestId)) this.election.onPromised(message.ballot);
   }
 
@@ -425,20 +425,24 @@ export class Replica {
 
   private onValues(from: ServerId, message: Values): void {
     this.notePeerCommitted(from, message.committed);
-    const { committed } = this.parts.memory;
+    const { committed } = this.context.memory;
     if (message.from <= committed) this.learner.onValues(message.values);
-    this.catchUp.onAnswer(from, message, this.parts.memory.committed > committed);
+    this.catchUp.onAnswer(from, message, this.context.memory.committed > committed);
   }
 
   /** Queues a follower's commands. Replies NotLeader if this server does not lead or its queue is full; the follower retries. */
   private onForward(from: ServerId, { serial, commands }: Forward, requestId: RequestId): void {
     const { leader, role } = this.election;
     const taken = role === 'leader' && this.proposer.enqueue(from, commands);
-    this.parts.outbox.reply(from, requestId, taken ? { type: 'Taken', serial } : { type: 'NotLeader', serial, leader });
+    this.context.outbox.reply(
+      from,
+      requestId,
+      taken ? { type: 'Taken', serial } : { type: 'NotLeader', serial, leader },
+    );
   }
 
   private onNotLeader(from: ServerId, { serial, leader }: NotLeader): void {
-    if (!this.forwarder.isAnswer(from, serial)) return this.parts.ignore('late answer');
+    if (!this.forwarder.isAnswer(from, serial)) return this.context.ignore('late answer');
     this.forwarder.onNoCapacity();
     this.election.onNotLeader(from, leader);
   }
@@ -446,23 +450,23 @@ export class Replica {
   // ---- what several messages have in common -----------------------------------------------------------------------
 
   private notePeerCommitted(from: ServerId, committed: Round): void {
-    this.parts.peers.get(from).committed = committed;
+    this.context.peers.get(from).committed = committed;
   }
 
   private notePeerServing(from: ServerId, clients: number, voting: boolean): void {
-    const peer = this.parts.peers.get(from);
+    const peer = this.context.peers.get(from);
     peer.clients = clients;
     peer.voting = voting;
   }
 
   /** Merges a message's crash vector. Call it before counting the message's votes or promises, so that stale ones are dropped. */
   private merge(vector: CrashVector): void {
-    if (this.parts.memory.merge(vector)) this.onVectorChanged();
+    if (this.context.memory.merge(vector)) this.onVectorChanged();
   }
 
   /** If the crash vector shows that a server lost its state, makes all roles discard that server's earlier votes and promises. */
   private onVectorChanged(): void {
-    const { vector } = this.parts.memory;
+    const { vector } = this.context.memory;
     if (vector === this.knownVector) return;
     this.knownVector = vector;
     this.learner.onIncarnations(vector);
@@ -479,13 +483,13 @@ export class Replica {
   }
 
   private saveHints(): void {
-    this.lastWriteMs = this.parts.nowMs;
-    this.parts.memory.saveHints();
+    this.lastWriteMs = this.context.nowMs;
+    this.context.memory.saveHints();
   }
 
   /** Ends every call: steps down if necessary, sends pending proposals, forwards and votes, and returns the effects. */
   private finish(): Effect[] {
-    const { memory, outbox } = this.parts;
+    const { memory, outbox } = this.context;
     if (this.learner.change) this.enter(this.learner.change);
     this.election.stepDownIfDeposed();
     this.dropForwards();

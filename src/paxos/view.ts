@@ -1,9 +1,9 @@
 /** A read-only view of a replica's state, for status displays and logs. */
 import type { Ballot, Round, ServerId } from './ballot';
+import type { ReplicaContext } from './context';
 import type { Role } from './effects';
 import type { Election } from './election';
 import type { VoterStanding } from './messages';
-import type { Parts } from './parts';
 
 /** What this replica knows about one peer. */
 export interface PeerView {
@@ -45,12 +45,17 @@ export interface ReplicaView {
 }
 
 /** @internal */
-export function viewOf(parts: Parts, election: Election, reachesLeader: boolean, behind: number): ReplicaView {
-  const { memory, peers } = parts;
+export function viewOf(
+  context: ReplicaContext,
+  election: Election,
+  reachesLeader: boolean,
+  behind: number,
+): ReplicaView {
+  const { memory, peers } = context;
   const { role, followed } = election;
   return {
     generation: memory.generation,
-    servers: parts.membership.servers,
+    servers: context.membership.servers,
     role,
     standing: memory.standing,
     incarnation: memory.incarnation,

@@ -23,8 +23,8 @@ import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
 import type { PresenceUpdates } from './clients/presence-updates';
 import { payerFor } from './clients/tree-rate';
+import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
-import type { ServerParts } from './parts';
 import type { PushRequests } from './push/push-requests';
 import type { Indexer } from './search/indexer';
 
@@ -33,7 +33,7 @@ export class Applier {
 
   /** @param applied all rounds below this one are applied */
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
     private readonly presence: PresenceUpdates,
     private readonly indexer: Indexer,
@@ -44,7 +44,7 @@ export class Applier {
   /** Resumes applying at `round`, after the chat state was replaced by a snapshot taken at that round. */
   continueFrom(round: number): void {
     this.applied = round;
-    this.parts.logClock.onApplied(this.parts.chat);
+    this.context.logClock.onApplied(this.context.chat);
   }
 
   onCommit(round: number, value: Uint8Array): void {
@@ -59,7 +59,7 @@ export class Applier {
 
   /** Stops the server if these entries enable a protocol version newer than it supports (it may just have been downgraded). */
   private stopIfTooOld(entries: readonly Entry[]): void {
-    const { chat, options, send } = this.parts;
+    const { chat, options, send } = this.context;
     const { maxVersion = PROTOCOL_VERSION } = options;
     let { version } = chat.cluster;
     for (const entry of entries) if (entry.type === 'version') version = Math.max(version, entry.version);
@@ -76,35 +76,35 @@ export class Applier {
     if (!batch) return undefined;
     if ('bad' in batch) {
       // All servers have the same bytes, so all of them skip this round.
-      this.parts.log('warn', `skipped round ${round} of the log, which cannot be decoded: ${batch.bad}`);
+      this.context.log('warn', `skipped round ${round} of the log, which cannot be decoded: ${batch.bad}`);
       return undefined;
     }
-    const erasedAt = this.parts.chat.lastErasure.round;
-    const result = this.parts.chat.apply(round, batch);
-    this.parts.logClock.onApplied(this.parts.chat);
-    this.parts.history.onApplied(result);
+    const erasedAt = this.context.chat.lastErasure.round;
+    const result = this.context.chat.apply(round, batch);
+    this.context.logClock.onApplied(this.context.chat);
+    this.context.history.onApplied(result);
     this.indexer.onApplied(result, erasedAt);
-    for (const run of result.runs) if (isPostedMessage(run)) this.parts.counters.posts += run.texts.count;
+    for (const run of result.runs) if (isPostedMessage(run)) this.context.counters.posts += run.texts.count;
     for (const opened of result.opened) this.onOpened(opened);
     for (const closed of result.closed) this.stopDelivery(closed);
     this.acknowledge(result);
     this.settle(batch.entries);
-    for (const { clients, runs } of deliveriesOf(result, this.parts.chat, this.parts.clients)) {
-      const epoch = this.parts.chat.epochs.at(lastPositionOf(runs.at(-1) as WireRun));
-      this.parts.sendToAll(clients, { type: 'deliver', epoch, runs });
+    for (const { clients, runs } of deliveriesOf(result, this.context.chat, this.context.clients)) {
+      const epoch = this.context.chat.epochs.at(lastPositionOf(runs.at(-1) as WireRun));
+      this.context.sendToAll(clients, { type: 'deliver', epoch, runs });
     }
     this.presence.onChanged(result.changed);
     this.pushes.onApplied(result);
     for (const person of result.newLevels) this.sendLevels(person);
     this.chargeRateLimits(batch, result);
-    for (const session of result.stale) this.parts.pending.forget(session);
+    for (const session of result.stale) this.context.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
     return result;
   }
 
   private sendLevels(person: PersonKey): void {
-    const { chat, clients, sendToAll } = this.parts;
+    const { chat, clients, sendToAll } = this.context;
     const live = clients.liveOf(person);
     if (live.length > 0) sendToAll(live, { type: 'answer', id: 0, what: 'levels', rows: levelRows(chat, person) });
   }
@@ -114,11 +114,11 @@ export class Applier {
    * the limit holds across the cluster. Deferred commands are proposed again once the rate limit allows it.
    */
   private chargeRateLimits({ entries, sizes }: DecodedBatch, { work, deferred }: Applied): void {
-    const { chat, clients, rateLimiter, pending, options } = this.parts;
+    const { chat, clients, rateLimiter, pending, options } = this.context;
     for (const session of deferred) pending.defer(session);
     // A server without clients may be catching up, and must not charge rate limits now for old rounds.
     if (clients.size === 0) return;
-    const nowMs = this.parts.nowMs();
+    const nowMs = this.context.nowMs();
     for (const [at, entry] of entries.entries()) {
       const group = entry.type === 'checked' ? entry.group : entry;
       if (group.type !== 'group' || (chat.sessions.get(group.session)?.server ?? options.id) === options.id) continue;
@@ -129,23 +129,23 @@ export class Applier {
   }
 
   private onOpened(opened: Opened): void {
-    const client = this.parts.clients.ofSession(opened.session);
-    if (opened.server !== this.parts.options.id || client?.openId !== opened.assignment) {
+    const client = this.context.clients.ofSession(opened.session);
+    if (opened.server !== this.context.options.id || client?.openId !== opened.assignment) {
       if (client && !client.opening && !opened.refusal) this.onTakenOver(client);
       return;
     }
     client.opening = undefined;
     if (opened.refusal) {
-      this.parts.sendTo(client, { type: 'refused', session: opened.session, nick: opened.nick, ...opened.refusal });
-      this.parts.clients.release(client);
+      this.context.sendTo(client, { type: 'refused', session: opened.session, nick: opened.nick, ...opened.refusal });
+      this.context.clients.release(client);
       return;
     }
-    const { chat, clients, options } = this.parts;
+    const { chat, clients, options } = this.context;
     const session = chat.sessions.get(opened.session);
     invariant(session, `session ${opened.session} was opened but does not exist`);
     clients.open(client, session.person);
     client.device = session.device;
-    this.parts.sendTo(client, {
+    this.context.sendTo(client, {
       type: 'welcome',
       session: session.id,
       server: options.id,
@@ -161,8 +161,8 @@ export class Applier {
 
   /** The session was reopened on another server, so this server ends the client's assignment. */
   private onTakenOver(client: AssignedClient): void {
-    this.parts.pending.forget(client.session);
-    this.parts.unassign(client.assignment);
+    this.context.pending.forget(client.session);
+    this.context.unassign(client.assignment);
   }
 
   /**
@@ -170,20 +170,20 @@ export class Applier {
    * because their delivery confirms them.
    */
   private acknowledge({ outcomes, runs }: Applied): void {
-    const now = this.parts.nowMs();
+    const now = this.context.nowMs();
     const byClient = new Map<AssignedClient, Outcome[]>();
     const postedBy = new Map<SessionId, EventRun[]>();
     for (const run of runs) if (isPostedMessage(run)) pushTo(postedBy, run.session, run);
     for (const outcome of outcomes) {
       const { session, firstSeq, count, refusal } = outcome;
-      this.parts.pending.settle(session, firstSeq + count - 1, now);
-      const client = this.parts.clients.ofSession(session);
+      this.context.pending.settle(session, firstSeq + count - 1, now);
+      const client = this.context.clients.ofSession(session);
       if (!client) continue;
       if (!refusal && client.live && countPosted(postedBy.get(session) ?? [], outcome) === count) continue;
       pushTo(byClient, client, outcome);
     }
     for (const [client, ofClient] of byClient)
-      for (const message of messagesOf(ofClient)) this.parts.sendTo(client, message);
+      for (const message of messagesOf(ofClient)) this.context.sendTo(client, message);
   }
 
   /**
@@ -191,18 +191,18 @@ export class Applier {
    * they would otherwise stay pending.
    */
   private settle(entries: readonly Entry[]): void {
-    const now = this.parts.nowMs();
+    const now = this.context.nowMs();
     for (const entry of entries) {
       const group = entry.type === 'checked' ? entry.group : entry;
-      const session = group.type === 'group' ? this.parts.chat.sessions.get(group.session) : undefined;
-      if (session) this.parts.pending.settle(session.id, session.outcomes.droppedThrough, now);
+      const session = group.type === 'group' ? this.context.chat.sessions.get(group.session) : undefined;
+      if (session) this.context.pending.settle(session.id, session.outcomes.droppedThrough, now);
     }
   }
 
   /** Later commands of this session reached the log before earlier ones. Proposes all its pending commands again, in order. */
   private onGap({ session, expectedSeq }: Gap): void {
-    const { pending, options } = this.parts;
-    const now = this.parts.nowMs();
+    const { pending, options } = this.context;
+    const now = this.context.nowMs();
     pending.overtaken(session, expectedSeq, now - options.limits.server.retryMs / 8, now);
   }
 
@@ -211,20 +211,20 @@ export class Applier {
    * the removal. This also applies if the device had closed its session just before.
    */
   private stopDelivery({ session, refusal }: Closed): void {
-    const client = this.parts.clients.ofSession(session);
+    const client = this.context.clients.ofSession(session);
     if (!client) return;
-    const person = this.parts.chat.people.get(client.person);
+    const person = this.context.chat.people.get(client.person);
     if (refusal.code !== 'session-gone' || (person && !hasDevice(person, client.device))) client.live = false;
   }
 
   private onClosed({ session, refusal }: Closed): void {
-    this.parts.pending.forget(session);
-    const client = this.parts.clients.ofSession(session);
+    this.context.pending.forget(session);
+    const client = this.context.clients.ofSession(session);
     // The session may have been reopened in the same round.
-    if (!client || client.opening || this.parts.chat.sessions.has(session)) return;
-    this.parts.sendTo(client, { type: 'refused', session, nick: '', ...refusal });
+    if (!client || client.opening || this.context.chat.sessions.has(session)) return;
+    this.context.sendTo(client, { type: 'refused', session, nick: '', ...refusal });
     // The client stays assigned, but can only open another session.
-    this.parts.clients.release(client);
+    this.context.clients.release(client);
   }
 }
 

@@ -40,13 +40,13 @@ import { RateLimiter } from './clients/rate-limiter';
 import { payerFor } from './clients/tree-rate';
 import { TypingUpdates } from './clients/typing-updates';
 import { Uploads } from './clients/uploads';
+import type { ServerContext, ServerCoreOptions, ServerEffect } from './context';
 import { Checkpoints } from './disk/checkpoints';
 import { Eraser } from './disk/eraser';
 import { FileWork } from './disk/file-work';
 import { Housekeeping } from './housekeeping';
 import { Leases } from './leases';
 import { LogClock } from './log-clock';
-import type { ServerCoreOptions, ServerEffect, ServerParts } from './parts';
 import { Divergence } from './peers/divergence';
 import { FileSender } from './peers/file-sender';
 import { Founding } from './peers/founding';
@@ -78,7 +78,7 @@ export class ServerCore {
   private readonly agreementTimer = new AgreementTimer();
   readonly members: Members;
   private readonly replica: Replica;
-  private readonly parts: ServerParts;
+  private readonly context: ServerContext;
   private readonly clients = new AssignedClients();
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
@@ -117,7 +117,7 @@ export class ServerCore {
     const rateLimiter = this.newRateLimiter();
     const send = (effect: ServerEffect) => this.out.push(effect);
     const chat = stored.snapshot?.chat ?? new ChatMachine();
-    this.logClock = new LogClock(options, chat, (text) => this.parts.log('warn', text));
+    this.logClock = new LogClock(options, chat, (text) => this.context.log('warn', text));
     this.replica = new Replica(
       {
         me: options.id,
@@ -135,7 +135,7 @@ export class ServerCore {
     const { servers } = this.replica.view();
     this.logClock.members = servers.length;
     this.files = new FileWork(send, limits.server, (file) => this.repair(file));
-    this.parts = {
+    this.context = {
       options,
       chat,
       history: historyOf(stored.snapshot),
@@ -170,29 +170,29 @@ export class ServerCore {
       erasedOn: (server) => this.eraser.positionOn(server),
       ballotOf: (round) => this.replica.committedValues(round, 1).find((held) => held.round === round)?.ballot,
     };
-    this.checkpoints = new Checkpoints(this.parts, stored.snapshot);
-    this.indexer = new Indexer(this.parts, () => this.housekeeping.serving());
-    this.uploads = new Uploads(this.parts);
-    this.eraser = new Eraser(this.parts, this.checkpoints, this.indexer, stored);
-    this.presence = new PresenceUpdates(this.parts);
-    const pushes = new PushRequests(this.parts);
+    this.checkpoints = new Checkpoints(this.context, stored.snapshot);
+    this.indexer = new Indexer(this.context, () => this.housekeeping.serving());
+    this.uploads = new Uploads(this.context);
+    this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, stored);
+    this.presence = new PresenceUpdates(this.context);
+    const pushes = new PushRequests(this.context);
     const applied = stored.snapshot?.round ?? 0;
-    this.applier = new Applier(this.parts, this.checkpoints, this.presence, this.indexer, pushes, applied);
-    this.typing = new TypingUpdates(this.parts);
-    this.openings = new Openings(this.parts);
-    this.requests = new ClientRequests(this.parts, this.openings, this.typing, this.uploads, this.indexer, pushes);
-    this.housekeeping = new Housekeeping(this.parts);
-    this.leases = new Leases(this.parts);
-    this.balancers = new Balancers(this.parts, this.housekeeping);
-    this.members = new Members(this.parts, () =>
+    this.applier = new Applier(this.context, this.checkpoints, this.presence, this.indexer, pushes, applied);
+    this.typing = new TypingUpdates(this.context);
+    this.openings = new Openings(this.context);
+    this.requests = new ClientRequests(this.context, this.openings, this.typing, this.uploads, this.indexer, pushes);
+    this.housekeeping = new Housekeeping(this.context);
+    this.leases = new Leases(this.context);
+    this.balancers = new Balancers(this.context, this.housekeeping);
+    this.members = new Members(this.context, () =>
       this.execute(this.replica.issueTicket(options.instance, this.nowMs())),
     );
-    this.divergence = new Divergence(this.parts);
-    this.restoring = new Restoring(this.parts, this.checkpoints);
-    this.fileSender = new FileSender(this.parts, this.checkpoints, this.restoring);
-    this.logs = new PeerLogs(this.parts, (peer) => this.onForked(peer));
+    this.divergence = new Divergence(this.context);
+    this.restoring = new Restoring(this.context, this.checkpoints);
+    this.fileSender = new FileSender(this.context, this.checkpoints, this.restoring);
+    this.logs = new PeerLogs(this.context, (peer) => this.onForked(peer));
     this.founding = new Founding(
-      this.parts,
+      this.context,
       this.logs,
       () => this.members.ticket?.disk,
       (value) => this.execute(this.replica.beginWith(value, this.nowMs())),
@@ -243,7 +243,7 @@ export class ServerCore {
 
   /** Handles a request from `synod backup`. */
   onBackup(message: BackupRequest, requestId: RequestId): readonly ServerEffect[] {
-    answerBackup(this.parts, this.replica, this.fileSender, message, requestId);
+    answerBackup(this.context, this.replica, this.fileSender, message, requestId);
     return this.take();
   }
 
@@ -271,13 +271,13 @@ export class ServerCore {
 
   /** Proposes to grant admin access on the authority of a server's key. The requester retries until `rescueReport` reports success. */
   proposeRescue(rescue: Rescue): readonly ServerEffect[] {
-    const { chat, propose } = this.parts;
+    const { chat, propose } = this.context;
     if (!refuseRescue(chat, rescue)) propose([encodeEntry({ type: 'rescue', rescue, audited: auditedMessages(chat) })]);
     return this.take();
   }
 
   rescueReport(rescue: Rescue): { readonly isDone: boolean; readonly refusal: string } {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const isDone = chat.hasCode(rescue.code);
     return { isDone, refusal: isDone ? '' : (refuseRescue(chat, rescue)?.message ?? '') };
   }
@@ -374,7 +374,7 @@ export class ServerCore {
     this.openings.tick();
     this.presence.tick(this.nowMs());
     this.typing.tick(this.nowMs());
-    this.parts.queries.tick(this.nowMs());
+    this.context.queries.tick(this.nowMs());
     this.restoring.tick();
     this.indexer.tick();
     this.eraser.tick(this.nowMs());
@@ -416,28 +416,28 @@ export class ServerCore {
 
   /** Where the log on this server ends. Every envelope to a peer carries it, so that forks can be detected. */
   get tip(): Tip | undefined {
-    const { epochs, position } = this.parts.chat;
+    const { epochs, position } = this.context.chat;
     return epochs.tipAt(position);
   }
 
   status(): ServerStatus {
     const view = this.replica.view();
-    const { chat } = this.parts;
+    const { chat } = this.context;
     return {
       id: this.options.id,
       pid: this.options.pid,
       restored: this.restoring.permille ?? 1000,
-      state: this.parts.state(),
+      state: this.context.state(),
       ballot: showBallot(view.ballot),
       leader: view.leader,
       committed: view.committed,
       applied: this.applier.applied,
       clients: this.clients.size,
-      uptimeMs: Math.round(this.nowMs() - this.parts.startedAtMs),
+      uptimeMs: Math.round(this.nowMs() - this.context.startedAtMs),
       logId: chat.logId,
       position: chat.position,
       digest: chat.digest(),
-      differs: this.parts.differing(),
+      differs: this.context.differing(),
       clockAheadMs: this.logClock.ownAheadMs,
       files: chat.table(Files).size,
       fileBytes: chat.table(Files).used,
@@ -446,12 +446,12 @@ export class ServerCore {
   }
 
   figures(): ServerFigures {
-    const { nicks, roomsByKey, position } = this.parts.chat;
+    const { nicks, roomsByKey, position } = this.context.chat;
     return {
       status: this.status(),
       counters: this.counters,
       isServing: this.housekeeping.serving(),
-      servers: serverSummaries(this.parts),
+      servers: serverSummaries(this.context),
       members: this.replica.view().servers.length,
       people: nicks.size,
       rooms: roomsByKey.size,
@@ -461,7 +461,7 @@ export class ServerCore {
 
   private newRateLimiter(): RateLimiter {
     const payerOf = (id: string) => {
-      const { chat } = this.parts;
+      const { chat } = this.context;
       const person = chat.sessions.get(id)?.person ?? '';
       return isExempt(chat, person) || maySend(chat, id) ? undefined : payerFor(chat, person);
     };
@@ -475,7 +475,7 @@ export class ServerCore {
   /** Proposes what is waiting, then returns and clears the accumulated effects. */
   private take(): readonly ServerEffect[] {
     this.uploads.settle();
-    if (!this.checkpoints.isFarBehind) this.parts.pending.proposeTo(this.replica, this.parts.propose, this.nowMs());
+    if (!this.checkpoints.isFarBehind) this.context.pending.proposeTo(this.replica, this.context.propose, this.nowMs());
     const effects = this.out;
     this.out = [];
     return effects;
@@ -524,7 +524,7 @@ export class ServerCore {
 
   private onForked(peer: number): void {
     this.replica.disregard(peer);
-    this.parts.log('warn', `server ${peer} has a different history than this server: ignoring its messages`);
+    this.context.log('warn', `server ${peer} has a different history than this server: ignoring its messages`);
   }
 
   /** Fetches a damaged file from a peer, unless the file is no longer in use. */
@@ -539,8 +539,8 @@ export class ServerCore {
     const { retryMs } = this.options.limits.server;
     this.retryDueMs = this.nowMs() + retryMs / 4;
     this.openings.proposeOlderThan(retryMs);
-    this.parts.pending.requeueOverdue(retryMs, this.nowMs());
-    this.parts.rateLimiter.cleanUp(this.nowMs());
+    this.context.pending.requeueOverdue(retryMs, this.nowMs());
+    this.context.rateLimiter.cleanUp(this.nowMs());
   }
 
   private propose(commands: readonly Uint8Array[]): void {
@@ -616,20 +616,20 @@ export class ServerCore {
     // This server already has all rounds before the snapshot, so it keeps its state and adopts only the files.
     if (this.replica.view().committed >= round) return this.checkpoints.adopt(snapshot);
     // The clients reconnect and send again whatever was not confirmed.
-    this.parts.pending.clear();
-    for (const { assignment } of this.clients.all()) this.parts.unassign(assignment);
-    this.parts.chat = chat;
-    this.parts.history = historyOf(snapshot);
+    this.context.pending.clear();
+    for (const { assignment } of this.clients.all()) this.context.unassign(assignment);
+    this.context.chat = chat;
+    this.context.history = historyOf(snapshot);
     this.applier.continueFrom(round);
     this.checkpoints.continueFrom(snapshot);
-    this.parts.log('info', `continuing from the snapshot at round ${round}`);
+    this.context.log('info', `continuing from the snapshot at round ${round}`);
     this.execute(this.replica.install(round, this.nowMs(), chat.cluster.change));
   }
 
   private onMembers(servers: readonly number[]): void {
     const { id } = this.options;
     this.logClock.members = servers.length;
-    this.parts.log('info', `the members are ${servers.join(', ')} from round ${this.applier.applied} on`);
+    this.context.log('info', `the members are ${servers.join(', ')} from round ${this.applier.applied} on`);
     if (!servers.includes(id)) this.out.push({ type: 'toBalancer', frame: { type: 'leaving', differs: false } });
   }
 
@@ -640,12 +640,12 @@ export class ServerCore {
     const who = role === 'leader' ? 'this server' : `server ${leader.server}`;
     const without = role === 'candidate' ? 'stands for election' : 'no leader';
     const what = leader.server === 0 ? without : `${who} leads, ballot ${showBallot(leader)}`;
-    this.parts.log('info', `${what}: ${reason}`);
+    this.context.log('info', `${what}: ${reason}`);
     if (leader.server === 0) return;
     this.counters.leaderChanges += 1;
     this.housekeeping.onLeader(leader);
     this.openings.proposeOlderThan(0);
-    this.parts.pending.requeueAll();
+    this.context.pending.requeueAll();
     this.uploads.propose();
   }
 }

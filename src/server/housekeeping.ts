@@ -10,7 +10,7 @@ import { randomInt } from '../lib/prng';
 import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../protocol/wire/batch';
 import type { Assignment } from '../protocol/wire/frames';
-import type { ServerParts } from './parts';
+import type { ServerContext } from './context';
 
 /** The maximum number of sessions whose online status is corrected in one pass. */
 const MAX_SESSIONS = 4000;
@@ -31,13 +31,13 @@ export class Housekeeping {
   /** When each client was first noticed to be disconnected although the log shows its session as online, by assignment. */
   private missed = new Map<string, number>();
 
-  constructor(private readonly parts: ServerParts) {
-    this.touchDueMs = this.parts.nowMs() + parts.options.limits.server.touchMs;
+  constructor(private readonly context: ServerContext) {
+    this.touchDueMs = this.context.nowMs() + context.options.limits.server.touchMs;
   }
 
   tick(): void {
-    const now = this.parts.nowMs();
-    this.parts.logClock.tick();
+    const now = this.context.nowMs();
+    this.context.logClock.tick();
     this.watchMajority(now);
     if (now >= this.touchDueMs) this.touch(now);
     this.unassignDisconnected(now);
@@ -45,8 +45,8 @@ export class Housekeeping {
 
   /** Call on a leader change. The first leader of a new cluster proposes the log ID; any later log ID entry is ignored. */
   onLeader(ballot: Ballot): void {
-    const { options, chat, propose } = this.parts;
-    this.leaderSinceMs = this.parts.nowMs();
+    const { options, chat, propose } = this.context;
+    this.leaderSinceMs = this.context.nowMs();
     if (ballot.server !== options.id) return;
     if (!hasLogId(chat.logId)) {
       const digits = Array.from({ length: 16 }, () => randomInt(options.random, 0, 16).toString(16));
@@ -57,7 +57,7 @@ export class Housekeeping {
 
   /** Puts the leader's configuration into the log. All servers follow the log, not their own configuration. */
   private proposeConfigured(): void {
-    const { options, chat, propose, log } = this.parts;
+    const { options, chat, propose, log } = this.context;
     const limits = options.limits.chat;
     const names = differingLimits(chat.limits, limits);
     if (names.length > 0) {
@@ -73,28 +73,28 @@ export class Housekeeping {
 
   /** Tells a newly assigned client about an ongoing outage, because it cannot open a session without a majority. */
   onAssigned(assignment: Assignment): void {
-    const client = this.parts.clients.get(assignment);
+    const client = this.context.clients.get(assignment);
     if (!client || this.outage === '') return;
-    this.parts.sendTo(client, { type: 'state', majority: false, reason: this.outage });
+    this.context.sendTo(client, { type: 'state', majority: false, reason: this.outage });
   }
 
   onGone(assignment: Assignment): void {
-    const client = this.parts.clients.unassign(assignment);
+    const client = this.context.clients.unassign(assignment);
     if (!client || client.session === '') return;
-    const dueMs = this.parts.nowMs() + this.parts.options.limits.server.unassignGraceMs;
+    const dueMs = this.context.nowMs() + this.context.options.limits.server.unassignGraceMs;
     this.disconnected.set(client.openId, { session: client.session, dueMs });
   }
 
   /** Whether this server can serve clients: there is a leader, this server has caught up, and the log has a log ID. */
   serving(): boolean {
-    const { majority, behind } = this.parts.view();
-    const { servingLagRounds } = this.parts.options.limits.server;
-    const keepsUp = behind <= servingLagRounds && !this.parts.isOverloaded();
-    return majority && keepsUp && hasLogId(this.parts.chat.logId);
+    const { majority, behind } = this.context.view();
+    const { servingLagRounds } = this.context.options.limits.server;
+    const keepsUp = behind <= servingLagRounds && !this.context.isOverloaded();
+    return majority && keepsUp && hasLogId(this.context.chat.logId);
   }
 
   private touch(now: number): void {
-    const { options, clients, chat, propose, logClock } = this.parts;
+    const { options, clients, chat, propose, logClock } = this.context;
     this.touchDueMs = now + options.limits.server.touchMs;
     const isWrong = (id: string) =>
       chat.sessions.get(id)?.online === false && chat.sessions.get(id)?.server === options.id;
@@ -103,7 +103,7 @@ export class Housekeeping {
     // A leader waits before it expires sessions, so that all servers can first report which ones are alive. They could not do so
     // while there was no leader, or while no server was running.
     const sinceMs = Math.max(this.leaderSinceMs, logClock.downtimeAddedAtMs);
-    const leads = this.parts.view().role === 'leader' && now - sinceMs >= 2 * options.limits.server.touchMs;
+    const leads = this.context.view().role === 'leader' && now - sinceMs >= 2 * options.limits.server.touchMs;
     this.unassignMissed(now, leads);
     if (leads) this.proposeConfigured();
     if (leads && chat.sweepDue(logClock.now.monotonicTime)) propose([encodeEntry({ type: 'sweep' })]);
@@ -114,7 +114,7 @@ export class Housekeeping {
    * themselves: the restarted server detects them, or else the leader does.
    */
   private unassignMissed(now: number, leads: boolean): void {
-    const { options, chat, clients, propose, view } = this.parts;
+    const { options, chat, clients, propose, view } = this.context;
     const { peers, majority } = view();
     const heardAfterMs = now - options.limits.server.touchMs;
     const serving = peers.filter((peer) => peer.lastHeardMs > heardAfterMs && peer.clients > 0).map(({ id }) => id);
@@ -135,18 +135,18 @@ export class Housekeeping {
     for (const [assignment, { session, dueMs }] of this.disconnected) {
       if (now < dueMs) break;
       this.disconnected.delete(assignment);
-      if (this.parts.chat.sessions.get(session)?.assignment !== assignment) continue;
-      this.parts.propose([encodeEntry({ type: 'unassign', session, assignment })]);
+      if (this.context.chat.sessions.get(session)?.assignment !== assignment) continue;
+      this.context.propose([encodeEntry({ type: 'unassign', session, assignment })]);
     }
   }
 
   private watchMajority(now: number): void {
-    const { majority, leader } = this.parts.view();
+    const { majority, leader } = this.context.view();
     if (majority) {
       this.lostMajorityAtMs = undefined;
       if (this.outage === '') return;
       this.outage = '';
-      this.parts.sendToAll([...this.parts.clients.all()], {
+      this.context.sendToAll([...this.context.clients.all()], {
         type: 'state',
         majority,
         reason: 'a majority of the servers is connected again',
@@ -154,8 +154,9 @@ export class Housekeeping {
       return;
     }
     this.lostMajorityAtMs ??= now;
-    if (this.outage !== '' || now - this.lostMajorityAtMs < this.parts.options.limits.server.noMajorityAfterMs) return;
+    if (this.outage !== '' || now - this.lostMajorityAtMs < this.context.options.limits.server.noMajorityAfterMs)
+      return;
     this.outage = leader === 0 ? NO_MAJORITY : NO_LEADER;
-    this.parts.sendToAll([...this.parts.clients.all()], { type: 'state', majority, reason: this.outage });
+    this.context.sendToAll([...this.context.clients.all()], { type: 'state', majority, reason: this.outage });
   }
 }

@@ -4,7 +4,7 @@
  */
 import { type Claim, Locks } from '../chat/features/locks';
 import { encodeEntry } from '../protocol/wire/batch';
-import type { ServerParts } from './parts';
+import type { ServerContext } from './context';
 
 const POLL_MS = 100;
 /** The maximum number of expirations proposed per scan. The rest wait for the next scan. */
@@ -15,10 +15,10 @@ export class Leases {
   private readonly dueMs = new WeakMap<Claim, number>();
   private pollDueMs = 0;
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   tick(nowMs: number): void {
-    const { chat, view, propose, options } = this.parts;
+    const { chat, view, propose, options } = this.context;
     const locks = chat.table(Locks).byName;
     if (locks.size === 0 || nowMs < this.pollDueMs || view().role !== 'leader') return;
     this.pollDueMs = nowMs + POLL_MS;

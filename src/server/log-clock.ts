@@ -8,7 +8,7 @@
 import type { LogTime } from '../chat/commands';
 import { formatDuration } from '../lib/format';
 import { majorityOf } from '../paxos/quorum';
-import type { ServerCoreOptions } from './parts';
+import type { ServerCoreOptions } from './context';
 
 /** How often the clocks are compared, milliseconds. */
 const COMPARE_MS = 1000;

@@ -4,7 +4,7 @@ import { copyStopped } from '../../src/backup/stopped';
 import { snapshotChunks } from '../../src/store/data-folder/snapshot-file';
 import { History } from '../../src/store/history/history';
 import { type Events, writeSegment } from '../../src/store/history/segment';
-import { finish } from '../../src/store/journal/work';
+import { finish } from '../../src/store/journal/file-tasks';
 import { BALLOT, played, roundsOf, STATE } from '../server/rounds';
 import { storageOn } from '../server/storage';
 import { messagesIn, newFolder } from './folders';

@@ -44,7 +44,7 @@ describe('the acceptor', () => {
     bench.flush();
     bench.step(2, accept(ballot(1, 2), 0, 'a'));
     bench.replica.acceptor.accept(accepted(0, ballot(1, 2), 'a'));
-    expect(bench.replica.parts.memory.log.get(0)).toBeUndefined();
+    expect(bench.replica.context.memory.log.get(0)).toBeUndefined();
     bench.sendRequest(2, prepare(ballot(1, 2)));
     const [refusal] = sent(bench.flush(), 'Promise');
     expect(refusal).toMatchObject({ granted: false, ballot: ballot(1, 2), promised: ballot(2, 3), accepted: [] });
@@ -99,7 +99,7 @@ describe('the acceptor', () => {
       expect(bench.sendRequest(3, { type: 'PreVote', ballot: ballot(5, 3), committed: 0 })).toMatchObject({
         granted: false,
       });
-      expect(bench.replica.parts.memory.log.get(0)).toBeUndefined();
+      expect(bench.replica.context.memory.log.get(0)).toBeUndefined();
     },
   );
 
@@ -107,7 +107,7 @@ describe('the acceptor', () => {
     const bench = new Bench();
     bench.step(2, accept(ballot(1, 2), 10_000_000, 'a'));
     expect(bench.ignored('too far ahead')).toBe(1);
-    expect(bench.replica.parts.memory.log.end).toBe(0);
+    expect(bench.replica.context.memory.log.end).toBe(0);
   });
 
   test('votes again in a higher ballot for a round that is committed here', () => {
@@ -124,14 +124,14 @@ describe('the acceptor', () => {
     bench.step(3, accept(ballot(2, 3), 0, 'other'));
     expect(sent(bench.flush(), 'Accepted')).toEqual([]);
     expect(bench.ignored('other value')).toBe(2);
-    expect(bench.replica.parts.memory.log.get(0)?.value).toEqual(bytes('a'));
+    expect(bench.replica.context.memory.log.get(0)?.value).toEqual(bytes('a'));
   });
 
   test('ignores an Accept from a server that does not own the ballot', () => {
     const bench = new Bench();
     bench.step(3, accept(ballot(1, 2), 0, 'a'));
     expect(bench.replica.view().leader).toBe(0);
-    expect(bench.replica.parts.memory.log.get(0)).toBeUndefined();
+    expect(bench.replica.context.memory.log.get(0)).toBeUndefined();
   });
 
   test('ignores messages from outside the cluster', () => {

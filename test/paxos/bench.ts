@@ -1,11 +1,11 @@
 /** A single replica for unit tests, which send it messages and look at its effects. */
 import { seededRandom } from '../../src/lib/prng';
 import type { Ballot } from '../../src/paxos/ballot';
+import type { Ignored } from '../../src/paxos/context';
 import type { Effect, HardState, StoredState } from '../../src/paxos/effects';
 import { checkReplica } from '../../src/paxos/invariants';
 import type { AcceptedValue, CrashVector, PaxosMessage } from '../../src/paxos/messages';
 import type { PaxosLimits, ReplicaOptions } from '../../src/paxos/options';
-import type { Ignored } from '../../src/paxos/parts';
 import { Replica } from '../../src/paxos/replica';
 import { TEST_LIMITS } from './harness';
 
@@ -171,7 +171,7 @@ export class Bench {
 
   /** Makes this server the leader, with empty promises of its peers. */
   lead(counter = 1): Ballot {
-    const own = ballot(counter, this.replica.parts.me);
+    const own = ballot(counter, this.replica.context.me);
     this.becomeCandidate();
     this.promiseAll(own);
     return own;
@@ -214,12 +214,12 @@ export class Bench {
       accepted: values,
       next: -1,
       committed: 0,
-      vector: this.replica.parts.memory.vector,
+      vector: this.replica.context.memory.vector,
       ...more,
     });
   }
 
-  vote(peer: number, inBallot: Ballot, from: number, to = from, vector = this.replica.parts.memory.vector): Effect[] {
+  vote(peer: number, inBallot: Ballot, from: number, to = from, vector = this.replica.context.memory.vector): Effect[] {
     return this.step(peer, { type: 'Accepted', ballot: inBallot, rounds: [{ from, to }], vector, votes: 0 });
   }
 
@@ -232,7 +232,7 @@ export class Bench {
   }
 
   get peers(): readonly number[] {
-    return this.replica.parts.membership.peers;
+    return this.replica.context.membership.peers;
   }
 
   get committed(): string[] {
@@ -240,7 +240,7 @@ export class Bench {
   }
 
   ignored(why: Ignored): number {
-    return this.replica.parts.ignored.get(why) ?? 0;
+    return this.replica.context.ignored.get(why) ?? 0;
   }
 
   private carry(effects: readonly Effect[]): Effect[] {
@@ -248,7 +248,8 @@ export class Bench {
     for (const effect of effects) {
       this.done.push(effect);
       if (effect.type === 'persist') this.writing.push(effect);
-      if (effect.type === 'loopback') this.carry(this.replica.step(this.replica.parts.me, effect.message, this.nowMs));
+      if (effect.type === 'loopback')
+        this.carry(this.replica.step(this.replica.context.me, effect.message, this.nowMs));
     }
     checkReplica(this.replica);
     return this.done.slice(before);

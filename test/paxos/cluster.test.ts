@@ -200,15 +200,19 @@ describe('the checks themselves', () => {
       checkReplica(bench.replica);
     };
     expect(broken(() => {})).not.toThrow();
-    expect(broken(({ replica }) => Object.assign(replica.parts.memory.log, { firstRound: 9 }))).toThrow(/uncommitted round \d+ was truncated/);
-    expect(broken(({ replica }) => replica.parts.memory.promise(ballot(9, 2)))).toThrow(/promised another ballot/);
-    expect(broken(({ replica }) => replica.parts.memory.become('recovering', 2))).toThrow(/a non-voter must be a follower/);
-    expect(broken(({ replica }) => replica.parts.memory.noteIncarnation(0, 5))).toThrow(/known incarnation is 5/);
+    expect(broken(({ replica }) => Object.assign(replica.context.memory.log, { firstRound: 9 }))).toThrow(
+      /uncommitted round \d+ was truncated/,
+    );
+    expect(broken(({ replica }) => replica.context.memory.promise(ballot(9, 2)))).toThrow(/promised another ballot/);
+    expect(broken(({ replica }) => replica.context.memory.become('recovering', 2))).toThrow(
+      /a non-voter must be a follower/,
+    );
+    expect(broken(({ replica }) => replica.context.memory.noteIncarnation(0, 5))).toThrow(/known incarnation is 5/);
     expect(broken(({ replica }) => (replica.election.ballot = ballot(1, 2)))).toThrow(/belongs to another server/);
     expect(broken(({ replica }) => (replica.election.role = 'follower'))).toThrow(/must not have its own ballot/);
     expect(
       broken(({ replica }) =>
-        replica.parts.memory.log.set({ round: 0, ballot: ballot(8, 2), value: Buffer.from('a') }),
+        replica.context.memory.log.set({ round: 0, ballot: ballot(8, 2), value: Buffer.from('a') }),
       ),
     ).toThrow(/exceeds promise 1.1/);
   });

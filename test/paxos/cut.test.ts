@@ -21,12 +21,12 @@ const short = () => new Bench({ state: { promised: LED, committed: 5 }, first: 3
 describe('a log that is cut', () => {
   test('keeps the rest, its promise and what it accepted, and writes the cut once', () => {
     const bench = full();
-    const { log } = bench.replica.parts.memory;
+    const { log } = bench.replica.context.memory;
     expect(writes(bench.cut(3)).map(({ cut }) => cut)).toEqual([3]);
     expect([2, 3, 5].map((round) => log.get(round)?.round)).toEqual([undefined, 3, 5]);
     expect(log.end).toBe(6);
     expect(bench.replica.view()).toMatchObject({ first: 3, committed: 5 });
-    expect(bench.replica.parts.memory.promised).toEqual(LED);
+    expect(bench.replica.context.memory.promised).toEqual(LED);
     bench.step(2, accept(6, 5));
     expect(writes(bench.done).at(-1)).toEqual({
       state: expect.objectContaining({ promised: LED, committed: 5 }),
@@ -46,7 +46,7 @@ describe('a log that is cut', () => {
     expect(() => bench.replica.cut(6, bench.nowMs)).toThrow(/round 6 is not committed/);
     bench.cut(5);
     expect(bench.committed).toEqual([]);
-    expect(bench.replica.parts.memory.log.get(5)?.value).toEqual(bytes('v5'));
+    expect(bench.replica.context.memory.log.get(5)?.value).toEqual(bytes('v5'));
     bench.step(2, accept(5, 6));
     expect(bench.committed).toEqual(['v5']);
   });
@@ -60,7 +60,7 @@ describe('a log that is cut', () => {
   test('starts where it was cut, even if the stored committed count lags behind', () => {
     const bench = new Bench({ state: { promised: LED, committed: 1 }, first: 3, accepted: held(4, 1) });
     expect(bench.replica.view()).toMatchObject({ first: 3, committed: 3 });
-    expect(bench.replica.parts.memory.log.get(4)?.value).toEqual(bytes('v4'));
+    expect(bench.replica.context.memory.log.get(4)?.value).toEqual(bytes('v4'));
   });
 
   test('answers a request for cut rounds with its first round, and still gives the others', () => {
@@ -145,7 +145,7 @@ describe('a snapshot that is installed', () => {
     const effects = bench.install(6);
     expect(writes(effects)).toEqual([{ state: expect.objectContaining({ promised: LED, committed: 6 }), cut: 6 }]);
     expect(ofType(effects, 'commit')).toEqual([]);
-    const { log } = bench.replica.parts.memory;
+    const { log } = bench.replica.context.memory;
     expect([5, 6, 7, 8].map((round) => log.get(round)?.round)).toEqual([undefined, 6, undefined, 8]);
     expect(bench.replica.view()).toMatchObject({ first: 6, committed: 6 });
     bench.sendRequest(3, { type: 'Prepare', ballot: ballot(9, 3), from: 6 });
@@ -155,7 +155,7 @@ describe('a snapshot that is installed', () => {
   test('leaves nothing if it is beyond everything held, and the log continues', () => {
     const bench = gapped();
     bench.install(100);
-    expect(bench.replica.parts.memory.log.end).toBe(100);
+    expect(bench.replica.context.memory.log.end).toBe(100);
     bench.step(2, accept(100, 101));
     expect(bench.committed).toEqual(['v100']);
   });
@@ -226,7 +226,7 @@ describe('a snapshot that is installed', () => {
     bench.step(2, accept(2 + 65_536, 6));
     bench.step(2, accept(6 + 65_536, 6));
     expect(bench.ignored('too far ahead')).toBe(2);
-    expect(bench.replica.parts.memory.log.end).toBe(2 + 65_536 + 1);
+    expect(bench.replica.context.memory.log.end).toBe(2 + 65_536 + 1);
   });
 
   test('is installed completely or not at all after a crash', () => {

@@ -88,7 +88,7 @@ describe('a follower', () => {
     bench.step(3, heartbeat(2, 3));
     bench.step(2, { type: 'Accept', ballot: ballot(1, 2), round: 0, value: bytes('a'), committed: 0 });
     expect(bench.replica.view().leader).toBe(3);
-    expect(bench.replica.parts.memory.log.get(0)).toBeUndefined();
+    expect(bench.replica.context.memory.log.get(0)).toBeUndefined();
   });
 
   test('stands almost at once if the connection to its leader closes, and not for any other connection', () => {
@@ -111,7 +111,7 @@ describe('a pre-vote', () => {
       leader: NO_BALLOT,
     });
     expect(bench.unwritten).toBe(0);
-    expect(bench.replica.parts.memory.promised).toEqual(NO_BALLOT);
+    expect(bench.replica.context.memory.promised).toEqual(NO_BALLOT);
   });
 
   test('is refused by a server that heard its leader within an election timeout', () => {

@@ -35,7 +35,7 @@ test('a server that cannot catch up holds only a bounded part of the new rounds,
   cluster.filter = (_, to, message) =>
     to !== behind!.id || !(message.type === 'Values' || (message.type === 'Accept' && message.round === missed));
   for (let count = 0; count < 200; count += 1) cluster.run(20).propose(leader.id);
-  const { openBytes } = behind!.replica!.parts.memory.log;
+  const { openBytes } = behind!.replica!.context.memory.log;
   expect(openBytes).toBeGreaterThanOrEqual(100);
   expect(openBytes).toBeLessThan(110);
   cluster.crash(other!.id);

@@ -102,7 +102,7 @@ describe('the learner', () => {
     const [write] = ofType(effects, 'persist').map((effect) => effect.write);
     expect(write?.accepted).toEqual([values[1]]);
     expect(write?.state?.committed).toBe(2);
-    expect(bench.replica.parts.memory.log.get(0)?.ballot).toEqual(ballot(3, 2));
+    expect(bench.replica.context.memory.log.get(0)?.ballot).toEqual(ballot(3, 2));
   });
 
   test('ignores values after a gap', () => {

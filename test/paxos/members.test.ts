@@ -31,7 +31,7 @@ test.each([
   const state = effects.find((effect) => effect.type === 'persist')?.write.state ?? {};
   const restarted = server('second', { state, accepted: VALUES, unanswered: true });
   expect(restarted.replica.view().servers).toEqual([1, 4, 5]);
-  for (const { replica } of [bench, restarted]) expect(replica.parts.memory.log.end).toBe(1);
+  for (const { replica } of [bench, restarted]) expect(replica.context.memory.log.end).toBe(1);
 });
 
 test.each([
@@ -74,7 +74,7 @@ test('a machine that was rolled back to before the change, with its process, not
   bench.step(2, TOLD);
   bench.step(4, { type: 'Heartbeat', ballot: NEW, committed: 1, beat: 1, clients: 0 });
   bench.flush();
-  const { vector, incarnation } = bench.replica.parts.memory;
+  const { vector, incarnation } = bench.replica.context.memory;
   const reply = knowsNothing(1, vector) as RecoverReply;
   bench.step(4, { ...reply, promised: NEW, known: incarnation, voteSummary: { ballot: NEW, votes: 5 } });
   expect(bench.replica.view().standing).toBe('starting');

@@ -143,7 +143,7 @@ describe('a recovering server', () => {
     expect(sent(bench.flush(), 'Recover')).toContainEqual(recover(2, 4));
     bench.step(2, told(2, vector, { accepted: [accepted(4, ballot(1, 2), 'e')], from: 4 }));
     expect(bench.replica.view().standing).toBe('voter');
-    expect(bench.replica.parts.memory.log.get(4)?.value).toEqual(bytes('e'));
+    expect(bench.replica.context.memory.log.get(4)?.value).toEqual(bytes('e'));
   });
 
   test('asks a peer for everything again that has just become a voter', () => {
@@ -240,8 +240,8 @@ describe('a recovering server whose peers have cut their logs', () => {
     bench.step(4, values(3, 4));
     bench.wait(20);
     expect(standing(bench)).toBe('voter');
-    expect(bench.replica.parts.memory.log.get(9)).toEqual(accepted(9, ballot(7, 3), 'open'));
-    expect(bench.replica.parts.memory.promised).toEqual(ballot(7, 3));
+    expect(bench.replica.context.memory.log.get(9)).toEqual(accepted(9, ballot(7, 3), 'open'));
+    expect(bench.replica.context.memory.promised).toEqual(ballot(7, 3));
   });
 
   test('votes after it installed a snapshot of those rounds, and keeps what they told about later ones', () => {
@@ -253,7 +253,7 @@ describe('a recovering server whose peers have cut their logs', () => {
     bench.wait(20);
     expect(standing(bench)).toBe('voter');
     expect(bench.replica.view()).toMatchObject({ first: 8, committed: 8 });
-    expect(bench.replica.parts.memory.log.get(9)).toEqual(accepted(9, ballot(7, 3), 'open'));
+    expect(bench.replica.context.memory.log.get(9)).toEqual(accepted(9, ballot(7, 3), 'open'));
   });
 
   test('counts the peers that have told enough, whatever the others have cut off', () => {
@@ -303,7 +303,7 @@ describe('a server that is asked by one without memory', () => {
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([
       { incarnation: 0, known: 4, accepted: [], standing: 'voter' },
     ]);
-    expect(bench.replica.parts.memory.vector).toEqual([1, 1, 4]);
+    expect(bench.replica.context.memory.vector).toEqual([1, 1, 4]);
   });
 
   test('notes the incarnation durably before it answers, and tells its promise and what it accepted', () => {
@@ -566,7 +566,7 @@ describe('a server that starts with its data', () => {
     expect(bench.replica.view().standing).toBe('outdated');
     bench.step(3, told(incarnation, vector));
     expect(stateOf(bench)).toMatchObject({ standing: 'voter', incarnation, promised: ballot(6, 3) });
-    expect(bench.replica.parts.memory.log.get(2)?.value).toEqual(bytes('c'));
+    expect(bench.replica.context.memory.log.get(2)?.value).toEqual(bytes('c'));
   });
 
   test.each([
@@ -628,7 +628,7 @@ describe('a server that starts with its data', () => {
     expect(bench.replica.view().standing).toBe('outdated');
     bench.step(5, told(4, vector, { accepted: [accepted(2, ballot(5, 3), 'c')] }));
     expect(bench.replica.view().standing).toBe('voter');
-    expect(bench.replica.parts.memory.log.get(2)?.value).toEqual(bytes('c'));
+    expect(bench.replica.context.memory.log.get(2)?.value).toEqual(bytes('c'));
   });
 
   test('halts if so many servers lost their memory that no majority can tell what it was', () => {

@@ -125,8 +125,8 @@ class Story {
     const { role, standing, ballot, leader, majority } = node.replica.view();
     const who = standing === 'voter' ? role : standing;
     const of = leader === 0 ? 'no leader' : `ballot ${showBallot(ballot)}`;
-    const { promised, incarnation, vector } = node.replica.parts.memory;
-    const { log } = node.replica.parts.memory;
+    const { promised, incarnation, vector } = node.replica.context.memory;
+    const { log } = node.replica.context.memory;
     const values = this.cluster.values(id).map((value) => `'${short(value)}'`);
     for (let round = log.committed; round < log.end; round += 1) {
       const held = log.get(round);

@@ -10,13 +10,13 @@ import { seededRandom } from '../../src/lib/prng';
 import { encodeEntry } from '../../src/protocol/wire/batch';
 import type { AckRun, ClientRequest, ServerMessage } from '../../src/protocol/wire/client';
 import { type Addressee, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
+import type { ServerEffect } from '../../src/server/context';
 import { ServerCore } from '../../src/server/core';
-import type { ServerEffect } from '../../src/server/parts';
 import { NOTHING_STORED } from '../../src/store/data-folder/stored';
+import { executeTask } from '../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../src/store/journal/server-storage';
 import { isDamagedFile } from '../../src/store/journal/storage';
-import { executeTask } from '../../src/store/journal/work';
 import { openRequest, sessionId } from '../people';
 import { memoryDatabase } from '../store/search/in-memory';
 

@@ -1,13 +1,13 @@
 /** Servers with different configurations all follow the log, and the log gets the configuration of its leader. */
 import type { ChatLimits } from '../../src/chat/limits';
+import type { ServerContext } from '../../src/server/context';
 import type { ServerCore } from '../../src/server/core';
-import type { ServerParts } from '../../src/server/parts';
 import { VirtualCluster } from './virtual';
 
 const textBytes = (server: number) => 1000 * server;
 
 function limitsAt(cluster: VirtualCluster, server: number): ChatLimits {
-  return (cluster.core(server) as unknown as { parts: ServerParts }).parts.chat.limits;
+  return (cluster.core(server) as unknown as { context: ServerContext }).context.chat.limits;
 }
 
 function logged(core: ServerCore): number {

@@ -11,11 +11,11 @@ interface Bound {
 
 /** @returns how many bounds were looked at */
 export function checkBounds({ id, core, shell }: Watched): number {
-  const { parts } = core as unknown as Opened;
-  const { limits } = parts.options;
+  const { context } = core as unknown as Opened;
+  const { limits } = context.options;
   const { pendingBytesOfAll, waitingBytes, readings } = limits.server;
-  const pending = parts.pending as unknown as { readonly bytesOfAll: number };
-  const files = parts.files as unknown as { readonly readings: number; readonly queue: readonly unknown[] };
+  const pending = context.pending as unknown as { readonly bytesOfAll: number };
+  const files = context.files as unknown as { readonly readings: number; readonly queue: readonly unknown[] };
   const bounds: readonly Bound[] = [
     { what: 'bytes of commands that wait', value: pending.bytesOfAll, max: pendingBytesOfAll },
     // One that was found to be stuck is about to end.

@@ -19,9 +19,9 @@ import { decodeBatch } from '../../src/protocol/wire/batch';
 import { OLDEST_VERSION } from '../../src/protocol/wire/frames';
 import type { PeerEnvelope } from '../../src/protocol/wire/peer';
 import type { Applier } from '../../src/server/applier';
+import type { ServerContext, ServerEffect } from '../../src/server/context';
 import type { ServerCore } from '../../src/server/core';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
-import type { ServerEffect, ServerParts } from '../../src/server/parts';
 import type { RunningServer } from '../../src/server/process';
 import { checkBounds } from './bounds';
 import type { VirtualDisk } from './disk';
@@ -38,7 +38,7 @@ import { Violation } from './trace';
 export interface Opened {
   readonly replica: Replica;
   readonly applier: Applier;
-  readonly parts: ServerParts;
+  readonly context: ServerContext;
   readonly restoring: { readonly active: boolean };
   readonly checkpoints: Checkpoints;
 }
@@ -198,7 +198,7 @@ export class Checks {
     const { id, core, disk } = server;
     this.starts.onStarted(server);
     this.paths.watch(core);
-    const { memory } = (core as unknown as Opened).replica.parts;
+    const { memory } = (core as unknown as Opened).replica.context;
     const state = disk?.durable.state;
     // A snapshot of a peer may have brought it into a later generation just now.
     if (!state || memory.generation > (state.members?.generation ?? 0)) return;
@@ -218,8 +218,8 @@ export class Checks {
     const seen = this.seenOf(server.core);
     seen.events += 1;
     this.starts.after(server);
-    seen.hasVoted ||= replica.parts.memory.standing === 'voter';
-    if (replica.parts.memory.committed !== seen.committed) this.onCommitted(server, replica, seen);
+    seen.hasVoted ||= replica.context.memory.standing === 'voter';
+    if (replica.context.memory.committed !== seen.committed) this.onCommitted(server, replica, seen);
     if (applier.applied !== seen.applied) this.onApplied(server, opened, seen);
     if (replica.election.role === 'leader') this.onLeads(server, replica.election.ballot);
     if (this.files.after(server, this.reference)) this.made += 1;
@@ -270,7 +270,7 @@ export class Checks {
 
   /** Whether the message waited for the disk while its sender entered the next generation. */
   private hasMovedOn({ core }: Watched, message: PaxosMessage): boolean {
-    return senderGeneration(message) !== (core as unknown as Opened).replica.parts.memory.generation;
+    return senderGeneration(message) !== (core as unknown as Opened).replica.context.memory.generation;
   }
 
   /** What is chosen is proposed again by every later leader. */
@@ -300,7 +300,7 @@ export class Checks {
   private tellsAll(server: Watched, page: PromiseMessage | RecoverReply): void {
     const { id, core } = server;
     const { from, next, accepted, committed } = page;
-    const { memory } = (core as unknown as Opened).replica.parts;
+    const { memory } = (core as unknown as Opened).replica.context;
     const { log } = memory;
     if (this.hasMovedOn(server, page)) return;
     // Who forgot is told where the log starts if it asks from below; and nothing by those who forgot as well.
@@ -323,7 +323,7 @@ export class Checks {
   /** A server that had forgotten votes again: what was chosen with its help still is known to enough servers. */
   onVotesAgain(server: Watched): void {
     const life = this.lifeOf(server);
-    const { promised, log, votes } = (server.core as unknown as Opened).replica.parts.memory;
+    const { promised, log, votes } = (server.core as unknown as Opened).replica.context.memory;
     if (
       votes < (this.votes.get(life) ?? 0) ||
       compareBallots(promised, this.promised.get(life) ?? NO_BALLOT) < 0 ||
@@ -342,11 +342,11 @@ export class Checks {
   /** All of them hold the same, all of what was ever committed, applied it with the same result, and can commit more. */
   equal(servers: readonly Watched[]): boolean {
     return servers.every(({ core }) => {
-      const { replica, applier, parts } = core as unknown as Opened;
-      const { committed, standing } = replica.parts.memory;
+      const { replica, applier, context } = core as unknown as Opened;
+      const { committed, standing } = replica.context.memory;
       const isAll = committed === this.chosen.length && applier.applied === committed;
       return (
-        isAll && standing === 'voter' && replica.view().majority && parts.chat.digest() === this.reference.digest()
+        isAll && standing === 'voter' && replica.view().majority && context.chat.digest() === this.reference.digest()
       );
     });
   }
@@ -363,7 +363,7 @@ export class Checks {
     return this.places.every(({ id, watched }) => {
       if (id === server.id || !this.members.includes(id)) return true;
       if (!watched || !this.isPresent(watched) || !this.isVoter(watched)) return false;
-      const { memory } = (watched.core as unknown as Opened).replica.parts;
+      const { memory } = (watched.core as unknown as Opened).replica.context;
       const known = memory.vector[position] ?? 0;
       if (known !== incarnation) return known > incarnation;
       const { ballot, votes } = memory.voteSummaryOf(position);
@@ -412,7 +412,7 @@ export class Checks {
    * @param onRead told what is wrong; undefined: all of it was read, and is right
    */
   readAll({ id, core }: Watched, onRead: (wrong?: Violation) => void): void {
-    const { parts } = core as unknown as Opened;
+    const { context } = core as unknown as Opened;
     const rooms = [...this.rooms.keys()];
     const next = () => {
       const room = rooms.pop();
@@ -435,7 +435,7 @@ export class Checks {
         const what = `server ${id} has ${messages.length} messages of ${room}, not ${kept.length}, or others`;
         onRead(new Violation('nothing is left out', what));
       };
-      parts.files.run(() => readRoom(parts, room, floor), onMessages);
+      context.files.run(() => readRoom(context, room, floor), onMessages);
     };
     next();
   }
@@ -448,12 +448,12 @@ export class Checks {
   }
 
   isVoter({ core }: Watched): boolean {
-    return (core as unknown as Opened).replica.parts.memory.standing === 'voter';
+    return (core as unknown as Opened).replica.context.memory.standing === 'voter';
   }
 
   /** Whether it is a member of the latest generation, and has entered it. */
   private isPresent({ id, core }: Watched): boolean {
-    const { generation } = (core as unknown as Opened).replica.parts.memory;
+    const { generation } = (core as unknown as Opened).replica.context.memory;
     return generation === this.generations.length - 1 && this.members.includes(id);
   }
 
@@ -462,7 +462,7 @@ export class Checks {
     if (!this.isVoter(server) || !this.isPresent(server)) return false;
     if (!server.disk) return true;
     const { state } = server.disk.durable;
-    const { incarnation } = (server.core as unknown as Opened).replica.parts.memory;
+    const { incarnation } = (server.core as unknown as Opened).replica.context.memory;
     return state?.standing === 'voter' && state.incarnation === incarnation;
   }
 
@@ -492,7 +492,7 @@ export class Checks {
 
   /** One value for each round for ever, and no hole. */
   private onCommitted({ id }: Watched, replica: Replica, seen: Seen): void {
-    const { log } = replica.parts.memory;
+    const { log } = replica.context.memory;
     if (log.committed < seen.committed) {
       throw new Violation('committed stays', `server ${id} went back from round ${seen.committed} to ${log.committed}`);
     }
@@ -579,7 +579,7 @@ export class Checks {
   }
 
   /** Whoever has applied the same rounds has the same state. */
-  private onApplied({ id, core }: Watched, { applier, parts, replica }: Opened, seen: Seen): void {
+  private onApplied({ id, core }: Watched, { applier, context, replica }: Opened, seen: Seen): void {
     const { applied } = applier;
     this.made += 1;
     if (applied < seen.applied) {
@@ -591,27 +591,27 @@ export class Checks {
         `server ${id} applied ${applied} rounds, ${this.chosen.length} are chosen`,
       );
     }
-    if (applied > replica.parts.memory.committed) {
+    if (applied > replica.context.memory.committed) {
       throw new Violation(
         'applied in order',
-        `server ${id} applied ${applied}, it has ${replica.parts.memory.committed}`,
+        `server ${id} applied ${applied}, it has ${replica.context.memory.committed}`,
       );
     }
     // Both versions have one data format here, so an old one may start from a snapshot that a real one would refuse.
-    if (seen.applied > 0 && applied > seen.applied && parts.chat.cluster.version > core.members.maxVersion) {
+    if (seen.applied > 0 && applied > seen.applied && context.chat.cluster.version > core.members.maxVersion) {
       throw new Violation('versions', `server ${id} applies rounds of a version that it does not speak`);
     }
-    if (parts.chat.digest() !== this.digests[applied]) {
+    if (context.chat.digest() !== this.digests[applied]) {
       throw new Violation('equal states', `the state of server ${id} is another one after round ${applied}`);
     }
     seen.applied = applied;
   }
 
   /** Now and then: nothing grows without a bound, the roles fit together, and whoever has all has the same. */
-  private look(server: Watched, { replica, applier, parts }: Opened): void {
+  private look(server: Watched, { replica, applier, context }: Opened): void {
     checkReplica(replica);
     this.made += 1 + checkBounds(server);
-    if (applier.applied === this.chosen.length && parts.chat.fullDigest() !== this.whole) {
+    if (applier.applied === this.chosen.length && context.chat.fullDigest() !== this.whole) {
       throw new Violation(
         'equal states',
         `the whole state of server ${server.id} is another one at ${applier.applied}`,
@@ -665,7 +665,7 @@ export class Checks {
 
   private promise(server: Watched, ballot: Ballot): void {
     const life = this.lifeOf(server);
-    this.spokeIn.set(server.id, (server.core as unknown as Opened).replica.parts.memory.incarnation);
+    this.spokeIn.set(server.id, (server.core as unknown as Opened).replica.context.memory.incarnation);
     if (compareBallots(ballot, this.promised.get(life) ?? NO_BALLOT) > 0) this.promised.set(life, ballot);
   }
 
@@ -689,14 +689,14 @@ export class Checks {
   }
 
   private lifeOf({ id, core }: Watched): string {
-    return `${id}.${(core as unknown as Opened).replica.parts.memory.incarnation}`;
+    return `${id}.${(core as unknown as Opened).replica.context.memory.incarnation}`;
   }
 }
 
 /** Whether a server would still know after a crash what a round is, or has cut it off. */
 function holds({ disk, watched }: CheckedHost, round: number, value: Uint8Array): boolean {
   if (watched && !watched.disk) {
-    const { log } = (watched.core as unknown as Opened).replica.parts.memory;
+    const { log } = (watched.core as unknown as Opened).replica.context.memory;
     const held = log.get(round);
     return round < log.first || (held !== undefined && Buffer.compare(held.value, value) === 0);
   }
@@ -707,7 +707,7 @@ function holds({ disk, watched }: CheckedHost, round: number, value: Uint8Array)
 
 /** Whether a server would still keep the promise of a ballot after a crash. */
 function knows({ disk, watched }: CheckedHost, ballot: Ballot): boolean {
-  const inMemory = watched && !watched.disk ? (watched.core as unknown as Opened).replica.parts.memory : undefined;
+  const inMemory = watched && !watched.disk ? (watched.core as unknown as Opened).replica.context.memory : undefined;
   const promised = inMemory?.promised ?? disk.durable.state?.promised;
   return promised !== undefined && compareBallots(promised, ballot) >= 0;
 }

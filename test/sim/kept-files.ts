@@ -7,11 +7,11 @@ import { eventsOf } from '../../src/chat/events';
 import { ALL_MESSAGE_KINDS } from '../../src/chat/kinds';
 import type { ChatMachine } from '../../src/chat/machine';
 import { withoutErased } from '../../src/chat/scrub';
+import type { ServerContext } from '../../src/server/context';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
-import type { ServerParts } from '../../src/server/parts';
 import { type PageQuery, readPage } from '../../src/store/history/reading';
 import type { SegmentInfo } from '../../src/store/history/segment';
-import type { Work } from '../../src/store/journal/work';
+import type { Work } from '../../src/store/journal/file-tasks';
 import { beyondBounds } from '../greedy/bounds';
 import type { Opened, Watched } from './checks';
 import type { VirtualDisk } from './disk';
@@ -81,7 +81,7 @@ export class KeptFiles {
 }
 
 export function segmentsOf(core: object): readonly string[] {
-  return (core as Opened).parts.history.segments.map(({ name }) => name);
+  return (core as Opened).context.history.segments.map(({ name }) => name);
 }
 
 function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
@@ -97,13 +97,13 @@ function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
 
 /** All messages of a room that are above its floor, the latest first. */
 export function* readRoom(
-  parts: ServerParts,
+  context: ServerContext,
   room: string,
   floor: Pick<PageQuery, 'floor' | 'floorIndex'>,
 ): Work<readonly KeptMessage[]> {
   const messages: KeptMessage[] = [];
   for (let before = Number.POSITIVE_INFINITY; ; ) {
-    const { history, chat } = parts;
+    const { history, chat } = context;
     const erasures = [...history.owed, chat.unerased];
     const { runs, more } = yield* readPage(history, { room, before, limit: PAGE_MESSAGES, ...floor });
     const found = eventsOf(withoutErased(runs, erasures)).filter(({ kind }) => ALL_MESSAGE_KINDS.has(kind));

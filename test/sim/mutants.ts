@@ -35,14 +35,14 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('accepted-not-durable', {
     path: 'src/paxos/acceptor.ts',
-    from: "this.parts.outbox.afterDurable({ type: 'broadcast', message });",
-    to: 'this.parts.outbox.broadcast(message);',
+    from: "this.context.outbox.afterDurable({ type: 'broadcast', message });",
+    to: 'this.context.outbox.broadcast(message);',
   }),
   mutant(
     'accepts-below-its-promise',
     {
       path: 'src/paxos/acceptor.ts',
-      from: "if (compareBallots(entry.ballot, memory.promised) < 0) return this.parts.ignore('stale ballot');",
+      from: "if (compareBallots(entry.ballot, memory.promised) < 0) return this.context.ignore('stale ballot');",
       to: '',
     },
     {
@@ -136,7 +136,7 @@ export const mutants: readonly Mutant[] = [
     'crash-vector-ignored',
     {
       path: 'src/paxos/learner.ts',
-      from: 'if (incarnation === 0 || incarnation < this.parts.incarnationOf(from))',
+      from: 'if (incarnation === 0 || incarnation < this.context.incarnationOf(from))',
       to: 'if (incarnation === 0)',
     },
     {
@@ -147,7 +147,7 @@ export const mutants: readonly Mutant[] = [
   ),
   mutant('counts-promises-of-an-earlier-incarnation', {
     path: 'src/paxos/candidacy.ts',
-    from: 'if (incarnation === 0 || incarnation < this.parts.incarnationOf(from))',
+    from: 'if (incarnation === 0 || incarnation < this.context.incarnationOf(from))',
     to: 'if (incarnation === 0)',
   }),
   mutant('keeps-promises-of-servers-that-lost-their-memory', {
@@ -217,8 +217,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('evicts-by-its-own-clock', {
     path: 'src/server/applier.ts',
-    from: 'const result = this.parts.chat.apply(round, batch);',
-    to: 'const result = this.parts.chat.apply(round, { ...batch, monotonicTime: this.parts.options.clock.wallMs() });',
+    from: 'const result = this.context.chat.apply(round, batch);',
+    to: 'const result = this.context.chat.apply(round, { ...batch, monotonicTime: this.context.options.clock.wallMs() });',
   }),
   mutant('applies-with-a-hole', {
     path: 'src/server/core.ts',
@@ -228,7 +228,7 @@ export const mutants: readonly Mutant[] = [
   mutant('acknowledges-before-the-commit', {
     path: 'src/server/clients/client-requests.ts',
     from: 'pending.add(client.session, logged, firstSeq, count, entry);',
-    to: 'pending.add(client.session, logged, firstSeq, count, entry);\n    const firstPosition = chat.position + 1;\n    this.parts.sendTo(client, { type: "acks", runs: [{ firstSeq, count, firstPosition, round: 0 }] });',
+    to: 'pending.add(client.session, logged, firstSeq, count, entry);\n    const firstPosition = chat.position + 1;\n    this.context.sendTo(client, { type: "acks", runs: [{ firstSeq, count, firstPosition, round: 0 }] });',
   }),
   mutant('resumes-from-the-position-of-the-server', {
     path: 'src/client/session/session.ts',
@@ -277,8 +277,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('settles-what-was-not-applied', {
     path: 'src/server/applier.ts',
-    from: 'this.parts.pending.settle(session, firstSeq + count - 1, now);',
-    to: 'this.parts.pending.settle(session, firstSeq + count, now);',
+    from: 'this.context.pending.settle(session, firstSeq + count - 1, now);',
+    to: 'this.context.pending.settle(session, firstSeq + count, now);',
   }),
   mutant('restores-without-the-first-segment', {
     path: 'src/server/peers/restoring.ts',
@@ -297,7 +297,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('members-of-two-generations-vote-together', {
     path: 'src/paxos/replica.ts',
-    from: 'generation === undefined || generation === this.parts.memory.generation',
+    from: 'generation === undefined || generation === this.context.memory.generation',
     to: 'true',
   }),
   mutant('members-begin-afresh-with-another-disk', {
@@ -312,11 +312,11 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('members-in-a-snapshot-ignored', {
     path: 'src/paxos/replica.ts',
-    from: 'change && change.generation > this.parts.memory.generation',
+    from: 'change && change.generation > this.context.memory.generation',
     to: 'change && change.generation < 0',
   }),
   mutant('members-keep-the-old-majority', {
-    path: 'src/paxos/parts.ts',
+    path: 'src/paxos/context.ts',
     from: 'this.membership = new Membership(this.me, servers);',
     to: 'this.membership = Object.assign(new Membership(this.me, servers), { majority: this.membership.majority });',
   }),

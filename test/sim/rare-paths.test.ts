@@ -50,7 +50,7 @@ test('a server need not take over an answer that was held back until it voted ag
   core.onPeer(2, 'log-id', answer(LATER));
   bench.step(1, answer(EARLIER));
   bench.step(2, answer(LATER));
-  expect(bench.replica.parts.memory).toMatchObject({ standing: 'voter', promised: EARLIER });
+  expect(bench.replica.context.memory).toMatchObject({ standing: 'voter', promised: EARLIER });
   expect(check).not.toThrow();
 });
 
@@ -65,7 +65,7 @@ test('an answer that is held back does not count among the f+1', () => {
   const { bench, core, check } = recovering();
   for (const peer of [5, 2, 1]) core.onPeer(peer, 'log-id', answer(EARLIER));
   for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
-  bench.replica.parts.memory.become('voter', 2);
+  bench.replica.context.memory.become('voter', 2);
   expect(check).toThrow('told by 2 voters');
 });
 
@@ -73,8 +73,8 @@ test('an answer does not count among the f+1 after its sender has lost its memor
   const { bench, check } = recovering();
   for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
   bench.step(1, { ...answer(EARLIER), vector: [1, 1, 2, 1, 2] });
-  expect(bench.replica.parts.memory.standing).toBe('recovering');
-  bench.replica.parts.memory.become('voter', 2);
+  expect(bench.replica.context.memory.standing).toBe('recovering');
+  bench.replica.context.memory.become('voter', 2);
   expect(check).toThrow('told by 2 voters');
 });
 

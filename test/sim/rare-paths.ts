@@ -5,8 +5,8 @@
 import { type Batch, countOfAll } from '../../src/chat/commands';
 import type { ChatState } from '../../src/chat/state';
 import { type Ballot, compareBallots, NO_BALLOT } from '../../src/paxos/ballot';
+import type { Ignored } from '../../src/paxos/context';
 import type { AcceptedValue, CrashVector, PaxosMessage, RecoverReply } from '../../src/paxos/messages';
-import type { Ignored } from '../../src/paxos/parts';
 import type { Quorum } from '../../src/paxos/quorum';
 import type { Replica } from '../../src/paxos/replica';
 import type { PeerEnvelope } from '../../src/protocol/wire/peer';
@@ -102,7 +102,7 @@ export class RarePaths {
     // on later, in another order, or never. To Paxos that is the same as a network that delays and loses them.
     const { step } = replica;
     replica.step = (from, message, nowMs, requestId) => {
-      if (from === replica.parts.me) return step.call(replica, from, message, nowMs, requestId);
+      if (from === replica.context.me) return step.call(replica, from, message, nowMs, requestId);
       hearing.begin(from, message);
       const effects = step.call(replica, from, message, nowMs, requestId);
       hearing.end(from, message);
@@ -110,20 +110,20 @@ export class RarePaths {
     };
     const { install } = replica;
     replica.install = (round, nowMs, change) => {
-      if (round > replica.parts.memory.committed) {
+      if (round > replica.context.memory.committed) {
         this.restoring.delete(core);
         if (replica.election.role !== 'follower') this.take('a leader or candidate that installs a snapshot');
       }
       return install.call(replica, round, nowMs, change);
     };
-    const { parts } = replica;
-    const { enter } = parts;
-    parts.enter = (generation, servers, standing) => {
+    const { context } = replica;
+    const { enter } = context;
+    context.enter = (generation, servers, standing) => {
       this.recovering.delete(core);
-      if (parts.memory.log.end > parts.memory.committed) this.take('accepted values void after a change');
+      if (context.memory.log.end > context.memory.committed) this.take('accepted values void after a change');
       if (standing === 'starting') this.take('a change entered by another process');
-      if (standing === 'recovering' && servers.includes(parts.me)) this.take('a change entered with another disk');
-      enter.call(parts, generation, servers, standing);
+      if (standing === 'recovering' && servers.includes(context.me)) this.take('a change entered with another disk');
+      enter.call(context, generation, servers, standing);
     };
   }
 
@@ -161,7 +161,7 @@ export class RarePaths {
     const { replica, restoring } = core as unknown as Opened;
     if (restoring.active) this.restoring.add(core);
     else if (this.restoring.delete(core)) this.take('a snapshot not needed any more as rounds came first');
-    const { memory } = replica.parts;
+    const { memory } = replica.context;
     const before = this.recovering.get(core);
     if (memory.standing === 'recovering' || memory.standing === 'outdated') {
       if (before !== undefined) return;
@@ -220,14 +220,14 @@ class Hearing {
     private readonly replica: Replica,
     private readonly restoring: object,
   ) {
-    const { parts, learner } = replica;
-    this.vector = parts.memory.vector;
-    const { ignore } = parts;
-    parts.ignore = (why) => {
+    const { context, learner } = replica;
+    this.vector = context.memory.vector;
+    const { ignore } = context;
+    context.ignore = (why) => {
       this.isIgnored = true;
       const path = this.hears && IGNORED[this.hears.type]?.[why];
       if (path) paths.take(path);
-      ignore.call(parts, why);
+      ignore.call(context, why);
     };
     const { onIncarnations } = learner;
     learner.onIncarnations = (vector) => {
@@ -246,7 +246,7 @@ class Hearing {
     this.hears = message;
     this.isIgnored = false;
     this.wasLeader = this.replica.election.role === 'leader';
-    const { membership, memory } = this.replica.parts;
+    const { membership, memory } = this.replica.context;
     this.vector = memory.vector;
     const position = membership.servers.indexOf(from);
     this.isOver = 'vector' in message && (message.vector[position] ?? 0) < (memory.vector[position] ?? 0);
@@ -279,7 +279,7 @@ class Hearing {
   }
 
   private beforePrepare({ ballot, from }: Extract<Message, { readonly type: 'Prepare' }>): void {
-    const { memory } = this.replica.parts;
+    const { memory } = this.replica.context;
     if (memory.standing !== 'voter') this.paths.take('a promise refused by a server that may not vote');
     else if (compareBallots(ballot, memory.promised) < 0) this.paths.take('a promise refused for a higher one');
     else if (from < memory.log.first) this.paths.take('a promise refused to who asks from below the log');
@@ -289,7 +289,7 @@ class Hearing {
     if (reply.incarnation === 0 || (reply.standing !== 'voter' && reply.standing !== 'outdated')) return;
     if (this.told.incarnation !== reply.incarnation) this.told = nothingTold(reply.incarnation);
     const { first, all, lives } = this.told;
-    const life = reply.vector[this.replica.parts.membership.position(from)] ?? 0;
+    const life = reply.vector[this.replica.context.membership.position(from)] ?? 0;
     if (life > (lives.get(from) ?? 0)) {
       lives.set(from, life);
       all.delete(from);
@@ -306,10 +306,10 @@ class Hearing {
 
   /** It votes again: enough others have told it all, and it took all of that over. */
   checkRecovered(wasOutdated: boolean): void {
-    const { memory, membership } = this.replica.parts;
+    const { memory, membership } = this.replica.context;
     const { first, all, lives, promised, accepted } = this.told;
     // What a peer told before it lost its own memory no longer counts.
-    const isCurrent = (peer: number) => (lives.get(peer) ?? 0) >= this.replica.parts.incarnationOf(peer);
+    const isCurrent = (peer: number) => (lives.get(peer) ?? 0) >= this.replica.context.incarnationOf(peer);
     const whole = [...all].filter(([peer]) => isCurrent(peer) && (first.get(peer) ?? 0) <= memory.committed);
     const voters = whole.filter(([, standing]) => standing === 'voter').length;
     if (voters < membership.majority && !(wasOutdated && whole.length === membership.peers.length)) {
@@ -324,12 +324,12 @@ class Hearing {
   }
 
   private get me(): number {
-    return this.replica.parts.me;
+    return this.replica.context.me;
   }
 
   /** When somebody is known to have forgotten, nothing that it said before counts any more. */
   private checkLives(): void {
-    const { vector } = this.replica.parts.memory;
+    const { vector } = this.replica.context.memory;
     if (vector === this.vector) return;
     const { learner, election } = this.replica;
     const { tallies } = learner as unknown as { readonly tallies: ReadonlyMap<number, { readonly voters: object }> };
@@ -350,7 +350,7 @@ class Hearing {
 
   /** Whether what is held is another value than what comes in its place. */
   private beforeValues(values: readonly Pick<AcceptedValue, 'round' | 'value'>[]): void {
-    const { log } = this.replica.parts.memory;
+    const { log } = this.replica.context.memory;
     for (const { round, value } of values) {
       const held = round < log.committed ? undefined : log.get(round);
       if (held && held.value !== value && Buffer.compare(held.value, value) !== 0) {

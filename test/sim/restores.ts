@@ -11,9 +11,9 @@ import type { Snapshot } from '../../src/store/data-folder/snapshot-file';
 import { openStored } from '../../src/store/data-folder/stored';
 import { History } from '../../src/store/history/history';
 import { writeSegment } from '../../src/store/history/segment';
+import { finish } from '../../src/store/journal/file-tasks';
 import { memoryStorage } from '../../src/store/journal/server-storage';
 import type { KeptFile } from '../../src/store/journal/storage';
-import { finish } from '../../src/store/journal/work';
 import type { Opened, Watched } from './checks';
 import type { ServerSlot, VirtualCluster } from './cluster';
 import { readRoom } from './kept-files';
@@ -115,20 +115,20 @@ export class Restores {
 
   private areEqual(): boolean {
     const { running, servers, checks } = this.cluster;
-    const states = new Set(running.map(({ core }) => (core as unknown as Opened).parts.chat.digest()));
+    const states = new Set(running.map(({ core }) => (core as unknown as Opened).context.chat.digest()));
     return running.length === servers.length && states.size === 1 && running.every((one) => checks.isVoter(one));
   }
 
   private async check(expected: readonly string[]): Promise<void> {
     const { watched, process } = this.cluster.servers[0] as ServerSlot;
-    const { parts } = (watched as Watched).core as unknown as Opened;
-    const { logId } = parts.chat;
+    const { context } = (watched as Watched).core as unknown as Opened;
+    const { logId } = context.chat;
     if (this.logIds.has(logId)) throw new Violation('restores', `the log has the ID ${logId} of an earlier one`);
     this.logIds.add(logId);
     let found: ReadonlySet<string> | undefined;
     process?.guard(() =>
-      parts.files.run(
-        () => readRoom(parts, ROOM, { floor: 0 }),
+      context.files.run(
+        () => readRoom(context, ROOM, { floor: 0 }),
         (messages = []) => {
           found = new Set(messages.map(({ text }) => text));
         },

@@ -17,7 +17,7 @@ export class Starts {
   private readonly starts = new Map<number, Start>();
 
   onStarted({ id, core }: Watched): void {
-    const { standing, incarnation, generation } = (core as unknown as Opened).replica.parts.memory;
+    const { standing, incarnation, generation } = (core as unknown as Opened).replica.context.memory;
     this.starts.set(id, { answered: new Set(), standing, incarnation, generation });
   }
 
@@ -28,8 +28,8 @@ export class Starts {
 
   /** After anything happened on a server. */
   after({ id, core }: Watched): void {
-    const { replica, parts } = core as unknown as Opened;
-    const { memory, membership, nowMs, limits } = replica.parts;
+    const { replica, context } = core as unknown as Opened;
+    const { memory, membership, nowMs, limits } = replica.context;
     const { standing, incarnation, generation } = memory;
     const start = this.starts.get(id);
     if (!start || (start.standing === standing && start.incarnation === incarnation)) return;
@@ -40,7 +40,7 @@ export class Starts {
     const heard = `after ${size} of ${membership.peers.length} peers answered`;
     if (incarnation !== before.incarnation && (standing === 'new' || size < membership.majority))
       throw new Violation('asks enough', `server ${id} takes the incarnation ${incarnation} ${heard}`);
-    const hasWaited = size + 1 >= membership.majority && nowMs - parts.startedAtMs >= limits.requestTimeoutMs;
+    const hasWaited = size + 1 >= membership.majority && nowMs - context.startedAtMs >= limits.requestTimeoutMs;
     if (before.standing === 'starting' && standing === 'voter' && !hasWaited)
       throw new Violation('asks enough', `server ${id} trusts its disk ${heard}`);
   }

@@ -13,8 +13,8 @@ import { runsOf } from '../../store/history/block';
 import { History } from '../../store/history/history';
 import { readFileChunk } from '../../store/history/reading';
 import { readSegment } from '../../store/history/segment';
-import { isIndex } from '../../store/history/targets';
-import { finish } from '../../store/journal/work';
+import { isIndex } from '../../store/history/target-index';
+import { finish } from '../../store/journal/file-tasks';
 import type { Backup } from '../folder';
 import { EXPORTED_MESSAGE_KINDS, isExported, VERSION, type WrittenRecord } from './records';
 

@@ -4,8 +4,8 @@
  */
 import { EXIT } from '../../lib/exit';
 import { type Assignment, OLDEST_VERSION, REFUSAL_TEXTS, type RefuseReason } from '../../protocol/wire/frames';
+import type { ServerContext } from '../context';
 import type { Housekeeping } from '../housekeeping';
-import type { ServerParts } from '../parts';
 import { type AssignedClient, balancerOf } from './assigned';
 
 /** A balancer replies to each heartbeat. After this many go unanswered, client traffic from it is probably being lost too. */
@@ -31,10 +31,10 @@ export class Balancers {
   private readonly all: readonly Balancer[];
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly housekeeping: Pick<Housekeeping, 'serving' | 'onGone'>,
   ) {
-    this.all = parts.options.balancers.map((name) => ({
+    this.all = context.options.balancers.map((name) => ({
       name,
       instance: '',
       heardMs: undefined,
@@ -48,7 +48,7 @@ export class Balancers {
   tick(nowMs: number): void {
     for (const [at, { beatDueMs, reported }] of this.all.entries()) {
       // Send a heartbeat early if this server's readiness has changed, or, with several balancers, its client count.
-      const hasNewCount = this.all.length > 1 && reported.clients !== this.parts.clients.size;
+      const hasNewCount = this.all.length > 1 && reported.clients !== this.context.clients.size;
       if (nowMs >= beatDueMs || hasNewCount || reported.serving !== this.takesClients(at, nowMs)) this.beat(at, nowMs);
     }
   }
@@ -58,7 +58,7 @@ export class Balancers {
     const balancer = this.get(at);
     if (instance === balancer.instance) {
       for (const assignment of balancer.abandoned ?? []) {
-        this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
+        this.context.send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
       }
     } else if (balancer.instance !== '') this.dropClients(at);
     Object.assign(balancer, { instance, heardMs: nowMs, refuses: false, abandoned: undefined });
@@ -71,7 +71,7 @@ export class Balancers {
    */
   onBack(at: number, nowMs: number): void {
     this.beat(at, nowMs);
-    this.parts.sendToAll(this.clientsOf(at), { type: 'alive' });
+    this.context.sendToAll(this.clientsOf(at), { type: 'alive' });
   }
 
   /** Stops the server if all balancers refuse it (a single one may have a stale configuration), or if any reports a duplicate ID. */
@@ -82,15 +82,15 @@ export class Balancers {
     const reason = `${balancer.name} refused this server: ${REFUSAL_TEXTS[why]}`;
     const byAll = this.all.every(({ refuses }) => refuses);
     if (why === 'unknown-server' && byAll && !this.mayBeNewServer()) {
-      this.parts.send({ type: 'stop', status: EXIT.removed, reason: `${reason}, unless this server was removed` });
+      this.context.send({ type: 'stop', status: EXIT.removed, reason: `${reason}, unless this server was removed` });
     } else if (why === 'duplicate-server' || (why !== 'unknown-server' && byAll)) {
-      this.parts.send({ type: 'stop', status: EXIT.refused, reason });
-    } else if (isNew) this.parts.log('warn', reason);
+      this.context.send({ type: 'stop', status: EXIT.refused, reason });
+    } else if (isNew) this.context.log('warn', reason);
   }
 
   /** Whether this may be a newly added server. It can start, and even vote, before any balancer has the new configuration. */
   private mayBeNewServer(): boolean {
-    const { options, chat, view } = this.parts;
+    const { options, chat, view } = this.context;
     const hasLeft = chat.cluster.used.includes(options.id) && !view().servers.includes(options.id);
     return !options.servers.includes(options.id) && !hasLeft;
   }
@@ -100,7 +100,7 @@ export class Balancers {
     for (const [at, balancer] of this.all.entries()) {
       if (balancer.abandoned || nowMs - (balancer.heardMs ?? nowMs) < ABANDONED_MS) continue;
       balancer.abandoned = this.dropClients(at);
-      this.parts.log('warn', `${balancer.name} has not answered for ${ABANDONED_MS / 1000} s`);
+      this.context.log('warn', `${balancer.name} has not answered for ${ABANDONED_MS / 1000} s`);
     }
   }
 
@@ -111,8 +111,8 @@ export class Balancers {
   }
 
   private beat(at: number, nowMs: number): void {
-    const { options, clients, chat, send } = this.parts;
-    const view = this.parts.view();
+    const { options, clients, chat, send } = this.context;
+    const view = this.context.view();
     const balancer = this.get(at);
     balancer.beatDueMs = nowMs + options.limits.server.beatMs;
     balancer.reported = { serving: this.takesClients(at, nowMs), clients: clients.size };
@@ -135,12 +135,12 @@ export class Balancers {
 
   /** Whether this balancer may keep its clients on this server and assign more. */
   private takesClients(at: number, nowMs: number): boolean {
-    const unheardMs = nowMs - (this.get(at).heardMs ?? this.parts.startedAtMs);
-    return this.housekeeping.serving() && unheardMs < UNANSWERED_BEATS * this.parts.options.limits.server.beatMs;
+    const unheardMs = nowMs - (this.get(at).heardMs ?? this.context.startedAtMs);
+    return this.housekeeping.serving() && unheardMs < UNANSWERED_BEATS * this.context.options.limits.server.beatMs;
   }
 
   private clientsOf(at: number): readonly AssignedClient[] {
-    return [...this.parts.clients.all()].filter(({ assignment }) => balancerOf(assignment) === at);
+    return [...this.context.clients.all()].filter(({ assignment }) => balancerOf(assignment) === at);
   }
 
   private get(at: number): Balancer {

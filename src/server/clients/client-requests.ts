@@ -29,7 +29,7 @@ import {
 } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
 import type { History } from '../../store/history/history';
-import { firstMessage, positionOf, type RoomSpan } from '../../store/history/places';
+import { firstMessage, positionOf, type RoomSpan } from '../../store/history/message-lookup';
 import {
   eventOfRoom,
   isMessage,
@@ -38,9 +38,9 @@ import {
   readPageWithLater,
   thinned,
 } from '../../store/history/reading';
-import type { Work } from '../../store/journal/work';
+import type { Work } from '../../store/journal/file-tasks';
 import { type Find, type IndexResult, NO_PROGRESS } from '../../store/search/tasks';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 import type { PushRequests } from '../push/push-requests';
 import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
@@ -86,21 +86,21 @@ export class ClientRequests {
   private readonly checks: MessageChecks;
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly openings: Openings,
     private readonly typing: TypingUpdates,
     private readonly uploads: Uploads,
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
   ) {
-    this.checks = new MessageChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
+    this.checks = new MessageChecks(context, (client, group, entry) => this.onChecked(client, group, entry));
   }
 
   onRequest(assignment: Assignment, request: ClientRequest | { readonly bad: string }): void {
-    const client = this.parts.clients.get(assignment);
+    const client = this.context.clients.get(assignment);
     if (!client) {
       // The balancer routes a client here that this server has no record of. Ending the assignment makes the client reconnect.
-      return this.parts.unassign(assignment);
+      return this.context.unassign(assignment);
     }
     if ('bad' in request) this.sendError(client, 0, 'bad-request', request.bad);
     else if (request.type === 'greet') this.openings.onGreet(client);
@@ -113,18 +113,18 @@ export class ClientRequests {
 
   /** Notifies the client that it is being rate limited, so its commands are delayed. */
   sendSlowed(session: SessionId): void {
-    const { clients, options } = this.parts;
+    const { clients, options } = this.context;
     const client = clients.ofSession(session);
-    if (client) this.parts.sendTo(client, { type: 'slowed', perSecond: options.limits.server.postsPerSecond });
+    if (client) this.context.sendTo(client, { type: 'slowed', perSecond: options.limits.server.postsPerSecond });
   }
 
   /** The cluster status query needs no session, because no session can be opened while there is no majority. */
   private onClusterQuery(client: AssignedClient, { id }: RequestOf<'cluster'>): void {
-    const { queries, clients, options, view, sendTo } = this.parts;
+    const { queries, clients, options, view, sendTo } = this.context;
     const start = (done: Done) => {
       if (clients.get(client.assignment) !== client) return done(0);
       const { role, ballot } = view();
-      const servers = serverSummaries(this.parts);
+      const servers = serverSummaries(this.context);
       const followed = role === 'candidate' ? NO_BALLOT : ballot;
       sendTo(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
       done(0);
@@ -138,10 +138,10 @@ export class ClientRequests {
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;
-    if (request.type !== 'read' && request.type !== 'chunk' && this.parts.chat.isWebhook(client.person)) {
+    if (request.type !== 'read' && request.type !== 'chunk' && this.context.chat.isWebhook(client.person)) {
       return this.sendError(client, id, 'not-allowed', 'a webhook can only post, not read');
     }
-    if (request.type !== 'read' && (request.type === 'pushes') !== maySend(this.parts.chat, client.session)) {
+    if (request.type !== 'read' && (request.type === 'pushes') !== maySend(this.context.chat, client.session)) {
       const message = 'only a gateway may request push notifications, and its push session may request nothing else';
       return this.sendError(client, id, 'not-allowed', message);
     }
@@ -151,12 +151,12 @@ export class ClientRequests {
     const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
     // Uploads and searches may wait for the log or the index, so they get their own queues and do not block the session's reads.
     const queue = request.type === 'chunk' || request.type === 'search' ? `${request.type} ${session}` : session;
-    const isQueued = this.parts.queries.enqueue(queue, start, payerFor(this.parts.chat, person));
+    const isQueued = this.context.queries.enqueue(queue, start, payerFor(this.context.chat, person));
     if (!isQueued) this.sendTooMany(client, id);
   }
 
   private sendTooMany(client: AssignedClient, id: number): void {
-    const message = `too many queries at once: ${this.parts.options.limits.server.queriesOfClient} are still in progress; try again in a moment`;
+    const message = `too many queries at once: ${this.context.options.limits.server.queriesOfClient} are still in progress; try again in a moment`;
     this.sendError(client, id, TOO_MANY_QUERIES, message);
   }
 
@@ -193,7 +193,7 @@ export class ClientRequests {
     if (countOfAll(commands) > MAX_SUBMITTED) {
       return refuse('bad-request', `one request can have at most ${MAX_SUBMITTED} commands`);
     }
-    if (versionNeededBy(group) > this.parts.chat.cluster.version) {
+    if (versionNeededBy(group) > this.context.chat.cluster.version) {
       // The client sends the group again, so it is applied once the upgrade is complete.
       const message =
         'this command is not available until all servers are upgraded; synod members shows their versions';
@@ -205,13 +205,13 @@ export class ClientRequests {
 
   private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {
     if (!this.isOpen(client, id)) return;
-    const { chat, pending } = this.parts;
+    const { chat, pending } = this.context;
     const count = countOfAll(commands);
     const session = chat.sessions.get(client.session);
     const logged = session?.lastSeq ?? 0;
     if (session && firstSeq + count - 1 <= logged) {
       // The whole group is already committed, so only its outcomes are sent again.
-      for (const message of messagesOf(session.outcomes.of(firstSeq, count))) this.parts.sendTo(client, message);
+      for (const message of messagesOf(session.outcomes.of(firstSeq, count))) this.context.sendTo(client, message);
     } else pending.add(client.session, logged, firstSeq, count, entry);
   }
 
@@ -220,9 +220,9 @@ export class ClientRequests {
     client.watched =
       watched === '' ? [] : watched.split(',', MAX_WATCHED).map((nick) => fold(nick.slice(0, MAX_NAME_UNITS)));
     const { person } = client;
-    const { pageEvents, pageBytes } = this.parts.options.limits.server;
+    const { pageEvents, pageBytes } = this.context.options.limits.server;
     const size = { events: pageEvents, bytes: pageBytes };
-    const reading = () => readMissed(this.parts.history, missedRanges(this.parts.chat, person, after), after, size);
+    const reading = () => readMissed(this.context.history, missedRanges(this.context.chat, person, after), after, size);
     const answer = (missed: Missed) => MATCHING_COST * watched.length + this.sendMissed(client, after, missed);
     this.read(client, 0, done, reading, answer);
   }
@@ -239,7 +239,7 @@ export class ClientRequests {
     answer: (result: Result) => number,
   ): void {
     const { session } = client;
-    const { files, options } = this.parts;
+    const { files, options } = this.context;
     const isStarted = files.read(
       () => this.afterErasures(reading),
       (result, read) => done(read + (this.isOpen(client, session) ? answer(result) : 0)),
@@ -255,22 +255,22 @@ export class ClientRequests {
   /** Repeats the read if deleted messages were erased from disk meanwhile: the result may contain them, and `shown` no longer hides them. */
   private *afterErasures<Result>(reading: () => Work<Result>): Work<Result> {
     for (;;) {
-      const { history } = this.parts;
+      const { history } = this.context;
       const { edition } = history;
       const result = yield* reading();
-      if (history === this.parts.history && history.edition === edition) return result;
+      if (history === this.context.history && history.edition === edition) return result;
     }
   }
 
   /** Filters out content that is deleted but not yet erased from the history files. */
   private shown(runs: readonly EventRun[]): readonly EventRun[] {
-    const { chat, history } = this.parts;
+    const { chat, history } = this.context;
     return withoutErased(runs, [...history.owed, chat.unerased]);
   }
 
   /** Sends a page of missed events. @returns the approximate size of the response in bytes */
   private sendMissed(client: AssignedClient, after: number, missed: Missed): number {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const events = this.shown(missed.events.filter((event) => chat.keeps(event)).map(runOf));
     const runs = this.fitting(events);
     // If some events did not fit, the page ends at the last one that did, and the next page continues from there.
@@ -278,7 +278,7 @@ export class ClientRequests {
     const live = through >= chat.position;
     // Never turn live delivery off here: a live client reads only to fill a gap, or its request is a late duplicate.
     client.live ||= live && !chat.isWebhook(client.person);
-    this.parts.sendTo(client, {
+    this.context.sendTo(client, {
       type: 'page',
       after,
       through,
@@ -290,7 +290,7 @@ export class ClientRequests {
   }
 
   private onHistory(client: AssignedClient, { id, room, before, limit }: RequestOf<'history'>, done: Done): void {
-    const { chat, options } = this.parts;
+    const { chat, options } = this.context;
     const key = this.readable(client, id, room);
     if (key === undefined) return done(0);
     const query = {
@@ -300,7 +300,7 @@ export class ClientRequests {
       floor: chat.floorOf(key),
       floorIndex: (chat.roomsByKey.get(key) as Room).floor.index,
     };
-    const reading = () => readPageWithLater(this.parts.history, query);
+    const reading = () => readPageWithLater(this.context.history, query);
     this.read(client, id, done, reading, (page) => {
       // Events other than messages fill at most half a page. A page with no message would look like the start of the room.
       const all = this.shown(page.runs);
@@ -312,7 +312,7 @@ export class ClientRequests {
       const cut = fitting.length < runs.length;
       const later = this.shown(page.later).filter(({ target = 0 }) => target >= (fitting[0]?.index ?? 0));
       const seen = { runs: this.seenBy(client.person, fitting), later: this.seenBy(client.person, later) };
-      this.parts.sendTo(client, { type: 'history', id, room, ...seen, more: page.more || cut });
+      this.context.sendTo(client, { type: 'history', id, room, ...seen, more: page.more || cut });
       return bytesOf(fitting) + bytesOf(later);
     });
   }
@@ -324,11 +324,11 @@ export class ClientRequests {
     if (problem) this.sendError(client, id, 'bad-text', problem);
     const room = name === '' || problem ? '' : this.readable(client, id, name);
     if (room === undefined || problem) return done(0);
-    const { position, roomsByKey } = this.parts.chat;
+    const { position, roomsByKey } = this.context.chat;
     let requestedAtMs = 0;
     const task = (): Find => {
-      const { chat } = this.parts;
-      requestedAtMs = this.parts.nowMs();
+      const { chat } = this.context;
+      requestedAtMs = this.context.nowMs();
       const rooms = room === '' ? searchedRooms(chat, person, onlyJoined) : [room];
       const author = chat.people.get(chat.nicks.holderOf(query.from) ?? '')?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
@@ -336,7 +336,7 @@ export class ClientRequests {
     };
     this.indexer.find(task, (result) => {
       const cost =
-        SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.parts.nowMs() - requestedAtMs, MAX_PAID_MS);
+        SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.context.nowMs() - requestedAtMs, MAX_PAID_MS);
       if (!this.isOpen(client, session)) return done(cost);
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);
@@ -351,14 +351,14 @@ export class ClientRequests {
     { places, before, indexed }: NonNullable<IndexResult['found']> & { readonly indexed: number },
     done: Done,
   ): void {
-    const reading = () => readFound(this.parts.history, places, text, MATCHED_BYTES);
+    const reading = () => readFound(this.context.history, places, text, MATCHED_BYTES);
     this.read(client, id, done, reading, (found) => {
       if (room !== '' && this.readable(client, id, room) === undefined) return MATCHING_COST * found.bytes;
-      const { chat } = this.parts;
+      const { chat } = this.context;
       const isShown = (run: EventRun) =>
         run.kind !== 'deleted' && chat.keeps(run) && mayRead(chat, client.person, run.room);
       const runs = this.seenBy(client.person, this.shown(found.runs).filter(isShown));
-      this.parts.sendTo(client, { type: 'found', id, runs, before: found.before || before, indexed });
+      this.context.sendTo(client, { type: 'found', id, runs, before: found.before || before, indexed });
       return MATCHING_COST * found.bytes;
     });
   }
@@ -370,24 +370,24 @@ export class ClientRequests {
    */
   private onContent(client: AssignedClient, request: RequestOf<'content'>): void {
     const { id, isPreview } = request;
-    const { queries, options } = this.parts;
+    const { queries, options } = this.context;
     const fileNow = () => {
-      const { chat } = this.parts;
+      const { chat } = this.context;
       const file = chat.table(Files).get(request.file);
       if (file?.room && client.person !== '' && !mayRead(chat, client.person, file.room)) return undefined;
       return file && isWhole(file) && !(isPreview && file.previewBytes === 0) ? file : undefined;
     };
     const file = fileNow();
     if (!file) return this.sendError(client, id, 'no-such-file', NO_FILE);
-    const reading = () => readContent(this.parts.history, file, request, options.limits.server.pageBytes / 2);
+    const reading = () => readContent(this.context.history, file, request, options.limits.server.pageBytes / 2);
     const answer = (content: ServerMessage | undefined) => {
       if (fileNow()?.number !== file.number) this.sendError(client, id, 'no-such-file', NO_FILE);
-      else if (content) this.parts.sendTo(client, content);
+      else if (content) this.context.sendTo(client, content);
       else this.sendError(client, id, 'damaged', 'a part of this file was lost with a damaged disk');
       return 0;
     };
     const start = (done: Done) => this.read(client, id, done, reading, answer);
-    const payer = payerFor(this.parts.chat, client.person || 'links');
+    const payer = payerFor(this.context.chat, client.person || 'links');
     if (!queries.enqueue(`content ${client.assignment}`, start, payer)) this.sendTooMany(client, id);
   }
 
@@ -395,10 +395,10 @@ export class ClientRequests {
     const room = this.readable(client, request.id, request.room);
     if (room === undefined) return done(0);
     // Copy the room's bounds now, because the room may be gone by the time the read runs.
-    const { messages, floor } = this.parts.chat.roomsByKey.get(room) as Room;
-    const reading = () => answerPlace(request, { room, messages, floor }, this.parts.history);
+    const { messages, floor } = this.context.chat.roomsByKey.get(room) as Room;
+    const reading = () => answerPlace(request, { room, messages, floor }, this.context.history);
     this.read(client, request.id, done, reading, (answer) => {
-      this.parts.sendTo(client, answer);
+      this.context.sendTo(client, answer);
       return 0;
     });
   }
@@ -409,7 +409,7 @@ export class ClientRequests {
     const reading = () => this.pushes.read(client, request);
     this.read(client, id, done, reading, (work) => {
       const { answer, lookedAt } = this.pushes.answer(client, id, work, (runs) => this.shown(runs));
-      this.parts.sendTo(client, answer);
+      this.context.sendTo(client, answer);
       return SCAN_BYTES * lookedAt;
     });
   }
@@ -419,7 +419,7 @@ export class ClientRequests {
    * time and may find messages posted after the reader left the room, so call this again before sending the result.
    */
   private readable(client: AssignedClient, id: number, name: string): string | undefined {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const room = chat.resolveRoom(client.person, name);
     if (room !== undefined && mayRead(chat, client.person, room)) return room;
     this.sendError(client, id, 'no-such-room', `there is no room or direct message ${name}`);
@@ -427,12 +427,12 @@ export class ClientRequests {
   }
 
   private seenBy(person: PersonKey, runs: readonly EventRun[]): readonly WireRun[] {
-    return runs.map((run) => presentViewOf(run, person, this.parts.chat));
+    return runs.map((run) => presentViewOf(run, person, this.context.chat));
   }
 
   /** The longest prefix of `runs` that fits in `share` of a page, but at least one run. */
   private fitting(runs: readonly EventRun[], share = 1): readonly EventRun[] {
-    const { pageBytes } = this.parts.options.limits.server;
+    const { pageBytes } = this.context.options.limits.server;
     let bytes = 0;
     const end = runs.findIndex((run) => {
       bytes += bytesOfOne(run);
@@ -443,17 +443,17 @@ export class ClientRequests {
 
   /** Whether the client is still assigned here with the same open session. Either may change during an asynchronous read. */
   private isOpen(client: AssignedClient, session: SessionId): boolean {
-    const isHere = this.parts.clients.get(client.assignment) === client;
+    const isHere = this.context.clients.get(client.assignment) === client;
     return isHere && client.session === session && !client.opening;
   }
 
   private onQuery(client: AssignedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
-    const { chat: state, options } = this.parts;
+    const { chat: state, options } = this.context;
     const device = state.sessions.get(client.session)?.device ?? '';
     const context = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
     const { answer, scanned } = answerQuery(what, context);
     if (typeof answer === 'string') this.sendError(client, id, 'not-found', answer);
-    else this.parts.sendTo(client, { type: 'answer', id, ...answer });
+    else this.context.sendTo(client, { type: 'answer', id, ...answer });
     done(JSON.stringify(answer).length + SCAN_BYTES * scanned);
   }
 
@@ -462,10 +462,10 @@ export class ClientRequests {
     const { id } = request;
     const room = this.readable(client, id, request.room);
     if (room === undefined) return done(0);
-    const reading = () => eventOfRoom(this.parts.history, room, request, this.parts.chat.floorOf(room));
+    const reading = () => eventOfRoom(this.context.history, room, request, this.context.chat.floorOf(room));
     this.read(client, id, done, reading, (event) => {
-      if (event && this.parts.chat.keeps(event))
-        this.parts.sendTo(client, { type: 'why', id, agreement: agreementOf(event, this.parts) });
+      if (event && this.context.chat.keeps(event))
+        this.context.sendTo(client, { type: 'why', id, agreement: agreementOf(event, this.context) });
       else this.sendError(client, id, 'not-found', formatNotFound(request));
       return 0;
     });
@@ -479,7 +479,7 @@ export class ClientRequests {
 
   /** @param id the ID of the failed query, or 0 @param seq the sequence number of the first refused command, or 0 */
   private sendError(client: AssignedClient, id: number, code: string, message: string, seq = 0): void {
-    this.parts.sendTo(client, { type: 'error', id, seq, code, message });
+    this.context.sendTo(client, { type: 'error', id, seq, code, message });
   }
 }
 
@@ -511,14 +511,14 @@ function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: Hist
 }
 
 /** The round that committed an event, and that round's ballot unless the log has been truncated past it. */
-function agreementOf({ position, round, time }: ChatEvent, parts: ServerParts): Agreement {
-  const ballot = parts.ballotOf(round) ?? NO_BALLOT;
+function agreementOf({ position, round, time }: ChatEvent, context: ServerContext): Agreement {
+  const ballot = context.ballotOf(round) ?? NO_BALLOT;
   return {
     position,
     round,
     time,
-    server: parts.options.id,
-    servers: parts.view().servers.length,
+    server: context.options.id,
+    servers: context.view().servers.length,
     ballot,
     ...NO_TIMELINE,
   };

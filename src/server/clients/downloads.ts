@@ -4,7 +4,7 @@ import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import type { History } from '../../store/history/history';
 import { readFileChunk } from '../../store/history/reading';
-import type { Work } from '../../store/journal/work';
+import type { Work } from '../../store/journal/file-tasks';
 
 type ContentRequest = Extract<ClientRequest, { readonly type: 'content' }>;
 

@@ -12,8 +12,8 @@ import type { PersonKey } from '../../chat/ids';
 import { withoutErased } from '../../chat/scrub';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { messageAt } from '../../store/history/reading';
-import { unlessDamaged, type Work } from '../../store/journal/work';
-import type { ServerParts } from '../parts';
+import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 import { payerFor } from './tree-rate';
 
@@ -33,7 +33,7 @@ export class MessageChecks {
 
   /** @param onChecked called for each group in order, with the encoded entry to propose */
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly onChecked: (client: AssignedClient, group: Group, entry: Uint8Array) => void,
   ) {}
 
@@ -55,11 +55,11 @@ export class MessageChecks {
 
   /** Runs the lookup through the query queue, so that it is rate limited and one person's lookups delay nobody else. */
   private check(client: AssignedClient, group: Group, waiting: Submitted[]): void {
-    const { queries, files } = this.parts;
+    const { queries, files } = this.context;
     const { session, person } = client;
     const giveUp = () => void this.waiting.delete(client);
     const start = (done: (bytes: number) => void) => {
-      const erasedAt = this.parts.chat.lastErasure.round;
+      const erasedAt = this.context.chat.lastErasure.round;
       const onFound = (messages: readonly CheckedMessage[], bytes: number) => {
         done(bytes);
         waiting.shift();
@@ -72,11 +72,11 @@ export class MessageChecks {
       giveUp();
     };
     this.waiting.set(client, waiting);
-    if (!queries.enqueue(`checks of ${session}`, start, payerFor(this.parts.chat, person))) giveUp();
+    if (!queries.enqueue(`checks of ${session}`, start, payerFor(this.context.chat, person))) giveUp();
   }
 
   private *lookUp(person: PersonKey, group: Group): Work<readonly CheckedMessage[]> {
-    const { chat, history } = this.parts;
+    const { chat, history } = this.context;
     const found: CheckedMessage[] = [];
     for (const { room: name, index } of messagesNeededBy(group).slice(0, MAX_LOOKED_UP)) {
       const room = chat.resolveRoom(person, name);

@@ -10,7 +10,7 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
 import { hashOfCode, isProof, NONCE_BYTES, sessionOf } from '../../protocol/wire/proof';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
@@ -30,15 +30,15 @@ export class Openings {
   /** Open requests that wait for verification: the latest one of each assignment. */
   private readonly waiting = new Map<Assignment, OpenRequest>();
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   onGreet(client: AssignedClient): void {
-    client.nonce ??= this.parts.options.randomBytes(NONCE_BYTES);
-    this.parts.sendTo(client, { type: 'challenge', nonce: client.nonce });
+    client.nonce ??= this.context.options.randomBytes(NONCE_BYTES);
+    this.context.sendTo(client, { type: 'challenge', nonce: client.nonce });
   }
 
   onOpen(client: AssignedClient, request: OpenRequest): void {
-    const now = this.parts.nowMs();
+    const now = this.context.nowMs();
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
     // Over the rate limit: drop the request. The client retries.
     if (!client.opens.take(1, now)) return;
@@ -52,40 +52,40 @@ export class Openings {
   }
 
   tick(): void {
-    const { options } = this.parts;
-    const now = this.parts.nowMs();
+    const { options } = this.context;
+    const now = this.context.nowMs();
     const perMs = options.limits.server.opensPerSecond / 1000;
     this.budget = Math.min(this.budget + (now - this.refilledMs) * perMs, MAX_AT_ONCE_MS * perMs);
     this.refilledMs = now;
     for (const [assignment, request] of this.waiting) {
       if (this.budget < 1) break;
       this.waiting.delete(assignment);
-      const client = this.parts.clients.get(assignment);
+      const client = this.context.clients.get(assignment);
       if (client) this.open(client, request);
     }
   }
 
   /** Proposes again the `open` entries that are still uncommitted `ms` after their last proposal, which may have been lost. */
   proposeOlderThan(ms: number): void {
-    const now = this.parts.nowMs();
+    const now = this.context.nowMs();
     const again: Uint8Array[] = [];
-    for (const { opening } of this.parts.clients.all()) {
+    for (const { opening } of this.context.clients.all()) {
       if (!opening || now - opening.proposedAtMs < ms) continue;
       opening.proposedAtMs = now;
       again.push(opening.bytes);
     }
-    this.parts.propose(again);
+    this.context.propose(again);
   }
 
   private open(client: AssignedClient, request: OpenRequest): void {
-    const { options, clients } = this.parts;
+    const { options, clients } = this.context;
     const session = sessionOf(request.key, request.salt);
     const refusal = this.refuse(client, request, session);
-    if (refusal) return this.parts.sendTo(client, { type: 'refused', session, nick: request.nick, ...refusal });
+    if (refusal) return this.context.sendTo(client, { type: 'refused', session, nick: request.nick, ...refusal });
     // Ignore the request while the client's previous `open` is still uncommitted.
     if (client.opening) return;
     const previous = clients.bind(client, session);
-    if (previous) this.parts.unassign(previous.assignment);
+    if (previous) this.context.unassign(previous.assignment);
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
     const { device, nick, named, anonymous, resume, position, epoch, settled, visit } = request;
@@ -106,8 +106,8 @@ export class Openings {
       settled,
       visit,
     });
-    client.opening = { bytes, proposedAtMs: this.parts.nowMs() };
-    this.parts.propose([bytes]);
+    client.opening = { bytes, proposedAtMs: this.context.nowMs() };
+    this.context.propose([bytes]);
   }
 
   /** Why this session cannot be opened; undefined if it can. */
@@ -116,7 +116,7 @@ export class Openings {
     { key, signature, logId }: OpenRequest,
     session: string,
   ): { readonly code: string; readonly message: string } | undefined {
-    const { chat, options } = this.parts;
+    const { chat, options } = this.context;
     this.budget -= 1;
     const { cluster, balancerKey } = options;
     if (!nonce || !isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session })) {

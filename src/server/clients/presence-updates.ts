@@ -7,7 +7,7 @@ import { fold } from '../../chat/names';
 import { listenersOf } from '../../chat/rooms';
 import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 
 const BATCH_INTERVAL_MS = 300;
@@ -26,10 +26,10 @@ export class PresenceUpdates {
   private dueMs = 0;
   private edition = 0;
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   onChanged(people: ReadonlyMap<PersonKey, string>): void {
-    const { position } = this.parts.chat;
+    const { position } = this.context.chat;
     for (const [person, nick] of people)
       this.changed.set(person, { before: this.changed.get(person)?.before ?? nick, position });
   }
@@ -38,7 +38,7 @@ export class PresenceUpdates {
     if (this.changed.size === 0 || nowMs < this.dueMs) return;
     this.dueMs = nowMs + BATCH_INTERVAL_MS;
     this.edition += 1;
-    const { chat, clients } = this.parts;
+    const { chat, clients } = this.context;
     const byRoom = new Map<string, Set<Presence>>();
     const byNick = new Map<string, Set<Presence>>();
     for (const [key, { before, position }] of [...this.changed].slice(0, MAX_AT_ONCE)) {
@@ -65,7 +65,7 @@ export class PresenceUpdates {
   }
 
   private presenceOf(key: PersonKey, before: string): Presence | undefined {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const person = chat.people.get(key);
     if (person)
       return { before, nick: person.nick, person: person.number, online: chat.isOnline(key), away: person.away };
@@ -74,7 +74,7 @@ export class PresenceUpdates {
   }
 
   private send(clients: readonly AssignedClient[], people: readonly Presence[]): void {
-    const { chat, sendToAll } = this.parts;
+    const { chat, sendToAll } = this.context;
     sendToAll(clients, { type: 'presence', position: chat.position, edition: this.edition, people });
   }
 }

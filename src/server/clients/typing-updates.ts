@@ -7,7 +7,7 @@ import { refuseMuted, requireVoice, roomOrConversation } from '../../chat/checks
 import type { PersonKey } from '../../chat/ids';
 import { listenersOf } from '../../chat/rooms';
 import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 
 const BATCH_INTERVAL_MS = 250;
@@ -21,11 +21,11 @@ export class TypingUpdates {
   private readonly waiting = new Map<PersonKey, Typing['people'][number]>();
   private dueMs = 0;
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   /** Queues a client's typing indicator, provided that the person may post in the room. */
   onClient({ person: key }: AssignedClient, name: string, on: boolean): void {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const person = chat.people.get(key);
     const room = person && !refuseMuted(chat, key) && roomOrConversation(chat, person, name);
     if (!room || room.members.length > MAX_LISTENERS || requireVoice(chat, room, key)) return;
@@ -45,13 +45,13 @@ export class TypingUpdates {
     this.dueMs = nowMs + BATCH_INTERVAL_MS;
     const message = { type: 'Typing', people: [...this.waiting.values()] } as const;
     this.waiting.clear();
-    this.parts.send({ type: 'broadcast', message });
+    this.context.send({ type: 'broadcast', message });
     this.deliver(message);
   }
 
   /** Delivers typing indicators to the clients of this server. */
   deliver({ people }: Typing): void {
-    const { chat, clients, sendToAll } = this.parts;
+    const { chat, clients, sendToAll } = this.context;
     for (const { person: key, room: where, on } of people) {
       const [person, room] = [chat.people.get(key), chat.roomsByKey.get(where)];
       if (!person || !room) continue;

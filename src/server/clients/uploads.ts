@@ -8,7 +8,7 @@ import { lengthOfChunk, NO_UPLOAD, uploadOf } from '../../chat/features/uploads'
 import { formatBytes } from '../../lib/format';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './tree-rate';
 
@@ -40,18 +40,18 @@ export class Uploads {
   private lastPost = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
   private readonly disks = new Map<number, { readonly freeBytes: number; readonly atMs: number }>();
 
-  constructor(private readonly parts: ServerParts) {
-    this.rate = new TreeRate(SUSTAINED_BYTES_PER_SEC / TREE_RATE_FACTOR, parts.options.limits.chat.fileBytes);
+  constructor(private readonly context: ServerContext) {
+    this.rate = new TreeRate(SUSTAINED_BYTES_PER_SEC / TREE_RATE_FACTOR, context.options.limits.chat.fileBytes);
   }
 
   /** The free disk space of this or another server, in bytes; undefined if there is no recent report. */
   freeOn(server: number): number | undefined {
     const disk = this.disks.get(server);
-    return disk && disk.atMs > this.parts.nowMs() - DISK_REPORT_TTL_MS ? disk.freeBytes : undefined;
+    return disk && disk.atMs > this.context.nowMs() - DISK_REPORT_TTL_MS ? disk.freeBytes : undefined;
   }
 
   onDisk(server: number, freeBytes: number | undefined): void {
-    if (freeBytes !== undefined) this.disks.set(server, { freeBytes, atMs: this.parts.nowMs() });
+    if (freeBytes !== undefined) this.disks.set(server, { freeBytes, atMs: this.context.nowMs() });
   }
 
   /** Queues a chunk of an upload. @param done called exactly once, with the rate-limit cost in bytes */
@@ -60,12 +60,12 @@ export class Uploads {
     const [file, answer] = [this.fileOf(client, request), this.answerTo(client, request)];
     const isNext = file && index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index);
     if (!isNext || answer.type === 'error') {
-      this.parts.sendTo(client, answer);
+      this.context.sendTo(client, answer);
       return done(BYTE_COST * bytes.length);
     }
     const entry = encodeEntry({ type: 'chunk', file: file.id, number: file.number, index, bytes });
-    const untilMs = this.parts.nowMs() + this.parts.options.limits.server.retryMs;
-    const { chat } = this.parts;
+    const untilMs = this.context.nowMs() + this.context.options.limits.server.retryMs;
+    const { chat } = this.context;
     const { key, root = key } = payerFor(chat, client.person);
     const payer = { key, root: isExempt(chat, client.person) ? undefined : root };
     this.waiting = [...this.waiting, { client, request, entry, payer, untilMs, done }];
@@ -74,14 +74,14 @@ export class Uploads {
 
   /** Acknowledges the chunk in flight if it is committed, drops chunks that have timed out, and proposes the next one. */
   settle(): void {
-    const { posts } = this.parts.counters;
-    if (posts !== this.lastPost.posts) this.lastPost = { posts, atMs: this.parts.nowMs() };
+    const { posts } = this.context.counters;
+    if (posts !== this.lastPost.posts) this.lastPost = { posts, atMs: this.context.nowMs() };
     const { proposed } = this;
-    if (proposed && (this.isStored(proposed) || this.parts.nowMs() >= proposed.untilMs)) {
+    if (proposed && (this.isStored(proposed) || this.context.nowMs() >= proposed.untilMs)) {
       this.proposed = undefined;
       this.finish(proposed);
     }
-    for (let [first] = this.waiting; first && this.parts.nowMs() >= first.untilMs; [first] = this.waiting) {
+    for (let [first] = this.waiting; first && this.context.nowMs() >= first.untilMs; [first] = this.waiting) {
       this.waiting = this.waiting.slice(1);
       this.finish(first);
     }
@@ -90,12 +90,12 @@ export class Uploads {
 
   /** Proposes the chunk in flight. Call this again after a leader change, which may have lost the proposal. */
   propose(): void {
-    if (this.proposed && !this.parts.isFarBehind()) this.parts.propose([this.proposed.entry]);
+    if (this.proposed && !this.context.isFarBehind()) this.context.propose([this.proposed.entry]);
   }
 
   private proposeNext(): void {
     if (this.proposed || this.waiting.length === 0) return;
-    const nowMs = this.parts.nowMs();
+    const nowMs = this.context.nowMs();
     const next = this.waiting.find(({ payer }) => this.rate.waitMs(payer, nowMs) === 0);
     if (!next) return;
     this.rate.cleanUp(nowMs);
@@ -112,13 +112,13 @@ export class Uploads {
 
   private finish(chunk: Waiting): void {
     const { client, request, done } = chunk;
-    if (this.isStored(chunk) && this.parts.clients.get(client.assignment) === client)
-      this.parts.sendTo(client, this.answerTo(client, request));
+    if (this.isStored(chunk) && this.context.clients.get(client.assignment) === client)
+      this.context.sendTo(client, this.answerTo(client, request));
     done(BYTE_COST * request.bytes.length);
   }
 
   private fileOf({ person }: AssignedClient, { file }: ChunkRequest) {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const sender = chat.people.get(person);
     return sender && uploadOf(chat, sender, file);
   }
@@ -131,7 +131,7 @@ export class Uploads {
     const needed = Math.max(0, bytes - chunks * chunkBytes);
     for (const server of needed > 0 ? this.disks.keys() : []) {
       const free = this.freeOn(server) ?? Number.POSITIVE_INFINITY;
-      if (free - needed >= this.parts.options.limits.server.freeBytes) continue;
+      if (free - needed >= this.context.options.limits.server.freeBytes) continue;
       const message = `the disk of server ${server} is nearly full, with ${formatBytes(free)} left; tell its operator`;
       return { type: 'error', id, seq: 0, code: 'disk-full', message };
     }

@@ -21,9 +21,9 @@ import { checkSnapshot, type Snapshot, snapshotChunks } from '../../store/data-f
 import { rewrite } from '../../store/history/erasing';
 import type { History } from '../../store/history/history';
 import { type Events, type SegmentInfo, writeSegment } from '../../store/history/segment';
+import { call, type Work } from '../../store/journal/file-tasks';
 import { type KeptFile, numberOf } from '../../store/journal/storage';
-import { call, type Work } from '../../store/journal/work';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 
 const KEPT_SNAPSHOTS = 2;
 /** How many snapshots in a row may be skipped when checkpoints come due faster than they can be written. */
@@ -93,7 +93,7 @@ export class Checkpoints {
   keepsAll = false;
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     latest: Snapshot | undefined,
   ) {
     this.kept = latest ? [keptOf(latest)] : [];
@@ -118,7 +118,7 @@ export class Checkpoints {
 
   /** Whether an erasure is being written. False while a damaged file holds up the work, because that may take days. */
   get isErasing(): boolean {
-    return this.due.some(({ erasure }) => erasure) && !this.parts.files.isBackgroundBlocked;
+    return this.due.some(({ erasure }) => erasure) && !this.context.files.isBackgroundBlocked;
   }
 
   /** Looks up a snapshot or segment by file name; undefined if it is no longer in use. */
@@ -128,13 +128,13 @@ export class Checkpoints {
 
   /** Call after each applied round, with its value's size, its work (chat/work.ts) and its erasure. Starts a checkpoint if one is due. */
   onApplied(round: number, bytes: number, work: number, erasure?: Erasure): void {
-    const { snapshotBytes, snapshotRounds } = this.parts.options.limits.server;
+    const { snapshotBytes, snapshotRounds } = this.context.options.limits.server;
     const before = this.size;
     // Each round has a minimum size, so that a snapshot is taken after `snapshotRounds` even if they are empty.
     this.size += Math.max(bytes, Math.ceil(WORK_SHARE * work)) + Math.ceil(snapshotBytes / snapshotRounds);
     const isFull = Math.floor(before / snapshotBytes) < Math.floor(this.size / snapshotBytes);
     if (!isFull && !erasure) return;
-    const { chat, history } = this.parts;
+    const { chat, history } = this.context;
     const { position } = chat;
     const walk = chat.beginSnapshot();
     this.round = round + 1;
@@ -154,7 +154,7 @@ export class Checkpoints {
     if (this.due.length === 1) this.write(checkpoint);
     if (this.due.length > MAX_DUE) this.saveMemory();
     if (!this.isOverloaded) return;
-    this.parts.log('warn', 'the disk is too slow: pausing new rounds until more of the history is written');
+    this.context.log('warn', 'the disk is too slow: pausing new rounds until more of the history is written');
   }
 
   /** Discards all local checkpoints, because the server's state was replaced by a peer's snapshot. */
@@ -172,7 +172,7 @@ export class Checkpoints {
     const [first] = this.due;
     this.due = this.due.filter(({ round }) => round > snapshot.round);
     const owed = [...snapshot.owed.map((one) => new Erasure(one)), ...this.due.flatMap(({ erasure }) => erasure ?? [])];
-    this.parts.history.adopt(snapshot.segments, snapshot.position, owed);
+    this.context.history.adopt(snapshot.segments, snapshot.position, owed);
     this.kept = [keptOf(snapshot)];
     const [next] = this.due;
     if (next && next !== first) this.write(next);
@@ -185,7 +185,7 @@ export class Checkpoints {
     if (!isDue || this.writing > 0 || this.isCleaningUp || this.keepsAll) return;
     this.cleanupAtMs = nowMs + CLEANUP_RETRY_MS;
     this.isCleaningUp = true;
-    this.parts.files.run(
+    this.context.files.run(
       () => this.removeUnused(),
       () => {
         this.isCleaningUp = false;
@@ -196,7 +196,7 @@ export class Checkpoints {
 
   /** Whether this many unwritten checkpoints reach the `waitingBytes` limit. False while a damaged file blocks writing, maybe for days. */
   private areTooMany(checkpoints: number): boolean {
-    const { files, options } = this.parts;
+    const { files, options } = this.context;
     const { snapshotBytes, waitingBytes } = options.limits.server;
     return checkpoints > KEPT_SNAPSHOTS && checkpoints * snapshotBytes >= waitingBytes && !files.isBackgroundBlocked;
   }
@@ -204,11 +204,11 @@ export class Checkpoints {
   /** Drops the snapshots of older queued checkpoints, and restarts the blocked one so that it flushes the events of all of them. */
   private saveMemory(): void {
     for (const checkpoint of this.due.slice(1, -MAX_DUE)) checkpoint.walk = undefined;
-    this.parts.files.restartBackground();
+    this.context.files.restartBackground();
   }
 
   private write(checkpoint: Checkpoint): void {
-    const { history, files } = this.parts;
+    const { history, files } = this.context;
     // The cleanup in progress would remove the new files. `cleanUp` calls this again when it finishes.
     if (this.isCleaningUp) return;
     this.writing += 1;
@@ -269,7 +269,7 @@ export class Checkpoints {
     if (this.due[0] !== checkpoint) return;
     if (problem) {
       const text = `${file.name} cannot be read back (${problem.bad}): the log is not truncated, and will keep growing; please report this bug`;
-      this.parts.log('error', text);
+      this.context.log('error', text);
       return yield* this.removeUnused();
     }
     this.skipped = 0;
@@ -278,7 +278,7 @@ export class Checkpoints {
     this.kept = [...this.kept.filter(isAlike), kept].slice(-KEPT_SNAPSHOTS);
     yield* this.removeUnused();
     const [oldest] = this.kept;
-    if (this.kept.length === KEPT_SNAPSHOTS && oldest) this.parts.cut(oldest.round);
+    if (this.kept.length === KEPT_SNAPSHOTS && oldest) this.context.cut(oldest.round);
   }
 
   private *removeUnused(): Work<void> {
@@ -296,7 +296,7 @@ export class Checkpoints {
 
   /** The unused segments whose replacement is missing or damaged. Starts the repair of each such replacement. */
   private *unreplacedSegments(): Work<readonly string[]> {
-    const { history, files } = this.parts;
+    const { history, files } = this.context;
     const stored = yield* call('names', 'history');
     const used = new Set(this.usedSegments().map(({ name }) => name));
     const unused = stored.filter((name) => !used.has(name));
@@ -312,6 +312,6 @@ export class Checkpoints {
 
   /** The segments in use, including those that only the older snapshot lists: running reads and peers may still need them. */
   private usedSegments(): readonly SegmentInfo[] {
-    return [...this.kept.flatMap(({ segments }) => segments), ...this.parts.history.segments];
+    return [...this.kept.flatMap(({ segments }) => segments), ...this.context.history.segments];
   }
 }

@@ -11,8 +11,8 @@
 import { type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { StoredServer } from '../../store/data-folder/stored';
-import { call } from '../../store/journal/work';
-import type { ServerParts } from '../parts';
+import { call } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../context';
 import type { Indexer } from '../search/indexer';
 import type { Checkpoints } from './checkpoints';
 
@@ -27,7 +27,7 @@ export class Eraser {
   private cutAtMs: number | undefined;
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
     private readonly indexer: Indexer,
     { snapshot, erased }: StoredServer,
@@ -45,18 +45,18 @@ export class Eraser {
   }
 
   tick(nowMs: number): void {
-    const { parts, checkpoints, finished } = this;
+    const { context, checkpoints, finished } = this;
     this.maybePropose(nowMs);
     checkpoints.cleanUp(nowMs);
     if (checkpoints.cleanedUp.round > finished.round) this.maybeFinish(checkpoints.cleanedUp, nowMs);
     const { latest, hasUnerased } = checkpoints;
     const isErased = latest?.isErased && !hasUnerased && latest.lastErasure.round === finished.round;
-    if (isErased && this.indexer.hasErased(finished.round)) this.onErased(parts.options.id, finished.position);
+    if (isErased && this.indexer.hasErased(finished.round)) this.onErased(context.options.id, finished.position);
   }
 
   /** On the leader, proposes `erase`. Waits until its own previous erasure is written, so that erasures cannot outpace the disk. */
   private maybePropose(nowMs: number): void {
-    const { chat, logClock, options, view, propose } = this.parts;
+    const { chat, logClock, options, view, propose } = this.context;
     const { erasePauseMs, retryMs } = options.limits.server;
     if (chat.unerased.isEmpty || nowMs < this.proposeAtMs || this.checkpoints.isErasing) return;
     const isEarly =
@@ -68,7 +68,7 @@ export class Eraser {
 
   /** Truncates the log and finishes the erasure. First waits briefly for lagging peers, which would otherwise need a snapshot. */
   private maybeFinish(erasure: LastErasure, nowMs: number): void {
-    const { options, files, view, cut } = this.parts;
+    const { options, files, view, cut } = this.context;
     if (this.isFinishing) return;
     const { committed, peers } = view();
     this.cutAtMs ??= nowMs + options.limits.server.retryMs;

@@ -1,14 +1,14 @@
 /**
- * Drives work on the store's files (store/journal/work.ts): emits each task as an effect, and resumes the work in `onResult`.
+ * Drives work on the store's files (store/journal/file-tasks.ts): emits each task as an effect, and resumes the work in `onResult`.
  *
  * Work that needs a damaged file waits until a peer has sent the file again, and then restarts from the beginning. If no peer has
  * the file, the work gets the error.
  */
 
 import type { ServerLimits } from '../../config/server-limits';
+import type { FileTask, Work } from '../../store/journal/file-tasks';
 import { isDamagedFile, type StorageError } from '../../store/journal/storage';
-import type { FileTask, Work } from '../../store/journal/work';
-import type { ServerEffect } from '../parts';
+import type { ServerEffect } from '../context';
 
 /** Restarts work that waits for a file. */
 type Restart = () => void;

@@ -20,7 +20,7 @@ import { Digest } from '../../chat/digest';
 import { hasLogId } from '../../chat/log-id';
 import type { Round, ServerId } from '../../paxos/ballot';
 import type { StateDigest } from '../../protocol/wire/peer';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 
 /** How often each server sends its digest, milliseconds. */
 const DIGEST_INTERVAL_MS = 1000;
@@ -42,14 +42,14 @@ export class Divergence {
   private readonly differsAt = new Map<ServerId, Round>();
   private sendDueMs = 0;
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   /** Records the digests after a round was applied. @param since the round of the last checkpoint before it */
   onApplied(applied: Round, value: Uint8Array, since: Round): void {
     if (applied === since) this.values = new Digest();
     const values = this.values.bytes(value).hex();
     const round = applied + 1;
-    const { chain, isLegacy } = this.parts.chat;
+    const { chain, isLegacy } = this.context.chat;
     if (!isLegacy) this.digests[round % KEPT_ROUNDS] = { round, digest: chain, values, since };
   }
 
@@ -64,16 +64,16 @@ export class Divergence {
    */
   tick(applied: Round, restoring: boolean): void {
     for (const [from, remote] of this.waiting) this.compareWith(from, remote);
-    const nowMs = this.parts.nowMs();
-    if (nowMs < this.sendDueMs || restoring || !hasLogId(this.parts.chat.logId)) return;
+    const nowMs = this.context.nowMs();
+    if (nowMs < this.sendDueMs || restoring || !hasLogId(this.context.chat.logId)) return;
     this.sendDueMs = nowMs + DIGEST_INTERVAL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
-    const { chain, isLegacy } = this.parts.chat;
+    const { chain, isLegacy } = this.context.chat;
     // Just after loading a snapshot there is no digest of values. During an upgrade, send round 0, which no peer compares.
     const local = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
-    const erased = this.parts.erasedOn(this.parts.options.id);
-    const freeBytes = this.parts.freeBytes();
-    this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...local, equal, erased, freeBytes } });
+    const erased = this.context.erasedOn(this.context.options.id);
+    const freeBytes = this.context.freeBytes();
+    this.context.send({ type: 'broadcast', message: { type: 'StateDigest', ...local, equal, erased, freeBytes } });
   }
 
   /** Discards the comparison state of servers that are not in `peers`. */
@@ -104,12 +104,12 @@ export class Divergence {
       return;
     }
     if (!this.differsAt.has(from)) {
-      this.parts.log('warn', `server ${from} has a different history than this server, noticed at round ${round}`);
+      this.context.log('warn', `server ${from} has a different history than this server, noticed at round ${round}`);
     }
     const since = Math.min(this.differsAt.get(from) ?? round, round);
     this.differsAt.set(from, since);
-    const { id } = this.parts.options;
-    const { servers } = this.parts.view();
+    const { id } = this.context.options;
+    const { servers } = this.context.view();
     const alike = equal.filter((one) => one.server !== id && one.round >= since).map(({ server }) => server);
     const voters = [from, ...alike].filter((server) => servers.includes(server));
     if (voters.length > servers.length / 2) this.leave(voters, since);
@@ -117,8 +117,8 @@ export class Divergence {
 
   private leave(others: readonly ServerId[], round: Round): void {
     const ids = [...others].sort((a, b) => a - b).join(', ');
-    this.parts.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
+    this.context.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
     const reason = `the history here differs from that of servers ${ids}, noticed at round ${round}`;
-    this.parts.send({ type: 'damaged', reason });
+    this.context.send({ type: 'damaged', reason });
   }
 }

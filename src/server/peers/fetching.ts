@@ -4,8 +4,8 @@
  */
 
 import type { FileChunk, FileInfo } from '../../protocol/wire/peer';
-import { call } from '../../store/journal/work';
-import type { ServerParts } from '../parts';
+import { call } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../context';
 
 /** Backoff for a peer that did not respond, in request timeouts. */
 const SILENCE_TIMEOUTS = 6;
@@ -53,7 +53,7 @@ export class Fetching {
    * @param onGone called when no peer supplies the file; `isCertain` if all of them replied that they do not have it
    */
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly sources: Sources,
     private readonly onFetched: (file: FileInfo) => void,
     private readonly onGone: (file: FileInfo, isCertain: boolean) => void,
@@ -89,18 +89,18 @@ export class Fetching {
     if (transfer?.requestedAtMs === undefined || transfer.offset !== offset) return;
     transfer.requestedAtMs = undefined;
     transfer.silent.delete(from);
-    this.sources.backOff(from, this.parts.nowMs(), waitMs);
+    this.sources.backOff(from, this.context.nowMs(), waitMs);
     const isTooLong = offset + bytes.length > transfer.file.bytes;
     if (isTooLong || (bytes.length === 0 && waitMs === 0)) this.giveUpOnPeer(transfer);
     else if (bytes.length === 0) this.onNoData(transfer);
     else {
       transfer.offset += bytes.length;
-      transfer.progressAtMs = this.parts.nowMs();
+      transfer.progressAtMs = this.context.nowMs();
       transfer.writing += 1;
       // Request the next chunks while this one is written.
       this.start();
       this.sendRequests();
-      this.parts.files.run(
+      this.context.files.run(
         () => call('receive', name, offset, bytes),
         () => {
           transfer.writing -= 1;
@@ -112,14 +112,14 @@ export class Fetching {
   }
 
   tick(): void {
-    const lateMs = this.parts.nowMs() - this.timeouts(2);
+    const lateMs = this.context.nowMs() - this.timeouts(2);
     for (const transfer of this.transfers) {
       const { peer, requestedAtMs } = transfer;
       if (requestedAtMs === undefined || requestedAtMs > lateMs) continue;
       transfer.requestedAtMs = undefined;
       this.onNoData(transfer);
       if (transfer.peer !== 0) continue;
-      this.sources.backOff(peer, this.parts.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
+      this.sources.backOff(peer, this.context.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
       transfer.silent.add(peer);
       this.endIfGone(transfer);
     }
@@ -149,7 +149,7 @@ export class Fetching {
 
   /** Ends the transfer if the file on disk is complete and matches its hash. Calls `otherwise` if not. */
   private check(transfer: Transfer, otherwise: () => void): void {
-    this.parts.files.run(
+    this.context.files.run(
       () => call('complete', transfer.file),
       (isComplete) => {
         transfer.writing = 0;
@@ -167,7 +167,7 @@ export class Fetching {
     this.check(transfer, () => {
       this.refused += 1;
       const text = `server ${transfer.peer} sent a damaged file (${this.refused} so far): ${transfer.file.name}`;
-      this.parts.log('warn', text);
+      this.context.log('warn', text);
       transfer.wrong.push(transfer.peer);
       if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MAX_WRONG_COPIES) this.restart(transfer);
       else this.giveUpOnPeer(transfer);
@@ -191,7 +191,7 @@ export class Fetching {
 
   /** Handles a timeout or a busy reply. Releases the peer if it has sent nothing yet, or the transfer has stalled for too long. */
   private onNoData(transfer: Transfer): void {
-    const isStuck = transfer.progressAtMs <= this.parts.nowMs() - this.timeouts(STALL_TIMEOUTS);
+    const isStuck = transfer.progressAtMs <= this.context.nowMs() - this.timeouts(STALL_TIMEOUTS);
     if (transfer.offset === 0 || isStuck) this.restart(transfer);
   }
 
@@ -208,7 +208,7 @@ export class Fetching {
 
   /** Requests the next chunk of each file whose peer is not in backoff. */
   private sendRequests(): void {
-    const nowMs = this.parts.nowMs();
+    const nowMs = this.context.nowMs();
     for (const transfer of this.transfers) {
       const { file, offset, requestedAtMs, writing, without, wrong, silent } = transfer;
       if (requestedAtMs !== undefined || !isIncomplete(transfer)) continue;
@@ -222,13 +222,13 @@ export class Fetching {
       if (transfer.peer === 0 || !this.sources.isFree(transfer.peer, nowMs)) continue;
       transfer.requestedAtMs = nowMs;
       const message = { type: 'FetchChunk', name: file.name, offset } as const;
-      this.parts.send({ type: 'request', to: transfer.peer, message });
+      this.context.send({ type: 'request', to: transfer.peer, message });
     }
   }
 
   /** The duration of `count` request timeouts, in milliseconds. */
   private timeouts(count: number): number {
-    return count * this.parts.options.limits.paxos.requestTimeoutMs;
+    return count * this.context.options.limits.paxos.requestTimeoutMs;
   }
 }
 

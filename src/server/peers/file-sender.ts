@@ -6,9 +6,9 @@
  */
 import type { RequestId } from '../../paxos/effects';
 import type { FetchChunk } from '../../protocol/wire/peer';
-import { call } from '../../store/journal/work';
+import { call } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../context';
 import type { Checkpoints } from '../disk/checkpoints';
-import type { ServerParts } from '../parts';
 import type { Restoring } from './restoring';
 
 const NOTHING = new Uint8Array(0);
@@ -24,42 +24,42 @@ export class FileSender {
   private position = 0;
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
     private readonly restoring: Pick<Restoring, 'find' | 'repair'>,
   ) {}
 
   onFindSnapshot(from: number, requestId: RequestId): void {
     const { latest } = this.checkpoints;
-    const message = { round: latest?.round ?? 0, logFrom: this.parts.view().first, file: latest?.file };
-    this.parts.send({ type: 'reply', to: from, requestId, message: { type: 'LatestSnapshot', ...message } });
+    const message = { round: latest?.round ?? 0, logFrom: this.context.view().first, file: latest?.file };
+    this.context.send({ type: 'reply', to: from, requestId, message: { type: 'LatestSnapshot', ...message } });
   }
 
   /** Replies without waiting, if need be with only a retry delay, because the peer's other requests queue behind this one. */
   onFetchChunk(from: number, { name, offset }: FetchChunk, requestId: RequestId): void {
     const reply = (bytes: Uint8Array, waitMs: number) => {
       const message = { type: 'FileChunk', name, offset, bytes, waitMs } as const;
-      this.parts.send({ type: 'reply', to: from, requestId, message });
+      this.context.send({ type: 'reply', to: from, requestId, message });
     };
     const file = this.checkpoints.find(name) ?? this.restoring.find(name);
     if (!file) return reply(NOTHING, 0);
     const waitMs = this.reading ? BUSY_MS : Math.min(BUSY_MS, this.pauseMs());
     if (waitMs > 0) return reply(NOTHING, waitMs);
     const { transferChunkBytes, restorePauseMs, restorePauseEvents, restoreCreditMs, restoreShare } =
-      this.parts.options.limits.server;
-    const startedAtMs = this.parts.nowMs();
-    const newEvents = this.parts.chat.position - this.position;
+      this.context.options.limits.server;
+    const startedAtMs = this.context.nowMs();
+    const newEvents = this.context.chat.position - this.position;
     // Do not throttle under very heavy posting: the peer must receive data faster than it is posted, or it never catches up.
     const isBusy = newEvents > 0 && newEvents <= restorePauseEvents;
-    this.position = this.parts.chat.position;
+    this.position = this.context.chat.position;
     this.reading = true;
     const length = Math.max(0, Math.min(isBusy ? transferChunkBytes / 2 : transferChunkBytes, file.bytes - offset));
-    this.parts.files.runOnce(
+    this.context.files.runOnce(
       () => call('readRange', name, offset, length),
       (bytes) => {
         if (bytes && bytes.length < length) this.restoring.repair(file);
         this.reading = false;
-        const nowMs = this.parts.nowMs();
+        const nowMs = this.context.nowMs();
         const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;
         this.freeAtMs = Math.max(sharedMs, isBusy ? nowMs + restorePauseMs : 0);
         // An empty reply with no retry delay tells the peer to give up on this server's copy, which is damaged or too short.
@@ -70,6 +70,6 @@ export class FileSender {
 
   /** Milliseconds until the next chunk may be read without exceeding `restoreShare`. */
   private pauseMs(): number {
-    return Math.max(0, Math.ceil(this.freeAtMs - this.parts.nowMs()));
+    return Math.max(0, Math.ceil(this.freeAtMs - this.context.nowMs()));
   }
 }

@@ -15,7 +15,7 @@ import { Digest } from '../../chat/digest';
 import { hasLogId, isRestored } from '../../chat/log-id';
 import type { Values } from '../../paxos/messages';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../protocol/wire/batch';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 import type { PeerLogs } from './peer-logs';
 
 /** A server that is still waiting after this long logs the reason, milliseconds. */
@@ -35,7 +35,7 @@ export class Founding {
    * @param commit commits a value as the next round
    */
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly logs: PeerLogs,
     private readonly disk: () => string | undefined,
     private readonly commit: (value: Uint8Array) => void,
@@ -43,11 +43,11 @@ export class Founding {
 
   /** Whether Paxos is paused until the restored log has an ID. A single server does not wait: it proposes one as for an empty log. */
   get isWaiting(): boolean {
-    return isRestored(this.parts.chat.logId) && this.parts.view().servers.length > 1;
+    return isRestored(this.context.chat.logId) && this.context.view().servers.length > 1;
   }
 
   onNoLogId(from: number, logId: string, disk: string): void {
-    if (disk !== '' && logId === this.logs.logId) this.offers.set(from, { disk, atMs: this.parts.nowMs() });
+    if (disk !== '' && logId === this.logs.logId) this.offers.set(from, { disk, atMs: this.context.nowMs() });
   }
 
   /** Joins the peer's log if its first round lists this server's data folder among the founders. */
@@ -58,35 +58,35 @@ export class Founding {
   }
 
   tick(): void {
-    if (hasLogId(this.parts.chat.logId)) return;
+    if (hasLogId(this.context.chat.logId)) return;
     if (this.isWaiting) this.requestRounds();
-    if (hasLogId(this.logs.logId) || this.parts.nowMs() < this.announceDueMs) return;
-    this.announceDueMs = this.parts.nowMs() + 2 * this.parts.options.limits.paxos.heartbeatMs;
-    this.parts.send({ type: 'broadcast', message: { type: 'NoLogId', disk: this.offer } });
+    if (hasLogId(this.logs.logId) || this.context.nowMs() < this.announceDueMs) return;
+    this.announceDueMs = this.context.nowMs() + 2 * this.context.options.limits.paxos.heartbeatMs;
+    this.context.send({ type: 'broadcast', message: { type: 'NoLogId', disk: this.offer } });
     this.maybeWarn();
     if (this.offer !== '') this.maybeFound();
   }
 
   /** The data folder's ID, to announce to peers. '' unless `synod restore` made the folder: a snapshot from a peer does not qualify. */
   private get offer(): string {
-    return this.isWaiting && this.parts.view().standing === 'starting' ? (this.disk() ?? '') : '';
+    return this.isWaiting && this.context.view().standing === 'starting' ? (this.disk() ?? '') : '';
   }
 
   private requestRounds(): void {
-    const { options, send, view } = this.parts;
-    const dueMs = this.parts.nowMs() - options.limits.paxos.requestTimeoutMs;
+    const { options, send, view } = this.context;
+    const dueMs = this.context.nowMs() - options.limits.paxos.requestTimeoutMs;
     for (const to of this.logs.ahead) {
       if ((this.requestedAtMs.get(to) ?? dueMs) > dueMs) continue;
-      this.requestedAtMs.set(to, this.parts.nowMs());
+      this.requestedAtMs.set(to, this.context.nowMs());
       send({ type: 'request', to, message: { type: 'RequestValue', from: view().committed } });
     }
   }
 
   private maybeFound(): void {
-    const { options, chat, view, log } = this.parts;
+    const { options, chat, view, log } = this.context;
     const { requestTimeoutMs } = options.limits.paxos;
     const { servers } = view();
-    const nowMs = this.parts.nowMs();
+    const nowMs = this.context.nowMs();
     this.offers.set(options.id, { disk: this.offer, atMs: nowMs });
     const isFresh = (id: number) => nowMs - (this.offers.get(id)?.atMs ?? -Infinity) <= requestTimeoutMs;
     const founders = servers.filter((id) => id === options.id || (isFresh(id) && this.logs.isBehind(id)));
@@ -101,8 +101,8 @@ export class Founding {
   }
 
   private maybeWarn(): void {
-    const { log, startedAtMs } = this.parts;
-    if (this.hasWarned || this.parts.nowMs() - startedAtMs < WAITING_MS) return;
+    const { log, startedAtMs } = this.context;
+    if (this.hasWarned || this.context.nowMs() - startedAtMs < WAITING_MS) return;
     if (!this.isWaiting && this.logs.ahead.length === 0) return;
     this.hasWarned = true;
     const text = this.isWaiting

@@ -7,7 +7,7 @@ import type { Change, Ticket } from '../../paxos/members';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import type { MemberReport } from '../../protocol/wire/peer';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 
 /** A server that has not joined the current members logs a warning after this long without a new round, milliseconds. */
 const LOST_MS = 10_000;
@@ -27,18 +27,18 @@ export class Members {
   private hasWarned = false;
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly issueTicket: () => void,
   ) {}
 
   /** The newest protocol version that this server supports. */
   get maxVersion(): number {
-    return this.parts.options.maxVersion ?? PROTOCOL_VERSION;
+    return this.context.options.maxVersion ?? PROTOCOL_VERSION;
   }
 
   /** The protocol version that is enabled in the log. */
   get version(): number {
-    return Math.max(this.parts.chat.cluster.version, OLDEST_VERSION);
+    return Math.max(this.context.chat.cluster.version, OLDEST_VERSION);
   }
 
   onPeerVersion(peer: number, version: number): void {
@@ -60,7 +60,7 @@ export class Members {
     // Raise the folder's format only once this server's version is enabled. Until then a downgrade must be able to open it.
     if (this.version >= this.maxVersion && this.version > this.folderVersion) {
       this.folderVersion = this.version;
-      this.parts.send({ type: 'raiseFormat' });
+      this.context.send({ type: 'raiseFormat' });
     }
     if (this.hasRequestedTicket) return;
     this.hasRequestedTicket = true;
@@ -69,14 +69,14 @@ export class Members {
 
   /** Proposes a membership change. The proposal may be lost, so the requester has to retry. */
   propose(change: Change): void {
-    if (change.generation !== this.parts.view().generation + 1) return;
-    this.parts.propose([encodeEntry({ type: 'members', change })]);
+    if (change.generation !== this.context.view().generation + 1) return;
+    this.context.propose([encodeEntry({ type: 'members', change })]);
   }
 
   /** @param restored how much of a peer's history has arrived, 0 to 1000; undefined: none is being fetched */
   report(restored: number | undefined): MemberReport {
-    const { options, chat } = this.parts;
-    const { generation, servers, committed, standing, role } = this.parts.view();
+    const { options, chat } = this.context;
+    const { generation, servers, committed, standing, role } = this.context.view();
     return {
       id: options.id,
       speaks: this.maxVersion,
@@ -96,7 +96,7 @@ export class Members {
 
   /** Warns if this server is stuck: after a membership change, a server with an empty or outdated folder needs the log from a peer. */
   private warnIfLost(nowMs: number): void {
-    const { options, log, view } = this.parts;
+    const { options, log, view } = this.context;
     const { generation, committed } = view();
     const isStuck = committed === this.lastCheck?.committed;
     this.lastCheck = { atMs: nowMs, committed };
@@ -109,7 +109,7 @@ export class Members {
   }
 
   private maybeEnableVersion(nowMs: number): void {
-    const { options, chat, propose, log, view } = this.parts;
+    const { options, chat, propose, log, view } = this.context;
     const { role, peers } = view();
     const version = Math.min(this.maxVersion, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? 0));
     if (role !== 'leader' || !hasLogId(chat.logId) || version <= this.version) return;

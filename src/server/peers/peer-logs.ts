@@ -20,7 +20,7 @@ import { areOtherLogs, continues, hasLogId, isRestored } from '../../chat/log-id
 import { sameBallot } from '../../paxos/ballot';
 import type { Heartbeat } from '../../paxos/messages';
 import type { MessageOfServer } from '../../protocol/wire/peer';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 
 /** What a peer has reported about its log on the current connection. */
 interface PeerLog {
@@ -40,15 +40,15 @@ export class PeerLogs {
 
   /** @param onForked called when a peer turns out to have a forked history, so that its earlier messages can be disregarded */
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly onForked: (peer: number) => void,
   ) {
-    this.peers = parts.options.servers.filter((id) => id !== parts.options.id);
+    this.peers = context.options.servers.filter((id) => id !== context.options.id);
   }
 
   /** The ID of the log that this server has, or is about to fetch. */
   get logId(): string {
-    const { logId } = this.parts.chat;
+    const { logId } = this.context.chat;
     return hasLogId(logId) ? logId : this.chosen || logId;
   }
 
@@ -69,7 +69,7 @@ export class PeerLogs {
     if (!hasLogId(this.logId)) this.maybeChoose(logId, from);
     if (!hasLogId(logId)) return;
     if (areOtherLogs(logId, this.logId)) return this.maybeLeave(logId);
-    const { epochs, position } = this.parts.chat;
+    const { epochs, position } = this.context.chat;
     // At least one of two forked servers can detect the fork from where the other's log ends, and says so in `Declined`.
     const isForked =
       (tip && epochs.forksFrom(tip, position)) ?? (message.type === 'Declined' && message.isForked ? true : undefined);
@@ -113,7 +113,7 @@ export class PeerLogs {
     if (known?.logId === logId) return known;
     if (areOtherLogs(logId, this.logId)) {
       const text = `server ${from} has another log (log ID ${logId}, here ${this.logId}): ignoring its messages`;
-      this.parts.log('warn', text);
+      this.context.log('warn', text);
     }
     const peerLog = { logId, isForked: false, led: undefined, leads: false };
     this.peerLogs.set(from, peerLog);
@@ -122,7 +122,7 @@ export class PeerLogs {
 
   /** Tracks how long the peer has led. A leader without a majority steps down after an election timeout, even after a suspend. */
   private noteLeading(peerLog: PeerLog, { ballot }: Heartbeat): void {
-    const { clock, limits } = this.parts.options;
+    const { clock, limits } = this.context.options;
     const nowMs = clock.monotonicMs();
     if (!peerLog.led || !sameBallot(peerLog.led.ballot, ballot)) peerLog.led = { ballot, sinceMs: nowMs };
     peerLog.leads = nowMs - peerLog.led.sinceMs > 2 * limits.paxos.electionTimeoutMs;
@@ -130,7 +130,7 @@ export class PeerLogs {
 
   /** Chooses a log to join once it is clear which one is the cluster's. The first peer to respond may be from an earlier cluster. */
   private maybeChoose(logId: string, from: number): void {
-    const { chat, view } = this.parts;
+    const { chat, view } = this.context;
     const { standing, incarnation, leader } = view();
     const having = this.peersWith((peerLog) => peerLog.logId === logId).length;
     const isOffered = hasLogId(logId) && continues(logId, chat.logId);
@@ -150,19 +150,19 @@ export class PeerLogs {
   private maybeLeave(logId: string): void {
     if (!this.areMajority(this.peersWith((peerLog) => peerLog.logId === logId))) return;
     const reason = `this server's log (ID ${this.logId}) is not the one that a majority of the cluster has (ID ${logId})`;
-    this.parts.send({ type: 'damaged', reason });
+    this.context.send({ type: 'damaged', reason });
   }
 
   private maybeLeaveFork(): void {
     const { forked } = this;
     if (!this.areMajority(forked)) return;
     const reason = `the history here differs from that of servers ${forked.join(', ')}, since one side was rolled back`;
-    this.parts.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
-    this.parts.send({ type: 'damaged', reason });
+    this.context.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
+    this.context.send({ type: 'damaged', reason });
   }
 
   private areMajority(peers: readonly number[]): boolean {
-    const { servers } = this.parts.view();
+    const { servers } = this.context.view();
     return 2 * peers.filter((id) => servers.includes(id)).length > servers.length;
   }
 

@@ -14,8 +14,8 @@
 import { areSameLog } from '../../chat/log-id';
 import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, type Snapshot } from '../../store/data-folder/snapshot-file';
+import type { ServerContext } from '../context';
 import type { Checkpoints } from '../disk/checkpoints';
-import type { ServerParts } from '../parts';
 import { Fetching, Sources } from './fetching';
 
 /** Backoff for a peer that has no newer snapshot, in request timeouts. */
@@ -55,13 +55,13 @@ export class Restoring {
   private readonly fetched = new Map<string, FileInfo>();
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
   ) {
-    const { id, servers } = parts.options;
+    const { id, servers } = context.options;
     this.sources = new Sources(servers.filter((peer) => peer !== id));
     this.fetching = new Fetching(
-      parts,
+      context,
       this.sources,
       (file) => this.onFetched(file),
       (file, isCertain) => this.onGone(file, isCertain),
@@ -87,9 +87,9 @@ export class Restoring {
   /** Starts a restore from a snapshot, because `peer` no longer has the rounds that this server lacks. */
   start(peer: number): void {
     // A server must not write to its data folder until its peers have recorded that it exists (paxos/identity.ts).
-    if (this.active || this.parts.view().standing === 'new') return;
-    this.parts.log('info', `this server is too far behind: asking server ${peer} for a snapshot`);
-    this.findSnapshot(this.begin(this.parts.view().committed), peer);
+    if (this.active || this.context.view().standing === 'new') return;
+    this.context.log('info', `this server is too far behind: asking server ${peer} for a snapshot`);
+    this.findSnapshot(this.begin(this.context.view().committed), peer);
   }
 
   /** Starts fetching a replacement for a damaged or missing file. */
@@ -97,7 +97,7 @@ export class Restoring {
     if (this.damaged.has(file.name)) return;
     if (this.sources.count === 0) return this.giveUp(file.name);
     this.damaged.set(file.name, { file, againAtMs: undefined, refusedBy: 'nobody' });
-    this.parts.log('warn', `${file.name} is damaged or missing: fetching it from another server`);
+    this.context.log('warn', `${file.name} is damaged or missing: fetching it from another server`);
     this.fetching.add([file]);
   }
 
@@ -107,10 +107,10 @@ export class Restoring {
     if (!this.active) this.requestAgain();
     if (!job) return;
     // The job is obsolete if a peer supplied the missing rounds or files after all.
-    const isOver = this.active ? this.parts.view().committed > (job.committed ?? 0) : this.damaged.size === 0;
+    const isOver = this.active ? this.context.view().committed > (job.committed ?? 0) : this.damaged.size === 0;
     if (isOver) return this.stop();
-    const { requestTimeoutMs } = this.parts.options.limits.paxos;
-    if (job.requested && job.requested.atMs <= this.parts.nowMs() - 2 * requestTimeoutMs)
+    const { requestTimeoutMs } = this.context.options.limits.paxos;
+    if (job.requested && job.requested.atMs <= this.context.nowMs() - 2 * requestTimeoutMs)
       this.backOff(job, job.requested.peer);
     if (!job.file || (job.snapshot && job.missing.size === 0)) this.findSnapshot(job);
   }
@@ -155,7 +155,7 @@ export class Restoring {
 
   private requestAgain(): void {
     for (const damage of this.damaged.values()) {
-      if (damage.againAtMs === undefined || damage.againAtMs > this.parts.nowMs()) continue;
+      if (damage.againAtMs === undefined || damage.againAtMs > this.context.nowMs()) continue;
       damage.againAtMs = undefined;
       this.fetching.add([damage.file]);
     }
@@ -164,9 +164,9 @@ export class Restoring {
   /** Installs the snapshot, now that it and all its segments are on disk. */
   private complete(job: Job, snapshot: Snapshot, from: number): void {
     // When only replacing a segment, wait until this server has committed the rounds before the snapshot, which will be soon.
-    if (job.committed === undefined && this.parts.view().committed < snapshot.round) return this.backOff(job, from);
+    if (job.committed === undefined && this.context.view().committed < snapshot.round) return this.backOff(job, from);
     this.stop();
-    this.parts.restored(snapshot);
+    this.context.restored(snapshot);
     // Work that waits for a damaged file starts again. If it still needs the file, that is fetched again.
     for (const name of this.damaged.keys()) this.onRepaired(name);
   }
@@ -181,14 +181,14 @@ export class Restoring {
   }
 
   private open(job: Job, file: FileInfo): void {
-    this.parts.files.runOnce(
+    this.context.files.runOnce(
       () => openSnapshot(file),
       (opened = { bad: 'it is damaged' }) => {
         if (this.job !== job || job.file !== file) return;
-        const isOther = !('bad' in opened) && !areSameLog(opened.chat, this.parts.chat);
+        const isOther = !('bad' in opened) && !areSameLog(opened.chat, this.context.chat);
         const snapshot = isOther ? { bad: 'it does not continue the log of this server' } : opened;
         if ('bad' in snapshot) {
-          this.parts.log('warn', `cannot use ${file.name}: ${snapshot.bad}`);
+          this.context.log('warn', `cannot use ${file.name}: ${snapshot.bad}`);
           job.file = undefined;
           // Back off from this peer, which may be running another version.
           return this.backOff(job, job.offeredBy);
@@ -223,9 +223,9 @@ export class Restoring {
   private onRefused(damage: Damage, isCertain: boolean): void {
     const { name } = damage.file;
     // Only a segment needs repair. A damaged snapshot can be dropped: there is a second one, and the next is written soon.
-    if (!this.parts.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
+    if (!this.context.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
-    damage.againAtMs = this.parts.nowMs() + this.backoffMs;
+    damage.againAtMs = this.context.nowMs() + this.backoffMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }
 
@@ -248,28 +248,28 @@ export class Restoring {
   /** Marks the file as lost, so that work continues without it. Fetching it is still retried periodically. */
   private giveUp(name: string): void {
     const text = `${name} is damaged or missing, and no other server has it: its messages cannot be read; run synod verify`;
-    if (this.parts.files.onLost(name)) this.parts.log('warn', text);
+    if (this.context.files.onLost(name)) this.context.log('warn', text);
   }
 
   private onRepaired(name: string): void {
     this.damaged.delete(name);
-    this.parts.files.onRepaired(name);
+    this.context.files.onRepaired(name);
   }
 
-  private findSnapshot(job: Job, peer = this.sources.next(this.parts.nowMs(), [])): void {
+  private findSnapshot(job: Job, peer = this.sources.next(this.context.nowMs(), [])): void {
     // Wait while unused files are being removed, because the peer's snapshot might list one of them.
     if (job.requested || peer === undefined || this.checkpoints.removing) return;
-    job.requested = { peer, atMs: this.parts.nowMs() };
-    this.parts.send({ type: 'request', to: peer, message: { type: 'FindSnapshot' } });
+    job.requested = { peer, atMs: this.context.nowMs() };
+    this.context.send({ type: 'request', to: peer, message: { type: 'FindSnapshot' } });
   }
 
   /** Puts the peer in backoff. */
   private backOff(job: Job, peer: number): void {
     job.requested = undefined;
-    this.sources.backOff(peer, this.parts.nowMs(), this.backoffMs);
+    this.sources.backOff(peer, this.context.nowMs(), this.backoffMs);
   }
 
   private get backoffMs(): number {
-    return BACKOFF_TIMEOUTS * this.parts.options.limits.paxos.requestTimeoutMs;
+    return BACKOFF_TIMEOUTS * this.context.options.limits.paxos.requestTimeoutMs;
   }
 }

@@ -27,11 +27,11 @@ import {
   unpackBusy,
 } from '../../protocol/wire/pushes';
 import { editedMessage, type Missed, readMissed } from '../../store/history/reading';
-import { unlessDamaged, type Work } from '../../store/journal/work';
+import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { AssignedClient } from '../clients/assigned';
 import { presentViewOf } from '../clients/delivery';
-import type { ServerParts } from '../parts';
-import { type Due, dueOf, endedNotification, isLost } from './due';
+import type { ServerContext } from '../context';
+import { type Due, dueOf, endedNotification, isLost } from './next-push';
 import { findNotifications, notifyingRanges } from './recipients';
 
 /** The maximum number of pushes in one response. */
@@ -73,25 +73,25 @@ export class PushRequests {
   private readonly gateways = new Map<AssignedClient, Gateway>();
   private readonly activities = new WeakMap<AssignedClient, TokenBucket>();
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   /** Proposes a client's change of activity, but only if the person has subscriptions and the change can affect their pushes. */
   onActive(client: AssignedClient, on: boolean): void {
-    const { chat, logClock, propose } = this.parts;
+    const { chat, logClock, propose } = this.context;
     const { active, subscriptions } = chat.table(Pushes).of(client.person) ?? {};
     if (!active || !subscriptions) return;
     const isHere = active.session === client.session && active.on;
     const isRecent = Math.abs(logClock.now.time - active.at) < ACTIVE_MS / 4;
     const wasNotified = subscriptions.some(({ notifications }) => (notifications.at(-1)?.time ?? 0) > active.at);
     if (on ? isHere && isRecent && !wasNotified : !isHere) return;
-    const nowMs = this.parts.nowMs();
+    const nowMs = this.context.nowMs();
     const bucket = this.activities.get(client) ?? new TokenBucket(ACTIVE_PER_SECOND, ACTIVE_AT_ONCE, nowMs);
     this.activities.set(client, bucket);
     if (bucket.take(1, nowMs)) propose([encodeEntry({ type: 'active', session: client.session, on })]);
   }
 
   onApplied({ runs }: Applied): void {
-    const { chat, clients, sendTo } = this.parts;
+    const { chat, clients, sendTo } = this.context;
     const { touched, size } = chat.table(Pushes);
     for (const [client, gateway] of this.gateways) {
       if (clients.get(client.assignment) !== client) {
@@ -107,7 +107,7 @@ export class PushRequests {
   }
 
   onQuery(client: AssignedClient): void {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const isSender = presentSender(chat) === client.session;
     const pushes = chat.table(Pushes);
     const people = isSender ? (this.gateways.get(client)?.people ?? new Set(pushes.byPerson.keys())) : undefined;
@@ -115,7 +115,7 @@ export class PushRequests {
   }
 
   *read(client: AssignedClient, { after, busy }: PushesRequest): Work<PushWork> {
-    const { chat, history, options } = this.parts;
+    const { chat, history, options } = this.context;
     const { people } = this.gateways.get(client) ?? {};
     const pushes = chat.table(Pushes);
     const from = Math.max(after, pushes.sender.position);
@@ -140,7 +140,7 @@ export class PushRequests {
     work: PushWork,
     shown: Filter,
   ): { readonly answer: PushesAnswer; readonly lookedAt: number } {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const present = presentSender(chat);
     const isSender = present === client.session && this.gateways.get(client)?.people !== undefined;
     const events = isSender ? eventsOf(shown(work.missed.events.map(runOf))) : [];
@@ -162,13 +162,13 @@ export class PushRequests {
   }
 
   private situation(): string {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     return `${presentSender(chat)} ${chat.table(Pushes).size > 0}`;
   }
 
   /** Rechecks a chosen push: during the disk read, its recipient may have lost access to the room, or the subscription. */
   private stillHolds({ subscriber: { person }, subscription, due }: Chosen): boolean {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const subscriber = chat.table(Pushes).of(person);
     const isThere = subscriber?.subscriptions.some(({ number }) => number === subscription.number);
     return isThere === true && !(due.type === 'message' && isLost(chat, person, due.notification));
@@ -179,7 +179,7 @@ export class PushRequests {
    * person's limit. Otherwise somebody who resubscribes repeatedly could take up the sender's whole capacity.
    */
   private choose(people: Set<PersonKey>, busy: Busy): { chosen: readonly Chosen[]; againMs: number } {
-    const { chat, logClock } = this.parts;
+    const { chat, logClock } = this.context;
     const { time } = logClock.now;
     const max = Math.min(MAX_PUSHES, MAX_IN_FLIGHT - busy.size);
     const chosen: Chosen[] = [];
@@ -209,7 +209,7 @@ export class PushRequests {
   }
 
   private pushOf({ subscriber, subscription, due }: Chosen, messages: PushWork['messages'], shown: Filter): DuePush {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const { number, endpoint, p256dh, auth, form } = subscription;
     const { person } = subscriber;
     const { number: owner, nick } = chat.people.get(person) as Person;

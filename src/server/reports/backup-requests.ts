@@ -3,7 +3,7 @@ import type { RequestId } from '../../paxos/effects';
 import type { PaxosReply } from '../../paxos/messages';
 import type { Replica } from '../../paxos/replica';
 import type { PeerEnvelope } from '../../protocol/wire/peer';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 import type { FileSender } from '../peers/file-sender';
 
 /** The sender ID that marks a request from `synod backup`. */
@@ -19,25 +19,25 @@ export function isBackupMessage(
 }
 
 export function answerBackup(
-  parts: ServerParts,
+  context: ServerContext,
   replica: Pick<Replica, 'committedValues'>,
   files: FileSender,
   request: BackupRequest,
   requestId: RequestId,
 ): void {
-  const reply = (message: PaxosReply) => parts.send({ type: 'reply', to: BACKUP, requestId, message });
+  const reply = (message: PaxosReply) => context.send({ type: 'reply', to: BACKUP, requestId, message });
   switch (request.type) {
     case 'FindSnapshot':
       return files.onFindSnapshot(BACKUP, requestId);
     case 'FetchChunk':
       return files.onFetchChunk(BACKUP, request, requestId);
     case 'Forward':
-      parts.propose(request.commands);
+      context.propose(request.commands);
       return reply({ type: 'Taken', serial: request.serial });
     case 'RequestValue': {
       const { from } = request;
-      const { first, committed } = parts.view();
-      const { pageRounds, pageBytes } = parts.options.limits.paxos;
+      const { first, committed } = context.view();
+      const { pageRounds, pageBytes } = context.options.limits.paxos;
       let bytes = 0;
       const values = replica.committedValues(from, from < first ? 0 : pageRounds).filter(({ value }, at) => {
         bytes += value.length;

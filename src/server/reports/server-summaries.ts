@@ -2,7 +2,7 @@
 import type { PeerView, ReplicaView } from '../../paxos/view';
 import type { ServerSummary, SummaryState } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 
 /** A connected peer counts as silent after this many election timeouts. It is long because servers send little without a leader. */
 const SILENT_TIMEOUTS = 3;
@@ -13,37 +13,37 @@ const SILENT_TIMEOUTS = 3;
 const CLOSED_HEARTBEATS = 2;
 
 /** All servers, in order of their ids. */
-export function serverSummaries(parts: ServerParts): readonly ServerSummary[] {
-  const { options, clients, startedAtMs } = parts;
-  const view = parts.view();
-  const nowMs = parts.nowMs();
+export function serverSummaries(context: ServerContext): readonly ServerSummary[] {
+  const { options, clients, startedAtMs } = context;
+  const view = context.view();
+  const nowMs = context.nowMs();
   const max = Math.max(view.committed, ...view.peers.map(({ committed }) => committed));
   const own = {
     id: options.id,
-    state: parts.state(),
+    state: context.state(),
     committed: view.committed,
     lag: max - view.committed,
     clients: clients.size,
     silentMs: 0,
-    erased: parts.erasedOn(options.id),
+    erased: context.erasedOn(options.id),
   };
   const others = view.peers.map((peer) => {
     const silentMs = Math.round(nowMs - Math.max(peer.lastHeardMs, startedAtMs));
     const { id, committed } = peer;
-    const state = stateOf(peer, silentMs, view, parts);
+    const state = stateOf(peer, silentMs, view, context);
     // The clients of a silent server have moved to others.
     const served = state === 'silent' ? 0 : peer.clients;
-    return { id, state, committed, lag: max - committed, clients: served, silentMs, erased: parts.erasedOn(id) };
+    return { id, state, committed, lag: max - committed, clients: served, silentMs, erased: context.erasedOn(id) };
   });
   return [own, ...others].sort((one, other) => one.id - other.id);
 }
 
-function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, parts: ServerParts): SummaryState {
-  const { paxos, server } = parts.options.limits;
+function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, context: ServerContext): SummaryState {
+  const { paxos, server } = context.options.limits;
   const timeoutMs = peer.connected ? SILENT_TIMEOUTS * paxos.electionTimeoutMs : CLOSED_HEARTBEATS * paxos.heartbeatMs;
   if (silentMs >= timeoutMs) return 'silent';
   if (!peer.voting) return 'recovering';
-  if (parts.differing().includes(peer.id)) return 'differs';
+  if (context.differing().includes(peer.id)) return 'differs';
   if (view.leader === peer.id) return 'leader';
   return peer.committed + server.servingLagRounds < view.committed ? 'catching-up' : 'follower';
 }

@@ -15,10 +15,10 @@ import { hasLogId } from '../../chat/log-id';
 import { type Block, blocksOfRuns, encodeBlocks, runsOf } from '../../store/history/block';
 import { readBlocks } from '../../store/history/damage';
 import { Events, type SegmentInfo } from '../../store/history/segment';
-import { isIndex } from '../../store/history/targets';
-import type { Work } from '../../store/journal/work';
+import { isIndex } from '../../store/history/target-index';
+import type { Work } from '../../store/journal/file-tasks';
 import type { Find, IndexResult, IndexTask, Progress } from '../../store/search/tasks';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 
 /** Events per indexing task, unless `endOfStep` extends it. Kept small because a search waits for the running task. */
 const STEP_EVENTS = 4096;
@@ -60,15 +60,15 @@ export class Indexer {
   private lastTask = 0;
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly isServing: () => boolean,
   ) {
-    this.addAtMs = this.parts.nowMs() + PAUSE_MS;
+    this.addAtMs = this.context.nowMs() + PAUSE_MS;
   }
 
   /** Whether the index has applied the erasure at this round, and so contains nothing deleted before it. */
   hasErased(round: number): boolean {
-    return round === 0 || (this.progress?.logId === this.parts.chat.logId && this.progress.erased >= round);
+    return round === 0 || (this.progress?.logId === this.context.chat.logId && this.progress.erased >= round);
   }
 
   /** Queues the round's erasure, if any, for the index. @param after the round of the previous erasure */
@@ -79,15 +79,15 @@ export class Indexer {
 
   /** Runs a search once the index has caught up, or after a timeout. @param make builds the task at that moment */
   find(make: () => Find, then: (result: IndexResult) => void): void {
-    const { position } = this.parts.history;
+    const { position } = this.context.history;
     const start = () => this.run(make(), then);
-    this.waiting = [...this.waiting, { position, sinceMs: this.parts.nowMs(), start }];
+    this.waiting = [...this.waiting, { position, sinceMs: this.context.nowMs(), start }];
     this.tick();
   }
 
   /** Whether an index with this progress was built from a prefix of this server's log. */
   isOfThisLog({ logId, position, epoch, erased }: Progress): boolean {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const isAhead = position > chat.position || erased > chat.lastErasure.round;
     return logId === chat.logId && !isAhead && (position === 0 || chat.epochs.at(position) === epoch);
   }
@@ -106,8 +106,8 @@ export class Indexer {
   }
 
   tick(): void {
-    const nowMs = this.parts.nowMs();
-    const { position } = this.parts.history;
+    const nowMs = this.context.nowMs();
+    const { position } = this.context.history;
     if (nowMs >= this.second.untilMs)
       this.second = { untilMs: nowMs + 1000, position, isFlood: position - this.second.position > FLOOD_EVENTS };
     if (this.waiting.length > 0) this.release(nowMs);
@@ -132,8 +132,8 @@ export class Indexer {
   }
 
   private next(nowMs: number): IndexTask | undefined {
-    const { progress, parts } = this;
-    const { logId, lastErasure, position } = parts.chat;
+    const { progress, context } = this;
+    const { logId, lastErasure, position } = context.chat;
     if (!hasLogId(logId)) return undefined;
     const isDue = this.waiting.length > 0 || (nowMs >= this.addAtMs && !this.second.isFlood);
     const hasWork = this.waiting.length > 0 || position - (progress?.position ?? 0) >= FEW_EVENTS;
@@ -156,7 +156,7 @@ export class Indexer {
 
   /** The task that indexes the next events after position `after`; undefined while their segment is still being read. */
   private nextMessages(after: number, nowMs: number): IndexTask | undefined {
-    const { history, chat } = this.parts;
+    const { history, chat } = this.context;
     const source = history.sources.find(({ through }) => through > after) as SegmentInfo | Events;
     const all = source instanceof Events ? source.searchedAfter(after).filter(isOfRoom) : this.blocksOf(source);
     if (!all) return undefined;
@@ -178,23 +178,23 @@ export class Indexer {
       this.segment = { name: info.name, blocks };
     };
     // Look the segment up on each attempt: it may have been replaced by the time a read of a damaged file is retried.
-    const reading = () => readRooms(this.parts.history.segments.filter(({ name }) => name === info.name));
+    const reading = () => readRooms(this.context.history.segments.filter(({ name }) => name === info.name));
     this.isReading = true;
-    if (!this.parts.files.read(reading, onRead, onRead)) this.isReading = false;
+    if (!this.context.files.read(reading, onRead, onRead)) this.isReading = false;
     return undefined;
   }
 
   /** Backs off only if the same failure repeats. A first failure may be due to a damaged index, which the rebuild fixes. */
   private onFailure(failure: string): void {
-    if (failure === this.lastFailure) this.failedUntilMs = this.parts.nowMs() + PAUSE_MS;
-    else this.parts.log('warn', `rebuilding the search index: ${failure}`);
+    if (failure === this.lastFailure) this.failedUntilMs = this.context.nowMs() + PAUSE_MS;
+    else this.context.log('warn', `rebuilding the search index: ${failure}`);
     this.lastFailure = failure;
   }
 
   private run(task: IndexTask, then: (result: IndexResult) => void): void {
     this.lastTask += 1;
     this.running.set(this.lastTask, then);
-    this.parts.send({ type: 'index', id: this.lastTask, task });
+    this.context.send({ type: 'index', id: this.lastTask, task });
   }
 }
 

@@ -9,7 +9,7 @@ import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
 import type { History } from '../../store/history/history';
 import { editedMessage } from '../../store/history/reading';
-import { unlessDamaged, type Work } from '../../store/journal/work';
+import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { SearchHit } from '../../store/search/tasks';
 
 /** The keys of the rooms and conversations that a person may read. The audit room is left out: it is searched only when named. */

@@ -10,8 +10,8 @@ import type { StoredState } from '../../paxos/effects';
 import { HistoryError } from '../history/bytes';
 import { checkHistory, type HistoryCheck } from '../history/check';
 import type { Hole } from '../history/damage';
+import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
-import { finish } from '../journal/work';
 import type { Snapshot } from './snapshot-file';
 import { openStored } from './stored';
 

@@ -11,8 +11,8 @@ import { count, fromRow, listOf, type Of, record, SchemaError, toRow } from '../
 import { type Bad, pack, unpack } from '../../protocol/wire/msgpack';
 import { History } from '../history/history';
 import { SegmentInfo } from '../history/segment';
+import { call, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES, type KeptFile } from '../journal/storage';
-import { call, type Work } from '../journal/work';
 
 const VERSION = 1;
 /** The maximum number of sessions and rooms in one chunk. A chunk holds fewer if they are large. */

@@ -1,8 +1,8 @@
 /** Loads and checks a server's stored data at startup. */
 import type { StoredState } from '../../paxos/effects';
 import type { Bad } from '../../protocol/wire/msgpack';
+import { finish, unlessDamaged } from '../journal/file-tasks';
 import { type KeptFile, type Storage, StorageError } from '../journal/storage';
-import { finish, unlessDamaged } from '../journal/work';
 import { openSnapshot, type Snapshot } from './snapshot-file';
 
 export interface StoredServer {

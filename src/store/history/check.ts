@@ -3,7 +3,7 @@
  * segments sequentially.
  */
 import type { Floor } from '../../chat/erasure';
-import { call, type Work } from '../journal/work';
+import { call, type Work } from '../journal/file-tasks';
 import { type Block, runsOf } from './block';
 import { type Hole, type Moment, readBlocks } from './damage';
 import type { SegmentInfo } from './segment';

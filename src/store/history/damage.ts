@@ -4,8 +4,8 @@
  */
 import type { EventRun } from '../../chat/events';
 import { Texts } from '../../chat/text';
+import { call, unlessDamaged, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../journal/storage';
-import { call, unlessDamaged, type Work } from '../journal/work';
 import { type Block, blocksIn, readBlock } from './block';
 import { ByteReader, HistoryError } from './bytes';
 import { CHUNK_BYTES, Events, inOrder, keepSegment, openSegment, type Segment, type SegmentInfo } from './segment';

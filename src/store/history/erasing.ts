@@ -2,12 +2,12 @@
 import { isOfFile, keyOfFile } from '../../chat/attachments';
 import type { Erasure, MovedFloor } from '../../chat/erasure';
 import { scrub } from '../../chat/scrub';
-import { unlessDamaged, type Work } from '../journal/work';
+import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { type Block, blocksOfRuns, runsOf } from './block';
 import { readBlocks } from './damage';
 import type { History } from './history';
 import { hashOf, inOrder, keepSegment, lowest, Segment, type SegmentInfo } from './segment';
-import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './targets';
+import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './target-index';
 
 /** Consecutive segments and the segment that replaces them. `by` is undefined if nothing is left of them. */
 export interface Replacement {
@@ -87,7 +87,7 @@ function* touchedBy(
   if (erasure.hasAuthors) return new Set(segments);
   const touched = new Set<SegmentInfo>();
   const firstWith = (position: number) => lowest(segments.length, (at) => (segments[at]?.through ?? 0) >= position);
-  /** The key hashes of the affected target indexes (targets.ts) and uploaded files. */
+  /** The key hashes of the affected target indexes (target-index.ts) and uploaded files. */
   const keys = new Set<number>();
   let oldest = segments.length;
   for (const { room, index, position } of erasure.messages) {

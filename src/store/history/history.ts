@@ -5,7 +5,7 @@
 import { Erasure, type StoredErasure } from '../../chat/erasure';
 import type { Applied, EventRun } from '../../chat/events';
 import { invariant } from '../../lib/assert';
-import type { Work } from '../journal/work';
+import type { Work } from '../journal/file-tasks';
 import type { Rewritten } from './erasing';
 import { Events, openSegment, type Segment, type SegmentInfo } from './segment';
 

@@ -3,12 +3,12 @@
 import { keyOfFile } from '../../chat/attachments';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/events';
 import { ALL_MESSAGE_KINDS } from '../../chat/kinds';
+import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { isDamagedFile } from '../journal/storage';
-import { unlessDamaged, type Work } from '../journal/work';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
 import { hashOf, lowest, type RoomPart } from './segment';
-import { INDEXED_MESSAGES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './targets';
+import { INDEXED_MESSAGES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './target-index';
 
 /** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */
 const OTHER_EVENTS_PER_MESSAGE = 3;

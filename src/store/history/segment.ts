@@ -17,11 +17,11 @@ import { Digest } from '../../chat/digest';
 import { type EventRun, lastPositionOf, sliceRun } from '../../chat/events';
 import { SEARCHED } from '../../chat/kinds';
 import { count, type Of, record, text } from '../../lib/schema';
+import { call, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../journal/storage';
-import { call, type Work } from '../journal/work';
 import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, blocksOfRuns, writeBlock } from './block';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
-import { indexKey, isIndex, TargetIndex } from './targets';
+import { indexKey, isIndex, TargetIndex } from './target-index';
 
 /** A chunk is closed once it reaches this size. Segments are always read in whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;
@@ -182,7 +182,7 @@ interface RoomEvents {
   /** The full blocks. `writer` holds the unfinished one. */
   readonly blocks: Block[];
   readonly writer: BlockWriter;
-  /** Set if this entry is not a room, but an index of the edits, reactions and replies to a range of messages (targets.ts). */
+  /** Set if this entry is not a room, but an index of the edits, reactions and replies to a range of messages (target-index.ts). */
   readonly index: TargetIndex | undefined;
   /** The position of the room's last searchable event. 0 if there is none, and for a target index. */
   lastSearched: number;

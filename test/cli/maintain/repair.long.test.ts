@@ -22,9 +22,9 @@ import { loadStored } from '../../../src/store/data-folder/stored';
 import { History } from '../../../src/store/history/history';
 import { readPage } from '../../../src/store/history/reading';
 import { writeSegment } from '../../../src/store/history/segment';
+import { finish } from '../../../src/store/journal/file-tasks';
 import { openStorage } from '../../../src/store/journal/server-storage';
 import { StorageError } from '../../../src/store/journal/storage';
-import { finish } from '../../../src/store/journal/work';
 import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 
 const MESSAGES = 600;

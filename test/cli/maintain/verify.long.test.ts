@@ -12,9 +12,9 @@ import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { History } from '../../../src/store/history/history';
 import { type SegmentInfo, writeSegment } from '../../../src/store/history/segment';
+import { finish } from '../../../src/store/journal/file-tasks';
 import { openStorage } from '../../../src/store/journal/server-storage';
 import type { Storage } from '../../../src/store/journal/storage';
-import { finish } from '../../../src/store/journal/work';
 import { personKey, sessionId } from '../../people';
 import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 

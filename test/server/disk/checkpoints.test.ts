@@ -48,12 +48,12 @@ class Server extends ServerHarness {
 
 /** No segment can be read, and no peer answers. */
 function damageSegments(server: Server) {
-  const parts = server.core as unknown as { readonly files: FileWork; readonly restoring: Restoring };
-  const requested = jest.spyOn(parts.restoring, 'repair').mockReturnValue(undefined);
+  const context = server.core as unknown as { readonly files: FileWork; readonly restoring: Restoring };
+  const requested = jest.spyOn(context.restoring, 'repair').mockReturnValue(undefined);
   const reading = jest.spyOn(server.storage, 'read').mockImplementation(async (file) => {
     throw new StorageError('damaged-file', 'it is damaged', { file });
   });
-  return { parts, requested, reading };
+  return { context, requested, reading };
 }
 
 const step = fc.record({
@@ -88,7 +88,7 @@ test('a server that writes its files late writes the same ones, though rooms hav
 
 test('a server that waits long for a damaged segment writes the same snapshots in the end, and no other ones before', async () => {
   const [whole, damaged] = [new Server(), new Server()];
-  const { parts, requested, reading } = damageSegments(damaged);
+  const { context, requested, reading } = damageSegments(damaged);
   const talk = async (times: number) => {
     for (let time = 0; time < times; time += 1) {
       for (const server of [whole, damaged]) {
@@ -103,7 +103,7 @@ test('a server that waits long for a damaged segment writes the same snapshots i
   expect(early).toBeLessThan(whole.snapshots.size);
   expect(requested).toHaveBeenCalled();
   reading.mockRestore();
-  for (const [{ name }] of requested.mock.calls) parts.files.onRepaired(name);
+  for (const [{ name }] of requested.mock.calls) context.files.onRepaired(name);
   await talk(6);
   expect(damaged.snapshots.size).toBeGreaterThan(early);
   for (const [round, name] of damaged.snapshots) expect(name).toBe(whole.snapshots.get(round));

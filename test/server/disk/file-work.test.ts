@@ -1,7 +1,7 @@
 /** Work on files: only a few readings run at the same time, in order, and work waits for damaged files. */
 import { FileWork } from '../../../src/server/disk/file-work';
+import { call, type Work } from '../../../src/store/journal/file-tasks';
 import { StorageError } from '../../../src/store/journal/storage';
-import { call, type Work } from '../../../src/store/journal/work';
 
 const NOTHING = new Uint8Array(0);
 const DAMAGE = new StorageError('damaged-file', 'it is damaged', { file: 'a file' });

@@ -100,7 +100,7 @@ test.each(['missing', 'damaged'])('a segment stays while its replacement is %s, 
   await cluster.startServer(own);
   await cluster.pass(1000);
   expect(await disk.list('history')).toContain(old);
-  const erasedOn = (id: number) => (cluster.core(id) as unknown as Opened).parts.erasedOn(id);
+  const erasedOn = (id: number) => (cluster.core(id) as unknown as Opened).context.erasedOn(id);
   expect(erasedOn(own)).toBe(0);
   for (const id of peers) await cluster.startServer(id);
   await cluster.until('the erasure', () => erasedOn(own) > 0);

@@ -5,8 +5,8 @@ import { VirtualCluster } from '../virtual';
 /** Changes the state of these servers, as a wrong log would. Two servers with the same mark have the same state. */
 function spoil(cluster: VirtualCluster, marks: Readonly<Record<number, string>>): void {
   for (const [id, mark] of Object.entries(marks)) {
-    const { parts } = cluster.core(Number(id)) as unknown as { readonly parts: { readonly chat: ChatMachine } };
-    parts.chat.chain = mark.repeat(16);
+    const { context } = cluster.core(Number(id)) as unknown as { readonly context: { readonly chat: ChatMachine } };
+    context.chat.chain = mark.repeat(16);
   }
 }
 

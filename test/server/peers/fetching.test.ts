@@ -1,10 +1,10 @@
 /** Files that come from peers: each from one peer, whatever the others say, and however slow or wrong they are. */
 import { createHash } from 'node:crypto';
 import type { FetchChunk, FileChunk, FileInfo } from '../../../src/protocol/wire/peer';
+import type { ServerContext, ServerEffect } from '../../../src/server/context';
 import { FileWork } from '../../../src/server/disk/file-work';
-import type { ServerEffect, ServerParts } from '../../../src/server/parts';
 import { Fetching, Sources } from '../../../src/server/peers/fetching';
-import { executeTask } from '../../../src/store/journal/work';
+import { executeTask } from '../../../src/store/journal/file-tasks';
 import { LIMITS } from '../harness';
 import { storageOn } from '../storage';
 
@@ -37,8 +37,14 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
   const effects: ServerEffect[] = [];
   const send = (effect: ServerEffect) => effects.push(effect);
   const work = new FileWork(send, LIMITS.server, () => {});
-  const log: ServerParts['log'] = (level, text) => send({ type: 'log', level, text });
-  const parts = { nowMs: () => nowMs, log, options: { limits: LIMITS }, files: work, send } as unknown as ServerParts;
+  const log: ServerContext['log'] = (level, text) => send({ type: 'log', level, text });
+  const context = {
+    nowMs: () => nowMs,
+    log,
+    options: { limits: LIMITS },
+    files: work,
+    send,
+  } as unknown as ServerContext;
   const fetched: string[] = [];
   const gone: string[] = [];
   /** Who was asked for what, in order. */
@@ -46,7 +52,7 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
   const logs: string[] = [];
   const sources = new Sources(peers.map((_, at) => at + 1));
   const fetching = new Fetching(
-    parts,
+    context,
     sources,
     ({ name }) => fetched.push(name),
     ({ name }, isCertain) => gone.push(isCertain ? name : `${name}?`),

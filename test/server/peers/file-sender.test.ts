@@ -1,8 +1,8 @@
 /** What peers that lack files get from a server, and when. */
 
 import type { FileChunk } from '../../../src/protocol/wire/peer';
-import type { ServerEffect } from '../../../src/server/parts';
-import { executeTask } from '../../../src/store/journal/work';
+import type { ServerEffect } from '../../../src/server/context';
+import { executeTask } from '../../../src/store/journal/file-tasks';
 import { LIMITS, ServerHarness, say } from '../harness';
 
 const TRANSFER_CHUNK_BYTES = 3000;

@@ -1,7 +1,7 @@
 import { EXIT } from '../../../src/lib/exit';
 import { encodeEntry } from '../../../src/protocol/wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
-import type { ServerParts } from '../../../src/server/parts';
+import type { ServerContext } from '../../../src/server/context';
 import { Members } from '../../../src/server/peers/members';
 import { ServerHarness } from '../harness';
 
@@ -10,7 +10,7 @@ const NEXT_VERSION = OLDEST_VERSION + 1;
 /** Server 1 leads 1, 2 and 3. */
 function leader(version: number, generation?: number) {
   const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
-  const parts = {
+  const context = {
     options: { generation, maxVersion: NEXT_VERSION, limits: { server: { retryMs: 100 } } },
     chat: { logId: 'a', cluster: { version } },
     view: () => ({ role: 'leader', generation: 0, committed: 5, peers: [{ id: 2 }, { id: 3 }] }),
@@ -18,7 +18,7 @@ function leader(version: number, generation?: number) {
     log: (level: string, text: string) => send({ type: 'log', level, text }),
     propose,
   };
-  return { members: new Members(parts as unknown as ServerParts, issueTicket), propose, issueTicket, send };
+  return { members: new Members(context as unknown as ServerContext, issueTicket), propose, issueTicket, send };
 }
 
 test('a version is proposed once all members speak it on their present connection, and again after a while', () => {

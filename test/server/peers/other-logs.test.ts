@@ -5,8 +5,8 @@ import { areSameLog, hasLogId } from '../../../src/chat/log-id';
 import { ChatMachine } from '../../../src/chat/machine';
 import { History } from '../../../src/store/history/history';
 import { type Events, writeSegment } from '../../../src/store/history/segment';
+import { finish } from '../../../src/store/journal/file-tasks';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
-import { finish } from '../../../src/store/journal/work';
 import { played, roundsOf } from '../rounds';
 import { VirtualCluster } from '../virtual';
 

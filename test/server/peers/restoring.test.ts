@@ -1,14 +1,14 @@
 /** A server that continues from a peer's snapshot. restore.test.ts has whole clusters. */
 
+import type { ServerContext, ServerEffect } from '../../../src/server/context';
 import type { Checkpoints } from '../../../src/server/disk/checkpoints';
 import { FileWork } from '../../../src/server/disk/file-work';
-import type { ServerEffect, ServerParts } from '../../../src/server/parts';
 import { Restoring } from '../../../src/server/peers/restoring';
 import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { History } from '../../../src/store/history/history';
+import { executeTask } from '../../../src/store/journal/file-tasks';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
 import type { KeptFile, Storage } from '../../../src/store/journal/storage';
-import { executeTask } from '../../../src/store/journal/work';
 import { LIMITS } from '../harness';
 import { played, roundsOf } from '../rounds';
 
@@ -26,7 +26,7 @@ async function logOf(
   peers: Peers,
   timeouts: number,
   begin: (restoring: Restoring) => void,
-  more: Partial<ServerParts> = {},
+  more: Partial<ServerContext> = {},
 ) {
   let nowMs = 0;
   const own = memoryStorage();
@@ -35,9 +35,9 @@ async function logOf(
   const files = new FileWork(send, LIMITS.server, () => {});
   const options = { id: 1, servers: [1, 2, 3], limits: LIMITS };
   const view = () => ({ standing: 'voter', committed: 5 });
-  const log: ServerParts['log'] = (level, text) => send({ type: 'log', level, text });
-  const parts = { nowMs: () => nowMs, log, options, files, send, view, ...more } as unknown as ServerParts;
-  const restoring = new Restoring(parts, {} as Checkpoints);
+  const log: ServerContext['log'] = (level, text) => send({ type: 'log', level, text });
+  const context = { nowMs: () => nowMs, log, options, files, send, view, ...more } as unknown as ServerContext;
+  const restoring = new Restoring(context, {} as Checkpoints);
   const logs: string[] = [];
   const perform = async (effect: ServerEffect) => {
     if (effect.type === 'files') files.onResult(effect.id, await executeTask(effect.task, own));

@@ -12,9 +12,9 @@ import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { loadStored } from '../../../src/store/data-folder/stored';
 import { History } from '../../../src/store/history/history';
 import { type Events, type SegmentInfo, writeSegment } from '../../../src/store/history/segment';
+import { finish } from '../../../src/store/journal/file-tasks';
 import { FORMAT, LOCK, OLDEST_FORMAT } from '../../../src/store/journal/folder';
 import { openStorage } from '../../../src/store/journal/server-storage';
-import { finish } from '../../../src/store/journal/work';
 import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 
 const KEPT = path.join(__dirname, 'formats');

@@ -4,8 +4,8 @@ import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { loadStored } from '../../../src/store/data-folder/stored';
 import { History } from '../../../src/store/history/history';
 import { writeSegment } from '../../../src/store/history/segment';
+import { finish } from '../../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
-import { finish } from '../../../src/store/journal/work';
 import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 import { storageOn } from '../../server/storage';
 

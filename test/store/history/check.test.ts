@@ -1,9 +1,9 @@
 import { checkHistory, type RoomMessages } from '../../../src/store/history/check';
 import { History } from '../../../src/store/history/history';
 import { type Events, writeSegment } from '../../../src/store/history/segment';
+import { finish } from '../../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
-import { finish } from '../../../src/store/journal/work';
 import { eventsFrom, runsFrom } from './events';
 import { filled, forget } from './store';
 

@@ -6,9 +6,9 @@ import { readBlocks, withoutDamage } from '../../../src/store/history/damage';
 import { History } from '../../../src/store/history/history';
 import { isMessage, readMissed, readPage } from '../../../src/store/history/reading';
 import { type Events, type SegmentInfo, writeSegment } from '../../../src/store/history/segment';
+import { finish, type Work } from '../../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
-import { finish, type Work } from '../../../src/store/journal/work';
 import { eventsFrom, happenings, isTurn, runsFrom } from './events';
 
 const EVERYTHING = { before: Number.POSITIVE_INFINITY, limit: 1e6, floor: 0 };

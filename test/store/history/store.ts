@@ -5,8 +5,8 @@ import type { ChatEvent } from '../../../src/chat/events';
 import { rewrite } from '../../../src/store/history/erasing';
 import { History } from '../../../src/store/history/history';
 import { writeSegment } from '../../../src/store/history/segment';
+import type { FileTask, Work } from '../../../src/store/journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../../../src/store/journal/storage';
-import type { FileTask, Work } from '../../../src/store/journal/work';
 import { isTurn, runsFrom } from './events';
 
 export class Store {

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../../src/chat/events';
 import { editedMessage, MAX_LATER, readPageWithLater } from '../../../src/store/history/reading';
 import { readSegment, writeSegment } from '../../../src/store/history/segment';
-import { MAX_OF_AUTHOR } from '../../../src/store/history/targets';
+import { MAX_OF_AUTHOR } from '../../../src/store/history/target-index';
 import { erase, filled, forget } from './store';
 
 class Room {

@@ -16,7 +16,7 @@ import type { Addressee, Assignment, ServerFrame } from '../protocol/wire/frames
 import type { Declined, NoLogId, RestoreMessage, ServerStatus, StateDigest, Typing } from '../protocol/wire/peer';
 import type { Snapshot } from '../store/data-folder/snapshot-file';
 import type { History } from '../store/history/history';
-import type { FileTask } from '../store/journal/work';
+import type { FileTask } from '../store/journal/file-tasks';
 import type { IndexTask } from '../store/search/tasks';
 import type { AssignedClient, AssignedClients } from './clients/assigned';
 import type { Pending } from './clients/pending';
@@ -52,7 +52,7 @@ export interface ServerCoreOptions {
   readonly limits: { readonly paxos: PaxosLimits; readonly chat: ChatLimits; readonly server: ServerLimits };
 }
 
-export interface ServerParts {
+export interface ServerContext {
   readonly options: ServerCoreOptions;
   /** Replaced when the server continues from a peer's snapshot. */
   chat: ChatMachine;

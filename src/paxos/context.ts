@@ -21,7 +21,7 @@ export type Ignored =
   | 'overloaded'
   | 'backlog full';
 
-export class Parts {
+export class ReplicaContext {
   membership: Membership;
   readonly memory: Memory;
   readonly outbox = new Outbox();

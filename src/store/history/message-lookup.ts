@@ -1,6 +1,6 @@
 /** Binary search over a room's messages by an increasing property, such as position or time. */
 import { type ChatEvent, eventsOf } from '../../chat/events';
-import type { Work } from '../journal/work';
+import type { Work } from '../journal/file-tasks';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
 import { blockWith, isMessage } from './reading';

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import type { ChatEvent } from '../../../src/chat/events';
 import { ALL_MESSAGE_KINDS } from '../../../src/chat/kinds';
-import { firstMessage, positionOf, type RoomSpan } from '../../../src/store/history/places';
+import { firstMessage, positionOf, type RoomSpan } from '../../../src/store/history/message-lookup';
 import { eventsFrom, happenings } from './events';
 import { filled, forget } from './store';
 
