@@ -62,7 +62,7 @@ export class Acceptor {
     this.context.outbox.afterDurable({ type: 'loopback', message });
   }
 
-  /** Whether a round is too far beyond `committed` to accept, which bounds memory. The next `windowRounds` rounds are always allowed. */
+  /** Whether a round is too far beyond `committed` to accept. The next `windowRounds` rounds are always allowed. */
   private isTooFarAhead(round: Round): boolean {
     const { memory, limits } = this.context;
     const isFull = memory.log.openBytes >= limits.aheadBytes;

@@ -30,15 +30,9 @@ function checkLog({ context: { memory, me } }: Replica): void {
     if (round >= log.committed) openBytes += held.value.length;
     invariant(held.round === round, `server ${me}: the log's slot for round ${round} contains round ${held.round}`);
     const within = compareBallots(held.ballot, promised) <= 0;
-    invariant(
-      within,
-      `server ${me}: accepted ballot ${showBallot(held.ballot)} exceeds promise ${showBallot(promised)}`,
-    );
+    invariant(within, `server ${me}: ballot ${showBallot(held.ballot)} exceeds promise ${showBallot(promised)}`);
   }
-  invariant(
-    openBytes === log.openBytes,
-    `server ${me}: counted ${log.openBytes} uncommitted bytes, found ${openBytes}`,
-  );
+  invariant(openBytes === log.openBytes, `server ${me}: the log's count of uncommitted bytes is wrong`);
 }
 
 /** Checks that the replica's role, own ballot and leader are consistent. */
@@ -65,10 +59,7 @@ function checkStanding({ context: { memory, me, membership }, election }: Replic
   else invariant(incarnation > 0, `server ${me}: a voter must have an incarnation number`);
   const known = vector[membership.servers.indexOf(me)] ?? 0;
   const isLatest = standing !== 'voter' || known === incarnation;
-  invariant(
-    isLatest,
-    `server ${me}: votes in incarnation ${incarnation}, but its latest known incarnation is ${known}`,
-  );
+  invariant(isLatest, `server ${me}: votes in incarnation ${incarnation}, but its latest incarnation is ${known}`);
 }
 
 /** Checks that all queues are within their limits. */
@@ -77,8 +68,5 @@ function checkBounds({ context: { limits, me, membership }, proposer, learner, e
   invariant(election.role === 'leader' || proposer.inFlight === 0, `server ${me}: only a leader may propose rounds`);
   const waiting = membership.servers.map((id) => proposer.backlogBytes(id));
   invariant(Math.max(...waiting) <= limits.backlogBytes, `server ${me}: the queued commands exceed backlogBytes`);
-  invariant(
-    learner.counting <= ROUNDS_AHEAD,
-    `server ${me}: counts votes for more than ${ROUNDS_AHEAD} rounds at once`,
-  );
+  invariant(learner.counting <= ROUNDS_AHEAD, `server ${me}: counts votes for more than ${ROUNDS_AHEAD} rounds`);
 }

@@ -57,10 +57,7 @@ export class Log {
 
   /** Replaces the value that was accepted for this round before, if any. */
   set(entry: AcceptedValue): void {
-    invariant(
-      entry.round >= this.firstRound,
-      `cannot store round ${entry.round}: the log starts at ${this.firstRound}`,
-    );
+    invariant(entry.round >= this.firstRound, `cannot store round ${entry.round}: the log is truncated past it`);
     const index = entry.round - this.firstRound;
     while (this.entries.length < index) this.entries.push(undefined);
     if (entry.round >= this.committedRounds) this.uncommittedBytes += entry.value.length - this.bytesOf(entry.round);

@@ -112,10 +112,7 @@ export class Memory {
 
   promise(ballot: Ballot): void {
     const order = compareBallots(ballot, this.highestPromise);
-    invariant(
-      order >= 0,
-      `cannot lower the promised ballot ${showBallot(this.highestPromise)} to ${showBallot(ballot)}`,
-    );
+    invariant(order >= 0, `ballot ${showBallot(ballot)} is below the promised ${showBallot(this.highestPromise)}`);
     if (order === 0) return;
     this.highestPromise = ballot;
     this.mustWrite = true;

@@ -42,8 +42,9 @@ export class Recovery {
   private promised: Ballot = NO_BALLOT;
   /** For each round, the value with the highest ballot that a peer has accepted. */
   private readonly accepted = new Map<Round, AcceptedValue>();
-  /** The peers that have replied since the last check in `haltIfUnrecoverable`. `lostAtLastCheck` lists those that had lost their state then. */
+  /** The peers that have replied since the last check in `haltIfUnrecoverable`. */
   private readonly heard = new Set<ServerId>();
+  /** The peers that had lost their state at the last check, if that made recovery impossible; otherwise ''. */
   private lostAtLastCheck = '';
   private halted = false;
 

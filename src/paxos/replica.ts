@@ -179,7 +179,7 @@ export class Replica {
   }
 
   /**
-   * Requests a `ticket` effect with the IDs of this disk and process. A membership change needs one from each future member (members.ts).
+   * Requests a `ticket` effect with the IDs of this disk and process, which a membership change must include (members.ts).
    * @param unique a string that no other process has used or will use, such as 16 random hexadecimal digits
    */
   issueTicket(unique: string, nowMs: number): Effect[] {

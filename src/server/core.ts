@@ -269,7 +269,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Proposes to grant admin access on the authority of a server's key. The requester retries until `rescueReport` reports success. */
+  /** Proposes to grant admin access on the authority of a server's key. The requester retries until `rescueReport` confirms it. */
   proposeRescue(rescue: Rescue): readonly ServerEffect[] {
     const { chat, propose } = this.context;
     if (!refuseRescue(chat, rescue)) propose([encodeEntry({ type: 'rescue', rescue, audited: auditedMessages(chat) })]);

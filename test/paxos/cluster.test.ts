@@ -207,7 +207,7 @@ describe('the checks themselves', () => {
     expect(broken(({ replica }) => replica.context.memory.become('recovering', 2))).toThrow(
       /a non-voter must be a follower/,
     );
-    expect(broken(({ replica }) => replica.context.memory.noteIncarnation(0, 5))).toThrow(/known incarnation is 5/);
+    expect(broken(({ replica }) => replica.context.memory.noteIncarnation(0, 5))).toThrow(/latest incarnation is 5/);
     expect(broken(({ replica }) => (replica.election.ballot = ballot(1, 2)))).toThrow(/belongs to another server/);
     expect(broken(({ replica }) => (replica.election.role = 'follower'))).toThrow(/must not have its own ballot/);
     expect(

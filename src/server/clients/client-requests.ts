@@ -252,7 +252,7 @@ export class ClientRequests {
     if (!isStarted) done(0);
   }
 
-  /** Repeats the read if deleted messages were erased from disk meanwhile: the result may contain them, and `shown` no longer hides them. */
+  /** Repeats the read if deleted messages were erased from disk meanwhile, because `shown` can no longer filter those out. */
   private *afterErasures<Result>(reading: () => Work<Result>): Work<Result> {
     for (;;) {
       const { history } = this.context;

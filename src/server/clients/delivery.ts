@@ -46,7 +46,7 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];
 }
 
-/** Events as `reader` sees them: a room has the name it had at the time, and a direct conversation is named after the other members. */
+/** Events as `reader` sees them: a room has its name at the time, and a direct conversation is named after the other members. */
 export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
   const room = chat.nameFor(reader, run.room, run.position);
   // A room's display name usually equals its key, so the events can be sent without a copy.

@@ -23,7 +23,7 @@ interface Waiting {
   readonly done: (bytes: number) => void;
 }
 
-/** Each uploaded byte counts as this many bytes against the query rate limit, which keeps an uploader below the balancer's rate limit. */
+/** An uploaded byte costs this many bytes of the query rate limit, which keeps an uploader below the balancer's limit. */
 const BYTE_COST = 4;
 /** For how long a server's report of its free disk space stays valid, milliseconds. */
 const DISK_REPORT_TTL_MS = 10_000;

@@ -194,7 +194,7 @@ export class Checkpoints {
     );
   }
 
-  /** Whether this many unwritten checkpoints reach the `waitingBytes` limit. False while a damaged file blocks writing, maybe for days. */
+  /** Whether this many unwritten checkpoints reach `waitingBytes`. False while a damaged file blocks writing, maybe for days. */
   private areTooMany(checkpoints: number): boolean {
     const { files, options } = this.context;
     const { snapshotBytes, waitingBytes } = options.limits.server;

@@ -53,10 +53,7 @@ export class History {
   append(runs: readonly EventRun[]): void {
     const { current } = this;
     for (const run of runs) {
-      invariant(
-        run.position === current.through + 1,
-        `gap in the history: event ${run.position} after ${current.through}`,
-      );
+      invariant(run.position === current.through + 1, `history gap: event ${run.position} follows ${current.through}`);
       current.add(run);
     }
   }
@@ -75,10 +72,8 @@ export class History {
   /** Replaces the oldest sealed batch with its segment, which is now durable. Must be called in the order of sealing. */
   onKept(segment: Segment): void {
     const [first, ...others] = this.unwritten;
-    invariant(
-      first?.through === segment.info.through && others.length > 0,
-      `history segments must be stored in order, but ${segment.info.name} is not the next one`,
-    );
+    const isNext = first?.through === segment.info.through && others.length > 0;
+    invariant(isNext, `history segments must be stored in order, but ${segment.info.name} is not the next one`);
     this.segments = [...this.segments, segment.info];
     this.opened.set(segment.info.name, segment);
     this.unwritten = others;
