@@ -432,13 +432,10 @@ export class Replica {
 
   /** Queues a follower's commands. Replies NotLeader if this server does not lead or its queue is full; the follower retries. */
   private onForward(from: ServerId, { serial, commands }: Forward, requestId: RequestId): void {
+    const { outbox } = this.context;
     const { leader, role } = this.election;
     const taken = role === 'leader' && this.proposer.enqueue(from, commands);
-    this.context.outbox.reply(
-      from,
-      requestId,
-      taken ? { type: 'Taken', serial } : { type: 'NotLeader', serial, leader },
-    );
+    outbox.reply(from, requestId, taken ? { type: 'Taken', serial } : { type: 'NotLeader', serial, leader });
   }
 
   private onNotLeader(from: ServerId, { serial, leader }: NotLeader): void {

@@ -11,12 +11,11 @@ import { Alarm, type Cancel, type Clock, type Machine, settledWithin } from '../
 import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
 import { senderGeneration } from '../paxos/members';
-import type { RefusalReason } from '../protocol/transport/security';
 import type {
   Closable,
-  ConnectionState,
   Dealer,
   Frames,
+  OnConnectionChange,
   Publisher,
   Requester,
   Transport,
@@ -214,7 +213,7 @@ class ServerProcess implements RunningServer {
   private subscribe(peer: ServerConfig): Closable {
     const onMessage = (payload: Uint8Array) => this.onPublished(peer.id, payload);
     this.unreached.set(`server ${peer.id}`, peer.pub);
-    const onConnectionChange = (state: ConnectionState, refused?: RefusalReason) => {
+    const onConnectionChange: OnConnectionChange = (state, refused) => {
       this.requests.forget(peer.id);
       if (state === 'up') this.unreached.delete(`server ${peer.id}`);
       if (!refused) this.perform(this.core.onConnectionChange(peer.id, state));
@@ -398,7 +397,7 @@ class ServerProcess implements RunningServer {
     const { config, transport } = this.options;
     const name = balancerName(id, config.balancers.length);
     let isUp = false;
-    const onConnectionChange = (state: ConnectionState) => {
+    const onConnectionChange: OnConnectionChange = (state) => {
       isUp = state === 'up';
       if (!isUp) return;
       this.unreached.delete(name);

@@ -56,13 +56,9 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
     if (isDeepStrictEqual({ ...owner, members }, identity)) return state;
     throw failure('foreign', place, `holds the data of ${formatIdentity(owner)}, not of ${formatIdentity(identity)}`);
   }
-  const unexpected = entries.find(isOfServer);
-  if (unexpected !== undefined) {
-    throw failure(
-      'corrupt',
-      place,
-      `holds ${unexpected} but no ${OWNER}: not a data folder of Synod, or a damaged one`,
-    );
+  const entry = entries.find(isOfServer);
+  if (entry !== undefined) {
+    throw failure('corrupt', place, `holds ${entry} but no ${OWNER}: not a data folder of Synod, or a damaged one`);
   }
   return 'new';
 }
