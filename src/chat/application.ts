@@ -14,10 +14,10 @@ import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 import type { Table } from './table';
 import { Texts, utf8Length } from './text';
-import { Work } from './work';
+import { WorkBudget } from './work-budget';
 
 /** A nick change is announced in at most this many of the person's conversations, the newest ones. */
-const MAX_TOLD_CONVERSATIONS = 256;
+const MAX_NOTIFIED_CONVERSATIONS = 256;
 
 /** Who caused an event. */
 export interface Author {
@@ -65,7 +65,7 @@ export class Application implements Applied {
   readonly closed: Closed[] = [];
   readonly changed = new Map<PersonKey, string>();
   readonly newLevels = new Set<PersonKey>();
-  readonly work: Work;
+  readonly work: WorkBudget;
   erasure: Erasure | undefined;
 
   constructor(
@@ -76,7 +76,7 @@ export class Application implements Applied {
     /** The time on the log's monotonic clock, which measures durations. */
     readonly monotonicTime: number,
   ) {
-    this.work = new Work(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
+    this.work = new WorkBudget(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
   }
 
   /** Adds an event to a room. It gets the next position and, if it is a message, the room's next index. */
@@ -192,7 +192,7 @@ export class Application implements Applied {
   rename(person: EditablePerson, nick: string, { session, seq } = { session: NO_SESSION, seq: 0 }): void {
     const { state } = this;
     const author = { session, seq, nick: person.nick, number: person.number };
-    const conversations = state.conversations(person.key).slice(-MAX_TOLD_CONVERSATIONS);
+    const conversations = state.conversations(person.key).slice(-MAX_NOTIFIED_CONVERSATIONS);
     for (const key of [...person.rooms.keys(), ...conversations]) {
       this.addEvent(state.editRoom(key), author, { kind: 'nick', text: nick });
     }
@@ -203,7 +203,7 @@ export class Application implements Applied {
   /** Marks a session as online. Called on any activity of the session. */
   comeOnline(session: EditableSession): void {
     if (session.online) return;
-    if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
+    if (!this.state.isOnline(session.person)) this.onOnlineChange(session.person);
     session.online = true;
     this.noteUse(session);
   }
@@ -214,7 +214,7 @@ export class Application implements Applied {
     session.lastActive = this.monotonicTime;
     this.noteUse(session);
     for (const table of this.state.tables) table.onSessionOffline?.(session.person);
-    if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
+    if (!this.state.isOnline(session.person)) this.onOnlineChange(session.person);
   }
 
   private noteUse({ person: key, device }: Session): void {
@@ -237,7 +237,7 @@ export class Application implements Applied {
   }
 
   /** Called when a person goes online or offline. */
-  private onAttendance(key: PersonKey): void {
+  private onOnlineChange(key: PersonKey): void {
     const person = this.state.people.get(key);
     if (!person) return;
     this.onChanged(person);

@@ -4,7 +4,6 @@ import { ANONYMOUS_KEY_KIND, auditTerm } from '../lib/legacy-names';
 import type { AccessRules } from './access';
 import type { Application } from './application';
 import { isExempt, payerOf, refuseTreeShare, sessionsInPool } from './budgets';
-import { refuseNewPerson } from './checks';
 import type { Open } from './commands';
 import {
   cameAs,
@@ -21,6 +20,7 @@ import { isReader, type PersonKey, syntheticKey, withoutCommand } from './ids';
 import { nickName } from './names';
 import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';
+import { refuseNewPerson } from './preconditions';
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
@@ -34,7 +34,7 @@ const ROLLED_BACK: Refusal = {
 };
 
 /** The refusal for commands from a read-only session, which has no person. */
-export const NOBODY: Refusal = {
+export const NO_ACCOUNT: Refusal = {
   code: 'not-invited',
   message: 'this device has no account in this chat yet; run synod chat on it first',
 };
@@ -51,7 +51,7 @@ export function applyOpen(application: Application, open: Open): void {
   if (hasSeenMore(state, open)) {
     refuse(ROLLED_BACK);
     // The client cannot go on with this session, and will open another one.
-    if (isOwn(state.sessions.get(id), open)) application.end(state.edit(id), ROLLED_BACK);
+    if (isOpenedBySameDevice(state.sessions.get(id), open)) application.end(state.edit(id), ROLLED_BACK);
     return;
   }
   const identity = identify(state, open);
@@ -81,24 +81,24 @@ export function applyOpen(application: Application, open: Open): void {
 /** Whether the client has seen events, or outcomes of its own commands, that this log does not have. */
 function hasSeenMore({ sessions, epochs, position }: ChatState, open: Open): boolean {
   const session = sessions.get(open.session);
-  return !epochs.has(open, position) || (isOwn(session, open) && session.lastSeq < open.settled);
+  return !epochs.has(open, position) || (isOpenedBySameDevice(session, open) && session.lastSeq < open.settled);
 }
 
 /** Whether this device opened the session. Session IDs are derived from the device key, so a mismatch means a brute-forced collision. */
-function isOwn(session: Session | undefined, { key }: Open): session is Session {
+function isOpenedBySameDevice(session: Session | undefined, { key }: Open): session is Session {
   return session?.device === key;
 }
 
 function refuseAdmission(application: Application, open: Open, identity: Identity): Refusal | undefined {
   const { state } = application;
   const session = state.sessions.get(open.session);
-  if (session) return isOwn(session, open) ? undefined : SESSION_GONE;
+  if (session) return isOpenedBySameDevice(session, open) ? undefined : SESSION_GONE;
   if (open.resume || state.hasEnded(open.session)) return SESSION_GONE;
   const full = refuseSession(application, open, identity);
   if (full || identity.kind === 'reader') return full;
   if (identity.kind === 'new') {
-    const isSpared = state.isFirstAdmin(open.key) || state.isUnlimited(open.key);
-    const crowded = isSpared ? undefined : refuseNewPerson(state, identity.role === 'anonymous');
+    const isPrivileged = state.isFirstAdmin(open.key) || state.isUnlimited(open.key);
+    const crowded = isPrivileged ? undefined : refuseNewPerson(state, identity.role === 'anonymous');
     return crowded ?? refuseNick(state, open.nick, '');
   }
   const { person } = identity;
@@ -113,17 +113,17 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   const person = identity.kind === 'known' ? identity.person : undefined;
   const key = person?.key ?? open.key;
   // One user can open any number of anonymous or read-only sessions, so these are refused once half of all sessions are in use.
-  const isPassing =
+  const isTemporary =
     identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'anonymous';
-  if (isPassing && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {
+  if (isTemporary && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {
     return {
       code: 'too-many-sessions',
       message: 'the cluster is too full for anonymous users; an admin can raise limits.clients',
     };
   }
   // Admins can always get in, even if somebody fills the cluster.
-  const isSpared = person?.role === 'admin' || state.isFirstAdmin(open.key) || isExempt(state, key);
-  if (sessions.size >= limits.sessions && !isSpared) {
+  const isPrivileged = person?.role === 'admin' || state.isFirstAdmin(open.key) || isExempt(state, key);
+  if (sessions.size >= limits.sessions && !isPrivileged) {
     return { code: 'too-many-sessions', message: `the cluster is full: it allows ${limits.sessions} sessions` };
   }
   if (!isFull(state, key)) {

@@ -3,7 +3,7 @@
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
 import type { Application, Request } from './application';
-import { applyAccess, applyOpen, NOBODY } from './apply-open';
+import { applyAccess, applyOpen, NO_ACCOUNT } from './apply-open';
 import { isExempt, sessionsInPool } from './budgets';
 import { withChange, withVersion } from './cluster';
 import {
@@ -27,7 +27,7 @@ import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyChunk } from './features/uploads';
-import { endRescueLinks, forgetOverdue } from './forgetting';
+import { cancelRescueLinks, forgetOverdue } from './forgetting';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
@@ -56,7 +56,7 @@ export function applyBatch(application: Application, batch: Batch): void {
   for (const entry of batch.entries) {
     const hadAdmin = state.admins.size > 0;
     applyEntry(application, entry);
-    if (!hadAdmin && state.admins.size > 0) endRescueLinks(application);
+    if (!hadAdmin && state.admins.size > 0) cancelRescueLinks(application);
   }
   if (batch.entries.some(({ type }) => type === 'erase')) application.erasure = state.takeErasure(round + 1);
 }
@@ -237,7 +237,7 @@ function applyNewCommand(
     if (isSenderCommand(command)) return addOutcome(1, position, applySenderCommand(application, id, command));
     const isEnd = command.type === 'close';
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
-      addOutcome(1, position, isEnd ? undefined : NOBODY);
+      addOutcome(1, position, isEnd ? undefined : NO_ACCOUNT);
     if (isEnd) application.end(session);
   } else if (session.person === HOST_ADMIN && !HOST_ADMIN_COMMANDS.has(command.type)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, NOT_A_MEMBER);

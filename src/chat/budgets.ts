@@ -18,7 +18,7 @@ import type { Refusal, RefusalCode } from './refusals';
 import type { Session } from './sessions';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
-import type { Work } from './work';
+import type { WorkBudget } from './work-budget';
 
 /** The fraction of a table's free capacity that a person may use however much their invitation tree uses. Below 1 / `invitedPerPerson`. */
 export const GUARANTEED_SHARE = 1 / 128;
@@ -171,7 +171,7 @@ export interface SharedTable {
  * per-person limit and the table's capacity are not checked here.
  */
 export function refuseTreeShare(
-  { state, work }: { readonly state: ChatState; readonly work: Work },
+  { state, work }: { readonly state: ChatState; readonly work: WorkBudget },
   key: PersonKey,
   { name, code, capacity, used, usedBy }: SharedTable,
   needed = 1,

@@ -40,7 +40,7 @@ import { Texts } from './text';
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
 /** The commands of all features, by their numbers on the wire. */
-const OF_FEATURES = numbered(FEATURES.map(({ commands }): readonly FeatureCommand[] => commands));
+const FEATURE_COMMANDS = numbered(FEATURES.map(({ commands }): readonly FeatureCommand[] => commands));
 type FeatureCommand = (typeof FEATURES)[number]['commands'][number];
 
 /** A feature's command as clients create it: one `say` per message, not batched. */
@@ -58,17 +58,17 @@ function withSay<One extends TypedSchema<{ readonly type: string }>>(
 }
 
 const Once = describeOnce(
-  withSay(OF_FEATURES, (type) => type !== 'close' && type !== 'depart') as Schema<PlainCommand>,
+  withSay(FEATURE_COMMANDS, (type) => type !== 'close' && type !== 'depart') as Schema<PlainCommand>,
 );
 const Advance = describeAdvance(
-  withSay(OF_FEATURES, (type) => ANSWERS.some((one) => one === type)) as Schema<AnswerCommand>,
+  withSay(FEATURE_COMMANDS, (type) => ANSWERS.some((one) => one === type)) as Schema<AnswerCommand>,
 );
 /** `once` and `advance` wrap other commands and belong to no feature. Their wire numbers start here. */
-const CARRIERS_FROM = 10_000;
+const FIRST_WRAPPER_NUMBER = 10_000;
 const COMMANDS = new Map<number, FeatureCommand | typeof Once | typeof Advance>([
-  ...OF_FEATURES,
-  [CARRIERS_FROM, Once],
-  [CARRIERS_FROM + 1, Advance],
+  ...FEATURE_COMMANDS,
+  [FIRST_WRAPPER_NUMBER, Once],
+  [FIRST_WRAPPER_NUMBER + 1, Advance],
 ]);
 
 /** A command in a group. */

@@ -40,7 +40,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   if (person) return owner && !mayStay(state.access, owner) ? NO_ANONYMOUS_USERS : { kind: 'known', person };
   if (open.code !== '') return BAD_CODE;
   if (owner) return refuseRevoked(state, owner, open);
-  const refusal = refuseStranger(state, open);
+  const refusal = refuseUnknownDevice(state, open);
   if (refusal) return refusal;
   return onlyReads(state, open)
     ? { kind: 'reader' }
@@ -66,7 +66,7 @@ function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
 }
 
 /** Refuses an unknown device that has no code, unless the access rules let it in. */
-function refuseStranger(state: ChatState, open: Open): Refusal | undefined {
+function refuseUnknownDevice(state: ChatState, open: Open): Refusal | undefined {
   const { access } = state;
   if (isGateway(state, open)) return undefined;
   if (isAnonymous(open))

@@ -29,28 +29,28 @@ export function forgetOverdue(application: Application): void {
   for (const { key, role } of overdue.slice(0, MAX_FORGOTTEN)) {
     if (work.isSpent) return;
     if (role === 'anonymous') forget(application, state.editPerson(key), 'was away for too long');
-    else endConnection(application, state.editPerson(key));
+    else cancelLink(application, state.editPerson(key));
   }
 }
 
 /** Cancels the person's invitation link or one-time code. A person who exists only through that unused link is forgotten. */
-export function endConnection(application: Application, person: EditablePerson): void {
+export function cancelLink(application: Application, person: EditablePerson): void {
   if (person.until > 0) forget(application, person, '');
   else application.state.endCode(person);
 }
 
 /** Cancels all outstanding invitation links and one-time codes that a person has created. */
-export function endLinksOf(application: Application, maker: PersonKey): void {
+export function cancelLinksOf(application: Application, maker: PersonKey): void {
   const { state } = application;
-  for (const key of state.linksOf(maker)) endConnection(application, state.editPerson(key));
+  for (const key of state.linksOf(maker)) cancelLink(application, state.editPerson(key));
 }
 
 /** Cancels unused admin invitations created with a server's key. `synod run` prints one to its output, which others may read. */
-export function endRescueLinks(application: Application): void {
+export function cancelRescueLinks(application: Application): void {
   const { state } = application;
   for (const { key, role, state: now, code, codeBy } of [...state.people.values()]) {
     if (role === 'admin' && now === 'invited' && code !== '' && codeBy === '')
-      endConnection(application, state.editPerson(key));
+      cancelLink(application, state.editPerson(key));
   }
 }
 
@@ -71,19 +71,19 @@ export function forget(application: Application, person: EditablePerson, text: s
 /** Removes forgotten people from a room's lists. Those who never joined the room are removed only when a list is next changed. */
 export function dropForgotten(state: ChatState, key: string): void {
   const room = state.roomsByKey.get(key);
-  const isThere = (one: PersonKey) => state.people.has(one);
+  const isKnown = (one: PersonKey) => state.people.has(one);
   for (const list of ['moderators', 'quiet', 'speakers', 'invited'] as const) {
-    if (room && !room[list].every(isThere)) state.editRoom(key)[list] = room[list].filter(isThere);
+    if (room && !room[list].every(isKnown)) state.editRoom(key)[list] = room[list].filter(isKnown);
   }
 }
 
 /** Cleans up after a participant was forgotten. The conversation is kept for the others, up to `MAX_ORPHANED`, as it may be unread. */
 function endOrphaned(state: ChatState, room: string, partners: readonly PersonKey[]): void {
-  const isThere = (one: PersonKey) => state.people.has(one);
-  const [partner, third] = partners.filter(isThere);
+  const isKnown = (one: PersonKey) => state.people.has(one);
+  const [partner, third] = partners.filter(isKnown);
   if (partner === undefined) return state.removeRoom(room);
   const all = state.conversations(partner);
   if (third !== undefined || all.length <= MAX_ORPHANED) return;
-  const orphaned = all.filter((one) => !partnersIn(one, partner).some(isThere));
+  const orphaned = all.filter((one) => !partnersIn(one, partner).some(isKnown));
   for (const oldest of orphaned.slice(0, -MAX_ORPHANED)) state.removeRoom(oldest);
 }

@@ -69,7 +69,7 @@ export const CHAT_BOUNDS = {
   fileQuota: [0, 2 ** 38],
   /** The chunk size of new uploads, in bytes. */
   fileChunkBytes: [64, MAX_STRING_BYTES],
-  /** The work budget of one round, in bytes (work.ts). */
+  /** The work budget of one round, in bytes (work-budget.ts). */
   roundWork: [1024, 4 * 1024 * 1024],
   /** A session counts as offline if its server has not confirmed it for this long, by the monotonic clock. */
   offlineAfterMs: [20_000, DAY_MS],

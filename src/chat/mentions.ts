@@ -11,8 +11,8 @@ export function splitAtCode(text: string): readonly string[] {
 }
 
 /** These detect that a match is only part of a longer word: it touches a letter, a digit, or a dot that does not end a sentence. */
-const GOES_ON_BEFORE = /[\p{L}\p{N}\p{M}_-]\.?$/u;
-const GOES_ON_BEHIND = /^\.?[\p{L}\p{N}\p{M}_-]/u;
+const WORD_BEFORE = /[\p{L}\p{N}\p{M}_-]\.?$/u;
+const WORD_AFTER = /^\.?[\p{L}\p{N}\p{M}_-]/u;
 /** How many UTF-16 units before and after a match are examined for a word boundary. */
 const NEAR_UNITS = 3;
 
@@ -21,11 +21,11 @@ const WORD = /[\p{L}\p{N}\p{M}_-]+(?:\.[\p{L}\p{N}\p{M}_-]+)*/gu;
 
 /** Whether a text has one of these words outside of code. Ignores upper and lower case. */
 export function hasWord(text: string, words: readonly string[]): boolean {
-  const said = comparable(withoutCode(text));
+  const prose = comparable(withoutCode(text));
   return words.map(comparable).some((word) => {
-    for (let at = said.indexOf(word); word !== '' && at >= 0; at = said.indexOf(word, at + 1)) {
-      const [before, end] = [said.slice(Math.max(0, at - NEAR_UNITS), at), at + word.length];
-      if (!GOES_ON_BEFORE.test(before) && !GOES_ON_BEHIND.test(said.slice(end, end + NEAR_UNITS))) return true;
+    for (let at = prose.indexOf(word); word !== '' && at >= 0; at = prose.indexOf(word, at + 1)) {
+      const [before, end] = [prose.slice(Math.max(0, at - NEAR_UNITS), at), at + word.length];
+      if (!WORD_BEFORE.test(before) && !WORD_AFTER.test(prose.slice(end, end + NEAR_UNITS))) return true;
     }
     return false;
   });

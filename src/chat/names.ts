@@ -13,7 +13,7 @@
 
 import { counted } from '../lib/format';
 import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../lib/generated/name-data';
-import { rememberingLast } from '../lib/remembering';
+import { memoizeLast } from '../lib/memoize';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import type { Refusal } from './refusals';
 
@@ -83,22 +83,22 @@ export function isService(name: string): boolean {
 
 /** The display form of a room name: normalized and without the leading `#`; undefined if the name is invalid. */
 export function roomName(text: string, limits: ChatLimits): string | undefined {
-  return nameOf(judgeRoom(text, limits));
+  return nameOf(validateRoom(text, limits));
 }
 
 /** The normalized display form of a nick; undefined if the nick is invalid. */
 export function nickName(text: string, limits: ChatLimits): string | undefined {
-  return nameOf(judgeNick(text, limits));
+  return nameOf(validateNick(text, limits));
 }
 
 /** Says why a name is not valid for a room. */
 export function badRoom(text: string, limits: ChatLimits): Refusal {
-  return { code: 'bad-room', message: `a room name ${problemOf(judgeRoom(text, limits))}` };
+  return { code: 'bad-room', message: `a room name ${problemOf(validateRoom(text, limits))}` };
 }
 
 /** Says why a nick is not valid. */
 export function badNick(text: string, limits: ChatLimits): Refusal {
-  return { code: 'bad-nick', message: `a username ${problemOf(judgeNick(text, limits))}` };
+  return { code: 'bad-nick', message: `a username ${problemOf(validateNick(text, limits))}` };
 }
 
 /** Case-folds a name for comparison, in every script. `ß` equals `ss`. */
@@ -159,13 +159,13 @@ export function matches(mask: string, text: string): boolean {
 
 // ---- Valid names --------------------------------------------------------------------------------------------------
 
-function judgeRoom(text: string, limits: ChatLimits): Verdict {
-  return judge(text.startsWith('#') ? text.slice(1) : text, limits);
+function validateRoom(text: string, limits: ChatLimits): Verdict {
+  return validateName(text.startsWith('#') ? text.slice(1) : text, limits);
 }
 
 /** Nicks have stricter rules than room names, because a letter from another script could be used to impersonate somebody. */
-function judgeNick(text: string, limits: ChatLimits): Verdict {
-  const verdict = judge(text, limits);
+function validateNick(text: string, limits: ChatLimits): Verdict {
+  const verdict = validateName(text, limits);
   if ('problem' in verdict) return verdict;
   if (!isInOneScript(verdict.name)) {
     return { problem: 'cannot mix scripts, except Latin with Chinese, Japanese or Korean' };
@@ -180,7 +180,7 @@ function serviceLike(nick: string): string | undefined {
   return SERVICES.find((service) => skeletons.includes(skeletonOf(service)));
 }
 
-function judge(text: string, limits: ChatLimits): Verdict {
+function validateName(text: string, limits: ChatLimits): Verdict {
   if (text === '') return { problem: 'cannot be empty' };
   const tooLong = { problem: `can have at most ${limits.nameChars} characters` };
   // Checked first, so that nobody can make a server normalize a long text.
@@ -273,10 +273,10 @@ function parseLooks(table: string): ReadonlyMap<string, string> {
 }
 
 /** Maps each character to the representative of all its lookalikes, in either case. A character without an entry maps to itself. */
-const prototypes = /* @__PURE__ */ rememberingLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
+const prototypes = /* @__PURE__ */ memoizeLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
 
 /** Maps a character to its lookalike in the case in which it is written, where that differs from `prototypes`. */
-const prototypesAsShown = /* @__PURE__ */ rememberingLast<void, ReturnType<typeof parseLooks>>(() =>
+const prototypesAsShown = /* @__PURE__ */ memoizeLast<void, ReturnType<typeof parseLooks>>(() =>
   parseLooks(LOOKS_AS_SHOWN),
 );
 

@@ -32,11 +32,13 @@ export type Range = readonly [from: number, to: number];
 
 /** The words of a text, in lower case and without accents. */
 export function wordsOf(text: string): readonly string[] {
-  if (NOT_ASCII.test(text)) return placedWords(text).map(({ word }) => word);
+  if (NOT_ASCII.test(text)) return wordsWithOffsets(text).map(({ word }) => word);
   return (text.toLowerCase().match(ASCII_WORD) ?? []).map((word) => word.slice(0, MAX_WORD_UNITS));
 }
 
-function placedWords(text: string): readonly { readonly word: string; readonly from: number; readonly to: number }[] {
+function wordsWithOffsets(
+  text: string,
+): readonly { readonly word: string; readonly from: number; readonly to: number }[] {
   const found = Array.from(text.matchAll(NOT_ASCII.test(text) ? WORD : ASCII_WORD), ({ 0: written, index }) => {
     return { word: folded(written), from: index, to: index + written.length };
   });
@@ -62,7 +64,7 @@ export function termsOf(typed: string): readonly Term[] {
 
 /** For each term, the ranges of its first matches in the text. */
 export function placesOf(terms: readonly Term[], text: string): readonly (readonly Range[])[] {
-  const all = terms.length === 0 ? [] : placedWords(text);
+  const all = terms.length === 0 ? [] : wordsWithOffsets(text);
   return terms.map(({ words, isPrefix }) => {
     const isAt = (word: string, offset: number, at: number) =>
       isPrefix && offset === words.length - 1

@@ -30,7 +30,7 @@ function makeOne(folder: string, mode: number, above: number, hasParent = false)
       makeOne(parent, above, above);
       return makeOne(folder, mode, above, true);
     }
-    if (errorCode(error) === 'EEXIST' && isThere(folder)) isNew = false;
+    if (errorCode(error) === 'EEXIST' && isDirectory(folder)) isNew = false;
     else throw error;
   }
   try {
@@ -43,7 +43,7 @@ function makeOne(folder: string, mode: number, above: number, hasParent = false)
   }
 }
 
-function isThere(folder: string): boolean {
+function isDirectory(folder: string): boolean {
   return statSync(folder, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 

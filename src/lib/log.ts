@@ -83,16 +83,16 @@ export class LineOutput {
       this.isWaiting = true;
       return;
     }
-    this.tellDropped();
+    this.reportDropped();
     this.send(text, 1);
   }
 
   private onDrain(): void {
     this.isWaiting = false;
-    this.tellDropped();
+    this.reportDropped();
   }
 
-  private tellDropped(): void {
+  private reportDropped(): void {
     const { dropped } = this;
     this.dropped = 0;
     if (dropped > 0)

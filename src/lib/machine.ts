@@ -16,12 +16,12 @@ export interface Clock {
 export type Cancel = () => void;
 
 export interface Timers {
-  /** Calls `act` once, `ms` milliseconds from now. */
-  after(ms: number, act: () => void): Cancel;
-  /** Calls `act` about every `ms` milliseconds. */
-  every(ms: number, act: () => void): Cancel;
-  /** Calls `act` at the end of this turn of the event loop, after everything that has already arrived. */
-  soon(act: () => void): void;
+  /** Calls `callback` once, `ms` milliseconds from now. */
+  after(ms: number, callback: () => void): Cancel;
+  /** Calls `callback` about every `ms` milliseconds. */
+  every(ms: number, callback: () => void): Cancel;
+  /** Calls `callback` at the end of this turn of the event loop, after everything that has already arrived. */
+  soon(callback: () => void): void;
 }
 
 export interface Machine {
@@ -39,16 +39,16 @@ export const systemClock: Clock = {
 };
 
 export const systemTimers: Timers = {
-  after(ms, act) {
-    const timer = setTimeout(act, ms);
+  after(ms, callback) {
+    const timer = setTimeout(callback, ms);
     return () => clearTimeout(timer);
   },
-  every(ms, act) {
-    const timer = setInterval(act, ms);
+  every(ms, callback) {
+    const timer = setInterval(callback, ms);
     return () => clearInterval(timer);
   },
-  soon(act) {
-    setImmediate(act);
+  soon(callback) {
+    setImmediate(callback);
   },
 };
 
@@ -69,10 +69,10 @@ export class Alarm {
 
   constructor(
     private readonly machine: Pick<Machine, 'clock' | 'timers'>,
-    private readonly act: () => void,
+    private readonly callback: () => void,
   ) {}
 
-  /** Schedules `act` to run in `ms` milliseconds, unless it is already scheduled to run sooner. */
+  /** Schedules `callback` to run in `ms` milliseconds, unless it is already scheduled to run sooner. */
   within(ms: number): void {
     if (ms === Number.POSITIVE_INFINITY) return;
     const dueMs = this.machine.clock.monotonicMs() + ms;
@@ -82,10 +82,10 @@ export class Alarm {
     this.cancel = this.machine.timers.after(ms, () => this.fire());
   }
 
-  /** Runs `act` now, and cancels the pending timer. */
+  /** Runs `callback` now, and cancels the pending timer. */
   fire(): void {
     this.clear();
-    this.act();
+    this.callback();
   }
 
   clear(): void {

@@ -6,12 +6,12 @@
 import { countOfAll, type Entry } from '../chat/commands';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/events';
 import { lastPositionOf } from '../chat/events';
-import { levelRows } from '../chat/features/attention';
+import { levelRows } from '../chat/features/notifications';
 import { listOwnRooms } from '../chat/features/read-markers';
 import type { PersonKey, SessionId } from '../chat/ids';
 import { isPostedMessage } from '../chat/kinds';
 import { hasDevice } from '../chat/people';
-import { COMMAND_BYTES } from '../chat/work';
+import { COMMAND_BYTES } from '../chat/work-budget';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { type DecodedBatch, decodeBatch } from '../protocol/wire/batch';

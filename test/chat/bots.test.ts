@@ -1,9 +1,9 @@
 /** Bots and webhooks: who may make them, what they may do and read, and what ends them. */
 
+import { MAX_BOT_LEAVE_EVENTS } from '../../src/chat/bot-owners';
 import type { Command } from '../../src/chat/commands';
 import { BUDGETS_VERSION } from '../../src/chat/limits';
 import { AUDIT_ROOM } from '../../src/chat/names';
-import { MAX_TOLD_BOTS } from '../../src/chat/owners';
 import type { Person } from '../../src/chat/people';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
@@ -190,13 +190,13 @@ describe('a bot', () => {
   });
 
   test('leaves private rooms when its owner is no longer an admin; of very many, not each has an event', () => {
-    const world = withStaff({ roomsPerPerson: MAX_TOLD_BOTS });
+    const world = withStaff({ roomsPerPerson: MAX_BOT_LEAVE_EVENTS });
     world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
-    for (let at = 0; at < MAX_TOLD_BOTS; at += 1) world.does(BOB, add('bot', `b${at}`, 'staff'));
+    for (let at = 0; at < MAX_BOT_LEAVE_EVENTS; at += 1) world.does(BOB, add('bot', `b${at}`, 'staff'));
     world.does(BOB, { type: 'leave', room: 'staff', text: '' });
     expect(namesIn(world, 'staff')).toContain('robot');
     const { events } = world.does(ALICE, { type: 'role', who: 'bob', role: 'member' });
-    expect(events.filter(({ kind }) => kind === 'leave')).toHaveLength(MAX_TOLD_BOTS);
+    expect(events.filter(({ kind }) => kind === 'leave')).toHaveLength(MAX_BOT_LEAVE_EVENTS);
     expect([namesIn(world, 'staff'), brokenPromises(world.state)]).toEqual([['carol'], []]);
     expect(namesIn(world, 'lobby')).toContain('robot');
   });

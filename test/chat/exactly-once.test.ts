@@ -8,7 +8,7 @@ import { numberedName } from '../../src/chat/names';
 import { MAX_CONSUMERS } from '../../src/chat/people';
 import { conversationKey, conversationNumber } from '../../src/chat/rooms';
 import { missedRanges } from '../../src/chat/visibility';
-import { COMMAND_BYTES } from '../../src/chat/work';
+import { COMMAND_BYTES } from '../../src/chat/work-budget';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/protocol/wire/batch';
 import { BlockWriter, runsOf } from '../../src/store/history/block';
 import { keyFor } from '../people';

@@ -1,9 +1,9 @@
 /** Asks a state what clients can ask. */
 
-import { invitedTo } from '../../src/chat/checks';
 import type { PersonKey } from '../../src/chat/ids';
 import { isConversation } from '../../src/chat/names';
 import { wasMember } from '../../src/chat/people';
+import { invitedTo } from '../../src/chat/preconditions';
 import { answerQuery, formatQueryResult, type QueryKind, type RowOf } from '../../src/chat/queries';
 import { conversationOf, type Room } from '../../src/chat/rooms';
 import type { ChatState } from '../../src/chat/state';

@@ -29,7 +29,7 @@ export const mutants: readonly Mutant[] = [
     to: '        session.lastSeq = firstSeq + count - 1;\n        break;',
   }),
   mutant('rooms-without-a-share', {
-    path: 'src/chat/checks.ts',
+    path: 'src/chat/preconditions.ts',
     from: 'totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson',
     to: 'false',
   }),
@@ -381,7 +381,7 @@ export const mutants: readonly Mutant[] = [
     to: 'touched.add(info);\n    void [room, index];',
   }),
   mutant('anybody-edits', {
-    path: 'src/chat/features/changes.ts',
+    path: 'src/chat/features/message-changes.ts',
     from: 'found.author !== person.number || !found.isText',
     to: '!found.isText',
   }),
@@ -407,7 +407,7 @@ export const mutants: readonly Mutant[] = [
     to: 'if (conflict !== null) return undefined;',
   }),
   mutant('anybody-rules', {
-    path: 'src/chat/checks.ts',
+    path: 'src/chat/preconditions.ts',
     from: "if (state.isAdmin(key)) return undefined;\n  return { code: 'missing-role', message: `only admins",
     to: "if (state !== undefined) return undefined;\n  return { code: 'missing-role', message: `only admins",
   }),

@@ -2,12 +2,12 @@
 
 import { firstOf } from '../../lib/first-of';
 import { count, listOf, text } from '../../lib/schema';
-import { refuseMuted } from '../checks';
 import { command, feature, listed, query, type Result } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
+import { refuseMuted } from '../preconditions';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 import { formatPerson, PERSON_ROW, personRow } from './membership';

@@ -6,17 +6,8 @@
 import { auditTerm } from '../../lib/legacy-names';
 import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
+import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../bot-owners';
 import { OwnBudgets } from '../budgets';
-import {
-  mayManageBot,
-  noSuchRoom,
-  notInRoom,
-  refuseBotMembership,
-  refuseCode,
-  refuseMuted,
-  requireModerator,
-  roomOf,
-} from '../checks';
 import {
   command,
   type DateOf,
@@ -32,15 +23,24 @@ import { HOST_ADMIN, syntheticKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { formatRooms, kindOfBot, nickName } from '../names';
 import { findPerson, noSuchPerson, refuseNick } from '../nicks';
-import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../owners';
 import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
+import {
+  mayManageBot,
+  noSuchRoom,
+  notInRoom,
+  refuseBotMembership,
+  refuseCode,
+  refuseMuted,
+  requireModerator,
+  roomOf,
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { Room } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
 import { mayRead } from '../visibility';
 import { refuseBotName, refuseOneMore } from './invitations';
-import { adminCommand, anyRoom, type Done } from './moderation';
+import { type AdminResult, adminCommand, anyRoom } from './moderation';
 import { lockOut, remove } from './people';
 
 /** How many revoked tokens of a bot the state remembers. */
@@ -105,28 +105,32 @@ function secretOf({ role }: Person): string {
  * Makes an admin the owner of a bot or webhook, keeping its token or URL. A webhook URL that was revoked with its owner's devices
  * works again. A revoked bot token does not, because the former owner could use it to read what was said since.
  */
-const takeOver = adminCommand('take-over-bot', { nick: text }, ({ application, state, person }, { nick }): Done => {
-  const found = findBot(state, nick);
-  if (!('key' in found)) return found;
-  const bot = state.editPerson(found.key);
-  if (bot.devices.length === 0) {
-    const key = bot.role === 'webhook' ? bot.revoked.at(-1) : undefined;
-    if (key === undefined)
-      return {
-        code: 'no-such-device',
-        message: `${bot.nick} has no ${secretOf(bot)} left to take over; /${bot.role} renew ${bot.nick} gives it a new one`,
-      };
-    state.addDevice(bot, { key, name: 'token', since: application.time, lastUse: 0 });
-  }
-  state.setInviter(bot, person.key);
-  return `took over the ${kindOfBot(bot)} ${bot.nick}`;
-});
+const takeOver = adminCommand(
+  'take-over-bot',
+  { nick: text },
+  ({ application, state, person }, { nick }): AdminResult => {
+    const found = findBot(state, nick);
+    if (!('key' in found)) return found;
+    const bot = state.editPerson(found.key);
+    if (bot.devices.length === 0) {
+      const key = bot.role === 'webhook' ? bot.revoked.at(-1) : undefined;
+      if (key === undefined)
+        return {
+          code: 'no-such-device',
+          message: `${bot.nick} has no ${secretOf(bot)} left to take over; /${bot.role} renew ${bot.nick} gives it a new one`,
+        };
+      state.addDevice(bot, { key, name: 'token', since: application.time, lastUse: 0 });
+    }
+    state.setInviter(bot, person.key);
+    return `took over the ${kindOfBot(bot)} ${bot.nick}`;
+  },
+);
 
 /** With `own`, a bot or webhook gets its own rate limits and quotas, equal to a person's. Otherwise it shares its owner's. */
 const setBudget = adminCommand(
   'set-bot-budget',
   { nick: text, own: withDefault(flag, true) },
-  ({ state }, { nick, own }): Done => {
+  ({ state }, { nick, own }): AdminResult => {
     const bot = findBot(state, nick);
     if (!('key' in bot)) return bot;
     state.table(OwnBudgets).set(bot.key, own);

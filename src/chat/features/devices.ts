@@ -1,10 +1,10 @@
 /** A person's devices, IRC passwords and tokens. A new one registers with a code when it opens its first session (apply-open.ts). */
 import { count, flag, text, type ValuesOf } from '../../lib/schema';
-import { refuseCode } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import { endLinksOf } from '../forgetting';
+import { cancelLinksOf } from '../forgetting';
 import { Name, PersonKey } from '../ids';
 import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people';
+import { refuseCode } from '../preconditions';
 import type { ChatState } from '../state';
 
 /** The minimum length of a key prefix that selects a device. */
@@ -21,11 +21,11 @@ const invite = command('invite', { code: text }, ({ application, state, person }
 });
 
 /** Adds an IRC password or an HTTP token, whose hash is `code`. It works like a device code that does not expire before first use. */
-function addSecret<const Type extends string>(type: Type, usualName: string) {
+function addSecret<const Type extends string>(type: Type, defaultName: string) {
   return command(type, { name: Name, code: text }, ({ application, state, person }, { name, code }): Result => {
     const refusal = refuseDevice(person, person.code === '' ? 0 : 1) ?? refuseCode(state, code);
     if (refusal) return refusal;
-    const password = { key: unusedPasswordKey(code), name: freeDeviceName(person, name || usualName) };
+    const password = { key: unusedPasswordKey(code), name: freeDeviceName(person, name || defaultName) };
     state.addDevice(person, { ...password, since: application.time, lastUse: 0 });
   });
 }
@@ -37,16 +37,16 @@ const remove = command(
   ({ application, state, person }, { device: requested }): Result => {
     const hasKey = ({ key }: Device) => requested.length >= MIN_KEY && key.startsWith(requested);
     const named = person.devices.filter(({ name }) => name === requested);
-    const [meant, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
-    if (!meant || others.length > 0)
+    const [matching, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
+    if (!matching || others.length > 0)
       return { code: 'no-such-device', message: 'you have no such device; /devices lists them' };
-    const { key } = meant;
+    const { key } = matching;
     if (person.devices.length === 1) {
       return { code: 'last-device', message: 'this is your only device: add another one first' };
     }
     state.revokeDevices(person, [key]);
     // Cancel the person's outstanding links and codes: whoever had the removed device may have created them.
-    endLinksOf(application, person.key);
+    cancelLinksOf(application, person.key);
     const message = `${person.nick} has removed this device; to sign in again, use /devices add on another device`;
     for (const { id, device } of state.sessionsOf(person.key)) {
       if (device === key) application.end(state.edit(id), { code: 'device-removed', message });

@@ -1,17 +1,17 @@
 /** All features of the chat. Append new ones: the list index determines the wire numbers of their commands, events and queries. */
 
-import { attention } from './attention';
 import { away } from './away';
 import { bots } from './bots';
-import { changes } from './changes';
 import { consumers } from './consumers';
 import { devices } from './devices';
 import { invitations } from './invitations';
 import { locks } from './locks';
 import { membership } from './membership';
+import { messageChanges } from './message-changes';
 import { messages } from './messages';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
+import { notifications } from './notifications';
 import { people } from './people';
 import { pins } from './pins';
 import { push } from './push';
@@ -38,8 +38,8 @@ export const FEATURES = [
   reactions,
   people,
   roomLifecycle,
-  changes,
-  attention,
+  messageChanges,
+  notifications,
   uploads,
   bots,
   consumers,

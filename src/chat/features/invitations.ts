@@ -8,13 +8,13 @@ import { firstOf } from '../../lib/first-of';
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
-import { refuseCode, refuseMuted, refuseNewPerson } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import { endConnection } from '../forgetting';
+import { cancelLink } from '../forgetting';
 import { syntheticKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
 import { isBot, newPerson, type Person } from '../people';
+import { refuseCode, refuseMuted, refuseNewPerson } from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
@@ -32,7 +32,7 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
   const refusal =
     refuseInviter(state, inviter) ??
     (known
-      ? refuseAgain(state, inviter, known)
+      ? refuseNewLink(state, inviter, known)
       : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??
     // The generated key may be taken after an import, which keeps person keys but restarts round numbers. Then refuse.
     refuseCode(state, !known && state.people.has(key) ? '' : code);
@@ -64,7 +64,7 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
     return { code: 'bad-code', message: `${invited.nick} ${what}` };
   }
   application.audit(author, `took back the link for ${invited.nick}`);
-  endConnection(application, state.editPerson(invited.key));
+  cancelLink(application, state.editPerson(invited.key));
 });
 
 /** Lists the sender's unexpired invitation links for other people, newest first; admins get everybody's. `by`: the creator's nick. */
@@ -107,7 +107,7 @@ function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undef
 }
 
 /** The creator of a link can use it to take the account. So a non-admin may renew a link only for a plain member whom they invited. */
-function refuseAgain(
+function refuseNewLink(
   state: ChatState,
   inviter: Person,
   { nick, role, state: now, ...known }: Person,

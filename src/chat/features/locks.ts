@@ -21,13 +21,13 @@ import {
 } from '../../lib/schema';
 import type { Application, Releasing, Request } from '../application';
 import { payerOf, refuseTreeShare, type UsedBy } from '../budgets';
-import { notInRoom, refuseInRoom, refuseMuted, requireStrictModerator, requireVoice, roomOf } from '../checks';
 import type { Happening } from '../events';
 import { command, event, feature, listed, query, type Result } from '../feature';
 import { PersonKey, withoutCommand } from '../ids';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
 import { isBot, type Person } from '../people';
+import { notInRoom, refuseInRoom, refuseMuted, requireStrictModerator, requireVoice, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { maxRoomKeyUnits, type Room } from '../rooms';
 import type { ChatState } from '../state';
@@ -171,7 +171,7 @@ export class Locks implements Table<Lock>, Releasing {
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-const WHICH = { name: text, claim: withDefault(ClaimId, '') };
+const CLAIM_FIELDS = { name: text, claim: withDefault(ClaimId, '') };
 
 /**
  * Acquires a lock or queues for it; with `wait: false` it is refused instead of queued. `text`: the reason. `room` defaults to
@@ -181,7 +181,7 @@ const WHICH = { name: text, claim: withDefault(ClaimId, '') };
 const lock = command(
   'lock',
   {
-    ...WHICH,
+    ...CLAIM_FIELDS,
     room: withDefault(text, ''),
     text: withDefault(text, ''),
     leaseMs: withDefault(countTo(MAX_LEASE_MS), 0),
@@ -194,7 +194,7 @@ const lock = command(
     const own = claimOf(claims, person, id);
     if (holder && (own?.isRevoked || (!wait && own !== holder))) return held(state, name, holder);
     if (own) return own.leaseMs === leaseMs ? renewClaim(application, { name, claims }, own) : otherLease(name, own);
-    const room = where === '' ? usualRoom(state, person, holder) : roomOf(state, person, where);
+    const room = where === '' ? defaultRoom(state, person, holder) : roomOf(state, person, where);
     if (!room) return notInRoom(where);
     const refusal =
       refuseLease(id, leaseMs) ??
@@ -207,19 +207,26 @@ const lock = command(
     const claim = { ...whose, room: room.key, why, since, fence: 0, leaseMs, round, isRevoked: false };
     const next = { name, claims: [...claims, claim] };
     if (holder)
-      tell(application, next, claim, { kind: 'lock-wanted', lock: name, holder: state.nickOf(holder.person) });
+      announce(application, next, claim, { kind: 'lock-wanted', lock: name, holder: state.nickOf(holder.person) });
     settle(application, next);
   },
 );
 
 /** Restarts a lease, whether its claim holds the lock or waits. */
-const renew = command('renew', WHICH, ({ application, state, person }, { name: requested, claim: id }): Result => {
-  const { name, claims } = lockNamed(state, requested);
-  const own = claimOf(claims, person, id);
-  if (!own || own.isRevoked)
-    return { code: 'no-claim', message: `you no longer hold or wait for the lock ${excerpt(name)}; request it again` };
-  return renewClaim(application, { name, claims }, own);
-});
+const renew = command(
+  'renew',
+  CLAIM_FIELDS,
+  ({ application, state, person }, { name: requested, claim: id }): Result => {
+    const { name, claims } = lockNamed(state, requested);
+    const own = claimOf(claims, person, id);
+    if (!own || own.isRevoked)
+      return {
+        code: 'no-claim',
+        message: `you no longer hold or wait for the lock ${excerpt(name)}; request it again`,
+      };
+    return renewClaim(application, { name, claims }, own);
+  },
+);
 
 /**
  * Releases a lock, or leaves its queue. With `nick`, it revokes that person's first claim, if permitted; with the name `*`, all
@@ -228,14 +235,14 @@ const renew = command('renew', WHICH, ({ application, state, person }, { name: r
  */
 const unlock = command(
   'unlock',
-  { ...WHICH, nick: withDefault(text, '') },
+  { ...CLAIM_FIELDS, nick: withDefault(text, '') },
   (request, { name: requested, claim: id, nick }): Result => {
     const { application, state, person } = request;
     const found = lockNamed(state, requested);
     if (nick !== '') {
-      const meant = findPerson(state, nick);
-      if (!meant) return noSuchPerson(nick);
-      return requested === ALL ? endAll(request, meant) : endFirst(request, found, meant, id);
+      const matching = findPerson(state, nick);
+      if (!matching) return noSuchPerson(nick);
+      return requested === ALL ? endAll(request, matching) : endFirst(request, found, matching, id);
     }
     const [holder, next] = found.claims;
     const own = claimOf(found.claims, person, id);
@@ -301,14 +308,14 @@ function revokeAll(
   const { state } = application;
   const locks = new Set(keys.flatMap((key) => state.table(Locks).ofPerson(key)));
   // Revoke from the back of each queue, so that no claim is granted the lock just before it is revoked.
-  const meant = [...locks].flatMap(({ name, claims }) =>
+  const matching = [...locks].flatMap(({ name, claims }) =>
     claims
       .filter(matches)
       .reverse()
       .map((claim) => ({ name, claim })),
   );
-  for (const { name, claim } of meant) revoke(application, lockNamed(state, name), claim, by);
-  return meant.length;
+  for (const { name, claim } of matching) revoke(application, lockNamed(state, name), claim, by);
+  return matching.length;
 }
 
 function lockNamed(state: ChatState, requested: string): Lock {
@@ -324,7 +331,7 @@ function claimOf(claims: readonly Claim[], { key }: Pick<Person, 'key'>, id: str
   return claims.find((one) => one.person === key && one.id === id);
 }
 
-function usualRoom(state: ChatState, { rooms }: Person, holder: Claim | undefined) {
+function defaultRoom(state: ChatState, { rooms }: Person, holder: Claim | undefined) {
   const [key] = holder && rooms.has(holder.room) ? [holder.room] : rooms.keys();
   return key === undefined ? undefined : state.editRoom(key);
 }
@@ -333,7 +340,7 @@ function usualRoom(state: ChatState, { rooms }: Person, holder: Claim | undefine
 function revoke(application: Application, { name, claims }: Lock, claim: Claim, by: string): undefined {
   if (claim.leaseMs === 0 || claim.fence === 0) return drop(application, { name, claims }, claim, 'ended', by);
   if (claim.isRevoked) return undefined;
-  tell(application, { name, claims }, claim, { kind: 'unlocked', lock: name, how: 'stopping', by });
+  announce(application, { name, claims }, claim, { kind: 'unlocked', lock: name, how: 'stopping', by });
   // Clear the reason now, because the claim's person may be erased before the lease expires.
   const revoked = { ...claim, why: '', isRevoked: true };
   application.state.table(Locks).set({ name, claims: claims.map((one) => (one === claim ? revoked : one)) });
@@ -347,7 +354,7 @@ function drop(
   by = '',
 ): undefined {
   const { name, claims } = found;
-  tell(application, found, claim, { kind: 'unlocked', lock: name, how: claim.fence === 0 ? 'withdrawn' : why, by });
+  announce(application, found, claim, { kind: 'unlocked', lock: name, how: claim.fence === 0 ? 'withdrawn' : why, by });
   settle(application, { name, claims: claims.filter((one) => one !== claim) });
 }
 
@@ -358,14 +365,14 @@ function settle(application: Application, { name, claims: [first, ...others] }: 
   const holder = first.fence > 0 ? first : { ...first, since, fence: state.newNumber() };
   const next = { name, claims: [holder, ...others] };
   state.table(Locks).set(next);
-  if (holder !== first) tell(application, next, holder, { kind: 'locked', lock: name, fence: holder.fence });
+  if (holder !== first) announce(application, next, holder, { kind: 'locked', lock: name, fence: holder.fence });
 }
 
 /**
  * Announces a change of a claim. The claim's own room gets the event with the reason. The rooms of other claims get it only if
  * the claim's person may post there: otherwise anybody could write into them by joining and leaving the queue.
  */
-function tell(application: Application, { claims }: Lock, about: Claim, happening: Happening): void {
+function announce(application: Application, { claims }: Lock, about: Claim, happening: Happening): void {
   const { state } = application;
   const person = state.people.get(about.person);
   const author = withoutCommand(state.nickOf(about.person), person?.number);
@@ -507,7 +514,7 @@ const list = query('locks', CLAIM_ROW, {
     ),
 });
 
-const HOW = ['released', 'expired', 'ended', 'stopping', 'withdrawn'] as const;
+const UNLOCK_CAUSES = ['released', 'expired', 'ended', 'stopping', 'withdrawn'] as const;
 
 export const locks = feature({
   commands: [lock, renew, unlock],
@@ -525,7 +532,7 @@ export const locks = feature({
     }),
     // `by`: the nick of the person who revoked the claim; '' if nobody did.
     event('unlocked', {
-      details: { lock: text, how: oneOf(HOW), by: text },
+      details: { lock: text, how: oneOf(UNLOCK_CAUSES), by: text },
       format: ({ nick, lock, how, by }) =>
         ({
           released: `${nick} released the lock ${lock}`,

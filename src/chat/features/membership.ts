@@ -3,19 +3,7 @@
 import { firstOf } from '../../lib/first-of';
 import { count, flag, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
 import { roomOfKey } from '../application';
-import {
-  mayEnter,
-  nameTaken,
-  newRoomKey,
-  noSuchRoom,
-  notInRoom,
-  readableRoom,
-  refuseInRoom,
-  refuseMuted,
-  refuseRoom,
-  refuseTakeover,
-  roomOf,
-} from '../checks';
+import { removeStrayBots } from '../bot-owners';
 import {
   command,
   event,
@@ -31,8 +19,20 @@ import { forget } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '../names';
-import { removeStrayBots } from '../owners';
 import { isBot, type Person } from '../people';
+import {
+  mayEnter,
+  nameTaken,
+  newRoomKey,
+  noSuchRoom,
+  notInRoom,
+  readableRoom,
+  refuseInRoom,
+  refuseMuted,
+  refuseRoom,
+  refuseTakeover,
+  roomOf,
+} from '../preconditions';
 import { listenersOf, type Room } from '../rooms';
 import type { ChatState } from '../state';
 import { refuseNote, withReason } from '../text';

@@ -3,11 +3,11 @@
 import { checked, count, countFrom, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import { type Application, roomOfKey } from '../application';
 import { Attachment } from '../attachments';
-import { noSuchMessage, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../checks';
 import { command, event, feature, internal, listed, messageKind, query, type Result } from '../feature';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { isConversation, nicksIn, numberIn } from '../names';
 import { isBot, type Person } from '../people';
+import { noSuchMessage, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { conversationOf, type EditableRoom, type Room } from '../rooms';
 import type { EditableSession } from '../sessions';
@@ -104,15 +104,15 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
   return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'the text of the tags');
 }
 
-type Answering = Pick<Messages, 'tags' | 'target'>;
+type ReplyFields = Pick<Messages, 'tags' | 'target'>;
 
 /** Refuses a reply to a nonexistent message, unless it has IRC tags: those may name any ID, which should not block the message. */
-export function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: Answering): Result {
+export function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: ReplyFields): Result {
   const { messages = 0 } = room ?? {};
   return target > messages && tags === undefined ? noSuchMessage({ messages }, name, target) : undefined;
 }
 
-function targetIn({ messages }: Room, { target }: Answering): number | undefined {
+function targetIn({ messages }: Room, { target }: ReplyFields): number | undefined {
   return target !== undefined && target <= messages ? target : undefined;
 }
 
@@ -128,18 +128,18 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
       message: `a direct message can have at most ${MAX_IN_CONVERSATION} people; /create a room`,
     };
   }
-  const isGoingOn = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
+  const isOngoing = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
   // Groups exclude temporary people: when they are forgotten, the group's name would silently change and a stranger could take
   // their nick.
-  const passing =
+  const temporary =
     people.length > 2 &&
     people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'anonymous' || one.until > 0));
-  if (passing)
+  if (temporary)
     return {
       code: 'no-anonymous-users',
-      message: `${passing.nick} is not a member, and only members can be in a group direct message`,
+      message: `${temporary.nick} is not a member, and only members can be in a group direct message`,
     };
-  if (found !== undefined && (isGoingOn || people.every(isReading))) return found;
+  if (found !== undefined && (isOngoing || people.every(isReading))) return found;
   if (numberIn(`@${named}`) !== undefined)
     return { code: 'no-such-nick', message: `you have no direct message ${named}, or nobody is left in it` };
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;

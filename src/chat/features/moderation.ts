@@ -1,19 +1,19 @@
 /** Moderation: kicking and muting. The audit room records the actions of admins, and only admins can read it. */
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
-import { invitedTo, noSuchRoom, requireAdmin } from '../checks';
+import { announceStopped, removeBotsOf, workingBotsOf } from '../bot-owners';
 import { command, event, feature, internal, messageKind, type Result } from '../feature';
 import { PAUSE, setSlowMode, slowModeEvent } from '../legacy-slow-mode';
 import { findPerson, findPresent } from '../nicks';
-import { announceStopped, removeBotsOf, workingBotsOf } from '../owners';
+import { invitedTo, noSuchRoom, requireAdmin } from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { EditableRoom } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, refuseNote, withReason } from '../text';
-import { BY, findIn } from './room-options';
+import { ACTOR_DETAIL, findIn } from './room-options';
 
 /** The result of an admin command: the text for the audit room, or the refusal. */
-export type Done = string | Refusal;
+export type AdminResult = string | Refusal;
 
 export const reason = withDefault(text, '');
 
@@ -21,7 +21,7 @@ export const reason = withDefault(text, '');
 export function adminCommand<const Type extends string, const Described extends Fields>(
   type: Type,
   fields: Described,
-  perform: (request: Request, command: ValuesOf<Described>) => Done,
+  perform: (request: Request, command: ValuesOf<Described>) => AdminResult,
 ) {
   return command(type, fields, (request, given): Result => {
     const { application, state, person, author } = request;
@@ -36,7 +36,7 @@ export function adminCommand<const Type extends string, const Described extends 
 const kickAnywhere = adminCommand(
   'kick',
   { room: text, who: text, text: reason },
-  (request, { room: name, who, text }): Done => {
+  (request, { room: name, who, text }): AdminResult => {
     const room = anyRoom(request.state, name);
     return room ? removeFrom(request, room, who, text) : badRoom(name);
   },
@@ -53,7 +53,12 @@ const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
 });
 
 /** Removes somebody from a room, or withdraws their invitation. They cannot return to an invite-only room by themselves. */
-function removeFrom({ application, state, author }: Request, room: EditableRoom, who: string, text: string): Done {
+function removeFrom(
+  { application, state, author }: Request,
+  room: EditableRoom,
+  who: string,
+  text: string,
+): AdminResult {
   const key = findPerson(state, who)?.key;
   const isIn = key !== undefined && room.members.includes(key);
   if (key === undefined || !(isIn || invitedTo(state, room).includes(key)))
@@ -71,7 +76,7 @@ function removeFrom({ application, state, author }: Request, room: EditableRoom,
 const mute = adminCommand(
   'mute',
   { who: text, on: withDefault(flag, true), text: reason },
-  (request, { who, on, text }): Done => {
+  (request, { who, on, text }): AdminResult => {
     const { application, state, author } = request;
     const found = findPresent(state, who);
     if (!('key' in found)) return found;
@@ -93,7 +98,7 @@ const mute = adminCommand(
 
 /** Only clients of 0.2.0 send this command. It must stay in the list, because the list index is its wire number in the log. */
 const legacySlow = internal(
-  adminCommand('slow', { room: text, ...PAUSE }, (request, { room: name, pauseMs }): Done => {
+  adminCommand('slow', { room: text, ...PAUSE }, (request, { room: name, pauseMs }): AdminResult => {
     const room = anyRoom(request.state, name);
     return room ? setSlowMode(request, room, pauseMs) : badRoom(name);
   }),
@@ -101,7 +106,10 @@ const legacySlow = internal(
 
 /** Declares an event whose sentence ends with who acted and their reason. */
 function doneBy<const Kind extends string>(kind: Kind, what: (nick: string) => string) {
-  return event(kind, { details: BY, format: ({ nick, by, text }) => withReason(`${what(nick)} by ${by}`, text) });
+  return event(kind, {
+    details: ACTOR_DETAIL,
+    format: ({ nick, by, text }) => withReason(`${what(nick)} by ${by}`, text),
+  });
 }
 
 export const moderation = feature({

@@ -1,9 +1,9 @@
 /** Changing one's nick. The old nick becomes available immediately. */
 import { text } from '../../lib/schema';
-import { refusePosting } from '../checks';
 import { command, event, feature, type Result } from '../feature';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
+import { refusePosting } from '../preconditions';
 
 const takeNick = command('nick', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
   const shown = nickName(nick, state.limits);

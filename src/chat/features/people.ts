@@ -17,17 +17,6 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { type Application, type Author, type Releasing, type Request, roomOfKey } from '../application';
-import { OwnBudgets, treeOf } from '../budgets';
-import { refuseCode } from '../checks';
-import { HAS_ADMIN } from '../events';
-import { setConsumers } from '../exactly-once';
-import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
-import { endLinksOf, forget } from '../forgetting';
-import { addHostToken } from '../host-admin';
-import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
-import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
-import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
-import { findPerson, findPresent, refuseNick } from '../nicks';
 import {
   announceStopped,
   ownedBy,
@@ -36,8 +25,19 @@ import {
   roomsOfAll,
   watchForMuting,
   workingBotsOf,
-} from '../owners';
+} from '../bot-owners';
+import { OwnBudgets, treeOf } from '../budgets';
+import { HAS_ADMIN } from '../events';
+import { setConsumers } from '../exactly-once';
+import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
+import { cancelLinksOf, forget } from '../forgetting';
+import { addHostToken } from '../host-admin';
+import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
+import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
+import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
+import { findPerson, findPresent, refuseNick } from '../nicks';
 import { type EditablePerson, isBot, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
+import { refuseCode } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
@@ -45,10 +45,10 @@ import { excerpt, withReason } from '../text';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
-import { adminCommand, type Done, reason } from './moderation';
+import { type AdminResult, adminCommand, reason } from './moderation';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
-const MAX_TOLD_ROOMS = 768;
+const MAX_NOTIFIED_ROOMS = 768;
 /** How many `quit` events the removal of an invitation tree adds at most. The other members leave their rooms without one. */
 const MAX_QUIT_EVENTS = 4096;
 /** The maximum number of nicks listed in a confirmation prompt. */
@@ -63,16 +63,16 @@ const NOT_UPGRADED: Refusal = {
 const setRole = adminCommand(
   'role',
   { who: text, role: oneOf(['admin', 'member']) },
-  (request, { who, role }): Done => {
+  (request, { who, role }): AdminResult => {
     const { application, state } = request;
     const found = findPerson(state, who) ?? unknown(who);
     if (!('key' in found)) return found;
     const refusal =
-      refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLast(state, found));
+      refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLastAdmin(state, found));
     if (refusal) return refusal;
     // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
     if (role === 'member' && found.role === 'admin') {
-      endLinksOf(application, found.key);
+      cancelLinksOf(application, found.key);
       disownInvitees(state, found);
     }
     const bots = ownedBy(state, found.key);
@@ -95,7 +95,7 @@ function disownInvitees(state: ChatState, admin: Person): void {
 }
 
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
-const recover = adminCommand('recover', { nick: text, code: text }, (request, { nick, code }): Done => {
+const recover = adminCommand('recover', { nick: text, code: text }, (request, { nick, code }): AdminResult => {
   const { application, state, person, author } = request;
   const found = findPerson(state, nick) ?? unknown(nick);
   if (!('key' in found)) return found;
@@ -111,12 +111,16 @@ const recover = adminCommand('recover', { nick: text, code: text }, (request, { 
 });
 
 /** Removes a person but keeps their messages and nick. An anonymous user, or an invitee who never joined, is forgotten entirely. */
-const removePerson = adminCommand('remove-person', { who: text, text: reason }, (request, { who, text }): Done => {
-  const { state } = request;
-  const found = findPerson(state, who) ? findPresent(state, who) : unknown(who);
-  if (!('key' in found)) return found;
-  return refuseLast(state, found) ?? remove(request, state.editPerson(found.key), text);
-});
+const removePerson = adminCommand(
+  'remove-person',
+  { who: text, text: reason },
+  (request, { who, text }): AdminResult => {
+    const { state } = request;
+    const found = findPerson(state, who) ? findPresent(state, who) : unknown(who);
+    if (!('key' in found)) return found;
+    return refuseLastAdmin(state, found) ?? remove(request, state.editPerson(found.key), text);
+  },
+);
 
 /**
  * Removes a person, everybody whom they invited directly or indirectly, and all their bots and webhooks. Invitees who are admins
@@ -126,12 +130,12 @@ const removePerson = adminCommand('remove-person', { who: text, text: reason }, 
 const removeWithInvitees = adminCommand(
   'remove-with-invitees',
   { who: text, text: reason, confirmed: withDefault(flag, false) },
-  (request, { who, text, confirmed }): Done => {
+  (request, { who, text, confirmed }): AdminResult => {
     const { state } = request;
     const root = findPerson(state, who) ?? unknown(who);
     if (!('key' in root)) return root;
     if (root.key === request.person.key) return { code: 'last-device', message: 'ask another admin to remove you' };
-    const refusal = refuseLast(state, root);
+    const refusal = refuseLastAdmin(state, root);
     if (refusal) return refusal;
     const tree = treeOf(state, root.key, ({ role }) => role !== 'admin').toSorted();
     const present = tree.map((key) => state.people.get(key) as Person).filter((one) => one.state !== 'removed');
@@ -203,10 +207,13 @@ function expel(
   text: string,
   formerRooms: Person['formerRooms'],
 ): void {
-  const told: Refusal = { code: 'removed', message: withReason(`${author.nick} has removed you from this chat`, text) };
+  const refusal: Refusal = {
+    code: 'removed',
+    message: withReason(`${author.nick} has removed you from this chat`, text),
+  };
   const why = `was removed by ${author.nick}`;
-  if (person.until > 0) return forget(application, person, why, told);
-  lockOut(application, person, told);
+  if (person.until > 0) return forget(application, person, why, refusal);
+  lockOut(application, person, refusal);
   person.formerRooms = formerRooms;
   person.away = '';
   setConsumers(state, person, []);
@@ -241,7 +248,7 @@ function announceOwnerGone(application: Application, by: Author, { key, nick }: 
 const erasePerson = adminCommand(
   'erase-person',
   { who: text, confirmed: withDefault(flag, false) },
-  (request, { who, confirmed }): Done => {
+  (request, { who, confirmed }): AdminResult => {
     const { application, state } = request;
     const found = findPerson(state, who) ?? unknown(who);
     if (!('key' in found)) return found;
@@ -261,7 +268,7 @@ const erasePerson = adminCommand(
     }
     // Emit an event in the person's rooms, so that clients stop showing the person's messages.
     const rooms = new Set(state.memberships(key).map(({ room }) => room));
-    for (const room of [...rooms].slice(0, MAX_TOLD_ROOMS).flatMap((one) => state.roomsByKey.get(one) ?? [])) {
+    for (const room of [...rooms].slice(0, MAX_NOTIFIED_ROOMS).flatMap((one) => state.roomsByKey.get(one) ?? [])) {
       if (!room.isDeleted) application.addAbout(room, found, { kind: 'erased', person: number }, request.author.number);
     }
     if (found.state !== 'removed') remove(request, state.editPerson(key), '');
@@ -368,7 +375,7 @@ export function lockOut(application: Application, person: EditablePerson, refusa
     person,
     person.devices.map(({ key }) => key),
   );
-  endLinksOf(application, person.key);
+  cancelLinksOf(application, person.key);
   const message = `this token was revoked together with the devices of its owner, ${person.nick}; an admin can renew it`;
   for (const { key } of workingBotsOf(state, person.key))
     lockOut(application, state.editPerson(key), { code: 'device-removed', message });
@@ -396,7 +403,7 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
     : undefined;
 }
 
-function refuseLast(state: ChatState, { key, nick }: Person): Refusal | undefined {
+function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
   // An admin without a device cannot take over: they may be waiting on a link from this admin, which would now be cancelled.
   const canTakeOver = (other: string) => other !== key && state.people.get(other)?.devices.length !== 0;
   if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;

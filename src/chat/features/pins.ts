@@ -10,6 +10,10 @@ import { addCount } from '../../lib/multimap';
 import { count, type Of, record, SchemaError, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
+import { aboutMessage, command, event, feature, query, type Result, since } from '../feature';
+import type { PersonKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
+import { isConversation, roomLabel } from '../names';
 import {
   budgetName,
   checkedMessage,
@@ -19,11 +23,7 @@ import {
   readableRoom,
   refuseInRoom,
   roomOrConversation,
-} from '../checks';
-import { aboutMessage, command, event, feature, query, type Result, since } from '../feature';
-import type { PersonKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
-import { isConversation, roomLabel } from '../names';
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits, type Room } from '../rooms';

@@ -183,7 +183,7 @@ export class Pushes implements Table<Subscriber> {
   }
 
   /** Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. */
-  subscribe({ state, person, author }: Request, wanted: ValuesOf<typeof WANTED>): Result {
+  subscribe({ state, person, author }: Request, wanted: ValuesOf<typeof SUBSCRIBE_FIELDS>): Result {
     const { endpoint, p256dh, auth, form, ignored, vapid } = wanted;
     if (person.role === 'anonymous' || isBot(person))
       return { code: 'not-allowed', message: 'only members can get push notifications' };
@@ -258,10 +258,10 @@ export class Pushes implements Table<Subscriber> {
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
 /** A subscription request. `vapid`: the public key for which the push service created the endpoint. */
-const WANTED = { ...DESTINATION, vapid: textTo(87), ignored: Ignored };
+const SUBSCRIBE_FIELDS = { ...DESTINATION, vapid: textTo(87), ignored: Ignored };
 const subscribe = command(
   'subscribe',
-  WANTED,
+  SUBSCRIBE_FIELDS,
   (request, wanted): Result => request.state.table(Pushes).subscribe(request, wanted),
 );
 
@@ -271,11 +271,11 @@ const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, (
 });
 
 /** Refuses the push sender's commands when a person sends them. The real sender's session has no person (`applySenderCommand`). */
-const ofPerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway may send push notifications' });
+const refusePerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway may send push notifications' });
 
 /** Makes this session the push sender, unless another one is. It reports that notifications were added up to `position`. */
-const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, ofPerson);
-const addNotification = command('add-notification', NEW_NOTIFICATION, ofPerson);
+const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, refusePerson);
+const addNotification = command('add-notification', NEW_NOTIFICATION, refusePerson);
 /** Reports a push's result. `shown`: the position of the message shown, or 0. `ended`: the positions of notifications now finished. */
 const pushed = command(
   'pushed',
@@ -285,7 +285,7 @@ const pushed = command(
     shown: count,
     ended: listOf(count, MAX_NOTIFICATIONS),
   },
-  ofPerson,
+  refusePerson,
 );
 
 /** A log entry: a push subscriber interacted with this session's device (`on`), or put it away. */

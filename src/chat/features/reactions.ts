@@ -1,7 +1,7 @@
 /** Reactions: an emoji or a short word below a message. */
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
-import { messageIn, notInRoom, refuseInRoom, roomOrConversation } from '../checks';
 import { command, event, feature, type Happened, type Result } from '../feature';
+import { messageIn, notInRoom, refuseInRoom, roomOrConversation } from '../preconditions';
 import { refuseText } from '../text';
 
 /** The maximum length of a reaction. It fits the longest emoji, and the names of custom emoji from Slack. */

@@ -2,11 +2,11 @@
 
 import { count, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 import { BOTS_FACTOR, botsInBudget, payerOf, totalOf } from '../budgets';
-import { noSuchMessage, notInRoom, roomOrConversation } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people';
+import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
 import { conversationOf, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';

@@ -1,8 +1,15 @@
 /** The command that sets a room's retention limits. ../retention.ts decides when messages are deleted. */
 import { auditTerm } from '../../lib/legacy-names';
 import { count, flag, text } from '../../lib/schema';
-import { notInRoom, refuseInRoom, refuseMuted, requireModerator, requireStrictModerator, roomOf } from '../checks';
 import { command, event, feature, internal, type Result } from '../feature';
+import {
+  notInRoom,
+  refuseInRoom,
+  refuseMuted,
+  requireModerator,
+  requireStrictModerator,
+  roomOf,
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import { forecast, keepsLess, type Retention, retentionText } from '../retention';
 import type { EditableRoom } from '../rooms';

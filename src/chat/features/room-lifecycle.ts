@@ -4,12 +4,12 @@ import { counted } from '../../lib/format';
 import { auditTerm } from '../../lib/legacy-names';
 import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
-import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../checks';
 import { command, event, feature, query, type Result } from '../feature';
 import { HOST_ADMIN } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { badRoom, fold, isConversation, roomName } from '../names';
 import { endMembership } from '../people';
+import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { endOf } from '../retention';
 import { type EditableRoom, namesOf } from '../rooms';
@@ -99,8 +99,10 @@ const similar = query(
     },
     scans: ({ state }) => state.people.size + state.roomsByKey.size,
     format: (rows, name) => {
-      const meant = rows.map((row) => (isConversation(row.name) ? `/msg ${row.name.slice(1)}` : `/join ${row.name}`));
-      const suggestion = meant.length > 0 ? `; did you mean ${meant.join(' or ')}?` : '';
+      const matching = rows.map((row) =>
+        isConversation(row.name) ? `/msg ${row.name.slice(1)}` : `/join ${row.name}`,
+      );
+      const suggestion = matching.length > 0 ? `; did you mean ${matching.join(' or ')}?` : '';
       return [`there is no #${name}${suggestion}`, `/create ${name} makes a room that everybody can read`];
     },
   },

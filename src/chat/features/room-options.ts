@@ -7,6 +7,13 @@
 
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
 import { type Request, roomOfKey } from '../application';
+import { isStray, removeStrayBots, watchForMuting } from '../bot-owners';
+import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
+import { dropForgotten } from '../forgetting';
+import type { PersonKey } from '../ids';
+import { isConversation, roomLabel } from '../names';
+import { findPresent } from '../nicks';
+import { isBot, type Person } from '../people';
 import {
   invitedTo,
   mayManageBot,
@@ -21,14 +28,7 @@ import {
   requireModerator,
   requireStrictModerator,
   roomOf,
-} from '../checks';
-import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
-import { dropForgotten } from '../forgetting';
-import type { PersonKey } from '../ids';
-import { isConversation, roomLabel } from '../names';
-import { findPresent } from '../nicks';
-import { isStray, removeStrayBots, watchForMuting } from '../owners';
-import { isBot, type Person } from '../people';
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
@@ -43,7 +43,7 @@ const MAX_INVITED = 500;
 const VOICE_CHECK_ENTRIES = 8;
 const on = withDefault(flag, true);
 /** The event detail `by`: the nick of the moderator or admin who acted. */
-export const BY = { by: text };
+export const ACTOR_DETAIL = { by: text };
 
 /**
  * For each command, the room's list that it changes. `name`: the list's name in refusals. `what`: the action, which completes the
@@ -275,17 +275,20 @@ const OPTION_TEXTS: Readonly<Record<RoomOption, readonly [on: string, off: strin
 export const roomOptions = feature({
   commands: [changeList('set-moderator'), changeList('silence'), changeList('let-speak'), setRoomOption, inviteToRoom],
   events: [
-    event('moderator', { details: BY, format: ({ nick, by }) => `${nick} was made a moderator here by ${by}` }),
+    event('moderator', {
+      details: ACTOR_DETAIL,
+      format: ({ nick, by }) => `${nick} was made a moderator here by ${by}`,
+    }),
     event('no-moderator', {
-      details: BY,
+      details: ACTOR_DETAIL,
       format: ({ nick, by }) => `${by} removed ${nick} as a moderator here`,
     }),
     event('speaker', {
-      details: BY,
+      details: ACTOR_DETAIL,
       format: ({ nick, by }) => `${by} allowed ${nick} to post while this room is moderated`,
     }),
     event('no-speaker', {
-      details: BY,
+      details: ACTOR_DETAIL,
       format: ({ nick, by }) => `${by} no longer allows ${nick} to post while this room is moderated`,
     }),
     event('option', {

@@ -1,7 +1,7 @@
 /** The topic of a room. */
 import { text } from '../../lib/schema';
-import { notInRoom, refuseInRoom, refuseMuted, requireModerator, roomOf } from '../checks';
 import { command, event, feature, type Result } from '../feature';
+import { notInRoom, refuseInRoom, refuseMuted, requireModerator, roomOf } from '../preconditions';
 import { refuseNote } from '../text';
 
 /** An empty text removes the topic. */

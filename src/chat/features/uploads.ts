@@ -23,12 +23,12 @@ import {
 import { type Application, type Releasing, type Request, roomOfKey } from '../application';
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../attachments';
 import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
-import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../checks';
 import { command, feature, internal, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people';
+import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits } from '../rooms';

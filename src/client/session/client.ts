@@ -3,7 +3,7 @@
 import { urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
-import { rememberingLast } from '../../lib/remembering';
+import { memoizeLast } from '../../lib/memoize';
 import type { ClientTransport, Dealer, Frames } from '../../protocol/transport/transport';
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient } from '../../protocol/wire/frames';
@@ -20,8 +20,8 @@ import { Transfers } from './transfers';
 const NO_PAYLOAD = new Uint8Array(0);
 
 // The clients of a gateway get the same payload, one after the other. It is decoded once.
-const codecOf = rememberingLast(createClientCodec);
-const messageOf = rememberingLast((payload: Uint8Array, codec: ClientCodec) => codec.decodeMessage(payload));
+const codecOf = memoizeLast(createClientCodec);
+const messageOf = memoizeLast((payload: Uint8Array, codec: ClientCodec) => codec.decodeMessage(payload));
 
 export interface ConnectOptions
   extends Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint' | 'isOnSharedConnection'> {

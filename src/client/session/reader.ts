@@ -5,8 +5,8 @@
 
 import { eventsOf } from '../../chat/events';
 import type { ClientLimits } from '../../config/client-limits';
+import { memoizeLast } from '../../lib/memoize';
 import type { Random } from '../../lib/prng';
-import { rememberingLast } from '../../lib/remembering';
 import type { ServerMessage, WireEvent, WireRun } from '../../protocol/wire/client';
 import { Retry } from './retry';
 
@@ -21,7 +21,7 @@ export interface LogReaderOut {
 }
 
 /** Decodes a delivery once for all clients of a gateway, which receive the same delivery one after the other. */
-const sharedEventsOf = rememberingLast((runs: readonly WireRun[]) => eventsOf(runs));
+const sharedEventsOf = memoizeLast((runs: readonly WireRun[]) => eventsOf(runs));
 
 export class LogReader {
   private lastPosition = 0;

@@ -6,8 +6,8 @@
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
 import type { ClientLimits } from '../../config/client-limits';
 import { withLegacyLimits } from '../../lib/legacy-names';
+import { memoizeLast } from '../../lib/memoize';
 import { TokenBucket } from '../../lib/rate';
-import { rememberingLast } from '../../lib/remembering';
 import { keyText } from '../../lib/signer';
 import type { Dealer, Frames } from '../../protocol/transport/transport';
 import { createClientCodec } from '../../protocol/wire/client';
@@ -38,7 +38,7 @@ const NOTHING = new Uint8Array(0);
 const PONG = `${toBase64(encodeToClient({ type: 'pong', token: 0 }))} `;
 const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
 /** Caches the last encoding, because the same payload is usually sent to many clients in a row. */
-const payloadText = rememberingLast(toBase64);
+const payloadText = memoizeLast(toBase64);
 
 export function webService(connection: ClusterConnection, frameBytes: number): OpenHandler {
   const gateway = { ...connection, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };

@@ -3,8 +3,8 @@
  * drop them under load.
  */
 import { payerOf } from '../../chat/budgets';
-import { refuseMuted, requireVoice, roomOrConversation } from '../../chat/checks';
 import type { PersonKey } from '../../chat/ids';
+import { refuseMuted, requireVoice, roomOrConversation } from '../../chat/preconditions';
 import { listenersOf } from '../../chat/rooms';
 import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';

@@ -126,7 +126,7 @@ export class Checkpoints {
     return [...this.kept.map(({ file }) => file), ...this.usedSegments()].find((file) => file.name === name);
   }
 
-  /** Call after each applied round, with its value's size, its work (chat/work.ts) and its erasure. Starts a checkpoint if one is due. */
+  /** Call after each applied round, with its value's size, its work (chat/work-budget.ts) and its erasure. Starts a checkpoint if one is due. */
   onApplied(round: number, bytes: number, work: number, erasure?: Erasure): void {
     const { snapshotBytes, snapshotRounds } = this.parts.options.limits.server;
     const before = this.size;

@@ -23,7 +23,7 @@ const SCAN_BYTES = 16;
 /** One person's fan-out may use at most 1 / `SHARES` of a round's budget. */
 const SHARES = 64;
 
-export class Work {
+export class WorkBudget {
   /** The work of the round so far, in bytes. */
   total = 0;
   /** Fan-out by budget owner: the work of each command's events after the first. It is charged to their rate limit afterwards. */
@@ -58,20 +58,20 @@ export class Work {
   charge(person: PersonKey, runs: readonly EventRun[], first: number): void {
     if (runs.length <= first + 1) return;
     const bytes = runs.slice(first + 1).reduce((sum, run) => sum + workOf(run), 0);
-    this.owe(person, bytes);
+    this.addFanOut(person, bytes);
   }
 
   /** Charges a person for additional commands that were wrapped inside one command. */
   chargeCommands(person: PersonKey, count: number): void {
-    if (count > 0) this.owe(person, COMMAND_BYTES * count);
+    if (count > 0) this.addFanOut(person, COMMAND_BYTES * count);
   }
 
   /** Charges a person for a command that scanned this many table entries. */
   chargeScan(person: PersonKey, entries: number): void {
-    if (entries > 0) this.owe(person, SCAN_BYTES * entries);
+    if (entries > 0) this.addFanOut(person, SCAN_BYTES * entries);
   }
 
-  private owe(person: PersonKey, bytes: number): void {
+  private addFanOut(person: PersonKey, bytes: number): void {
     const payer = this.payerOf(person);
     this.fanOut.set(payer, (this.fanOut.get(payer) ?? 0) + bytes);
   }

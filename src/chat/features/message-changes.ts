@@ -3,12 +3,12 @@
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
-import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../checks';
 import type { CheckedMessage } from '../events';
 import { aboutMessage, command, event, feature, type Happened, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
+import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { refuseText } from '../text';
 import { mayRead } from '../visibility';
@@ -80,7 +80,7 @@ function notYours({ index }: CheckedMessage, what: string): Refusal {
 type Deleted = { readonly deleted?: true };
 type Edited = { readonly edited?: boolean };
 /** The indexes of the replies to a message. */
-type Answered = { readonly replies?: readonly number[] };
+type Replied = { readonly replies?: readonly number[] };
 
 /** The field values that turn a message into a tombstone when it is deleted. */
 export const DELETED = {
@@ -92,7 +92,7 @@ export const DELETED = {
   file: undefined,
 } as const;
 
-export const changes = feature({
+export const messageChanges = feature({
   commands: [aboutMessage(edit), aboutMessage(deleteMessage)],
   events: [
     event('edit', {
@@ -110,10 +110,10 @@ export const changes = feature({
     event('reply', {
       details: { replyIndex: count },
       format: ({ nick, target }) => `${nick} replied to message ${target}`,
-      onTarget: ({ replies = [] }: Answered, { replyIndex }): Answered => ({
+      onTarget: ({ replies = [] }: Replied, { replyIndex }): Replied => ({
         replies: replies.includes(replyIndex) ? replies : [...replies, replyIndex].slice(-MAX_REPLIES),
       }),
-      badges: ({ replies = [] }: Answered) => {
+      badges: ({ replies = [] }: Replied) => {
         const label = replies.length === 1 ? '1 reply' : `${replies.length} replies`;
         return replies.length === 0 ? [] : [{ label, title: label, isOwn: false, opensThread: true }];
       },

@@ -1,11 +1,11 @@
 /** Notification levels per room, unread counts, and whether mentioned people will see a message. */
 import { count, flag, oneOf, text } from '../../lib/schema';
-import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../checks';
 import { command, feature, listed, query, type Result } from '../feature';
 import { Level, MAX_LEVELS, usualLevel } from '../levels';
 import { MAX_IN_CONVERSATION } from '../limits';
 import { isConversation, roomLabel } from '../names';
 import type { Person } from '../people';
+import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../preconditions';
 import { listenersOf } from '../rooms';
 import type { ChatState } from '../state';
 import { withReason } from '../text';
@@ -100,4 +100,4 @@ const absent = query(
   },
 );
 
-export const attention = feature({ commands: [setLevel], queries: [levels, unread, absent] });
+export const notifications = feature({ commands: [setLevel], queries: [levels, unread, absent] });

@@ -1,7 +1,7 @@
 /** Conversations of three to eight, levels, and who will not read a mention. */
 
 import type { Command } from '../../src/chat/commands';
-import { levelRows } from '../../src/chat/features/attention';
+import { levelRows } from '../../src/chat/features/notifications';
 import { formatQueryResult } from '../../src/chat/queries';
 import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';

@@ -6,17 +6,17 @@
 
 import { pushTo } from '../lib/multimap';
 import type { Application, Author } from './application';
-import { requireVoice } from './checks';
 import type { Happening } from './events';
 import { type PersonKey, withoutCommand } from './ids';
 import { kindOfBot } from './names';
 import { type EditablePerson, endMembership, isBot, type Person } from './people';
+import { requireVoice } from './preconditions';
 import type { Room } from './rooms';
 import type { ChatState } from './state';
 import { mayOwnerRead, mayRead } from './visibility';
 
 /** When one command removes many bots from rooms, at most this many get a leave event. The others leave silently. */
-export const MAX_TOLD_BOTS = 512;
+export const MAX_BOT_LEAVE_EVENTS = 512;
 /** When a command stops bots: the maximum number of rooms that get a notice, and of bots named in each notice. */
 const MAX_ANNOUNCED_ROOMS = 1024;
 const MAX_ANNOUNCED_BOTS = 4;
@@ -125,7 +125,7 @@ function removeBots(
 ): void {
   const eventOf = ({ inviter }: Person) =>
     ({ kind: 'leave', text: `its owner, ${application.state.nickOf(inviter)}, is not in this room` }) as const;
-  removeMembers(application, rooms, (one, room) => isBot(one) && mustLeave(one, room), eventOf, MAX_TOLD_BOTS);
+  removeMembers(application, rooms, (one, room) => isBot(one) && mustLeave(one, room), eventOf, MAX_BOT_LEAVE_EVENTS);
 }
 
 /**
