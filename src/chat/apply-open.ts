@@ -128,13 +128,7 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   }
   if (!isFull(state, key)) {
     const usedBy = (account: PersonKey) => state.sessionsOf(account).length;
-    return refuseTreeShare(application, key, {
-      name: 'sessions',
-      code: 'too-many-sessions',
-      capacity: limits.sessions,
-      used: sessions.size,
-      usedBy,
-    });
+    return refuseTreeShare(application, key, 'sessions', { capacity: limits.sessions, used: sessions.size, usedBy });
   }
   if (longestOffline(state, key)) return undefined;
   const who =
@@ -151,9 +145,7 @@ function isFull(state: ChatState, person: PersonKey): boolean {
 /** Among the sessions that share this person's session limit, the one offline for longest; undefined if all are online. */
 function longestOffline(state: ChatState, person: PersonKey): Session | undefined {
   const offline = sessionsInPool(state, person).filter(({ online }) => !online);
-  return offline.reduce<Session | undefined>((found, session) => {
-    return found && found.lastActive <= session.lastActive ? found : session;
-  }, undefined);
+  return offline.sort((a, b) => a.lastActive - b.lastActive)[0];
 }
 
 /** Returns the person key for a new session. Adds the person or the device if they are new. */
@@ -203,10 +195,8 @@ function addDevice(application: Application, person: EditablePerson, { key, code
   state.addDevice(person, { key, name: freeDeviceName(person, device), since: time, lastUse: time });
   if (!isNew || person.role === 'anonymous') return;
   if (person.inviter !== '') {
-    application.audit(
-      withoutCommand(person.nick, person.number),
-      `has joined, invited by ${state.nickOf(person.inviter)}`,
-    );
+    const author = withoutCommand(person.nick, person.number);
+    application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}`);
   }
   for (const room of state.autoJoinRooms.filter((one) => !person.rooms.has(one))) {
     if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));

@@ -76,9 +76,10 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'group':
       return applyGroup(application, entry, NO_MESSAGES);
     case 'checked':
-      return isStale(state, entry)
-        ? skipStale(application, entry.group)
-        : applyGroup(application, entry.group, entry.messages);
+      if (!isStale(state, entry)) return applyGroup(application, entry.group, entry.messages);
+      application.stale.add(entry.group.session);
+      state.unerased.hasCopies = true;
+      return;
     case 'chunk':
       return applyChunk(application, entry);
     case 'expire':
@@ -185,11 +186,6 @@ function isStale(
   // Deleting a message a second time is harmless.
   const needsMessage = (one: { readonly type: string }) => needsLookup(one) && one.type !== 'delete';
   return erasedAt !== lastErasure.round && isNew && group.commands.flatMap(carriedBy).some(needsMessage);
-}
-
-function skipStale({ state, stale }: Application, { session }: Group): void {
-  stale.add(session);
-  state.unerased.hasCopies = true;
 }
 
 /** Whether the command with this sequence number may already have been applied before `round`. */

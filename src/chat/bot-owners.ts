@@ -9,7 +9,7 @@ import type { Application, Author } from './application';
 import type { Happening } from './events';
 import { type PersonKey, withoutCommand } from './ids';
 import { kindOfBot } from './names';
-import { type EditablePerson, endMembership, isBot, type Person } from './people';
+import { type EditablePerson, endMembership, isBot, isWorkingBot, type Person } from './people';
 import { requireVoice } from './preconditions';
 import type { Room } from './rooms';
 import type { ChatState } from './state';
@@ -57,7 +57,7 @@ export function ownedBy(state: ChatState, owner: PersonKey): readonly Person[] {
 
 /** A person's bots and webhooks that have a valid token. */
 export function workingBotsOf(state: ChatState, owner: PersonKey): readonly Person[] {
-  return ownedBy(state, owner).filter(({ devices }) => devices.length > 0);
+  return ownedBy(state, owner).filter(isWorkingBot);
 }
 
 /** The keys of the rooms that these people are in, sorted. */
@@ -101,14 +101,12 @@ export function announceStopped(
  */
 export function watchForMuting(
   application: Application,
-  accounts: Iterable<PersonKey>,
+  accounts: readonly Person[],
   roomsOf = allRoomsOf,
 ): (by: Author, why: string) => void {
   const { state } = application;
   const canPost = (bot: Person, room: string) => !requireVoice(state, state.roomsByKey.get(room) as Room, bot.key);
-  const bots = Array.from(accounts, (key) => state.people.get(key) as Person).filter(
-    (one) => isBot(one) && one.devices.length > 0,
-  );
+  const bots = accounts.filter(isWorkingBot);
   const before = new Map(bots.map((bot) => [bot, roomsOf(bot).filter((room) => canPost(bot, room))]));
   const mutedIn = (bot: Person) => before.get(bot)?.filter((room) => !canPost(bot, room)) ?? [];
   return (by, why) => announceStopped(application, by, bots, () => why, mutedIn);
@@ -123,29 +121,30 @@ function removeBots(
   rooms: readonly string[],
   mustLeave: (bot: Person, room: Room) => boolean,
 ): void {
-  const eventOf = ({ inviter }: Person) =>
-    ({ kind: 'leave', text: `its owner, ${application.state.nickOf(inviter)}, is not in this room` }) as const;
-  removeMembers(application, rooms, (one, room) => isBot(one) && mustLeave(one, room), eventOf, MAX_BOT_LEAVE_EVENTS);
+  removeMembers(application, rooms, MAX_BOT_LEAVE_EVENTS, (member, room) => {
+    if (!isBot(member) || !mustLeave(member, room)) return undefined;
+    return { kind: 'leave', text: `its owner, ${application.state.nickOf(member.inviter)}, is not in this room` };
+  });
 }
 
 /**
  * Removes people from rooms, with one pass over each room's members however many leave.
  * @param maxEvents the maximum number of events to add. Further members leave silently
+ * @param eventOf returns the event with which a member leaves, or undefined if the member stays
  */
 export function removeMembers(
   application: Application,
   rooms: readonly string[],
-  mustLeave: (member: Person, room: Room) => boolean,
-  eventOf: (member: Person) => Happening,
   maxEvents: number,
+  eventOf: (member: Person, room: Room) => Happening | undefined,
 ): void {
   const { state } = application;
   let events = 0;
   for (const key of rooms) {
     const room = state.editRoom(key);
-    const leaving = room.members.map((one) => state.people.get(one) as Person).filter((one) => mustLeave(one, room));
+    const leaving = room.members.map((one) => state.people.get(one) as Person).filter((one) => eventOf(one, room));
     for (const member of leaving) {
-      if (events < maxEvents) application.addAbout(room, member, eventOf(member));
+      if (events < maxEvents) application.addAbout(room, member, eventOf(member, room) as Happening);
       events += 1;
     }
     // Every leaving member receives all of these events, so their membership must end after the last one.

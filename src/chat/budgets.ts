@@ -14,7 +14,7 @@ import { type Of, record, SchemaError } from '../lib/schema';
 import { PersonKey } from './ids';
 import { BUDGETS_VERSION } from './limits';
 import { isBot, type Person } from './people';
-import type { Refusal, RefusalCode } from './refusals';
+import type { Refusal } from './refusals';
 import type { Session } from './sessions';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
@@ -154,12 +154,20 @@ export function invitationsLeft(state: ChatState, key: PersonKey): number {
   return left;
 }
 
-/** A cluster-wide table whose limited capacity all people share. */
-export interface SharedTable {
-  /** Completes `… use too much of the cluster's …`. */
-  readonly name: string;
-  /** The refusal code to use when the table is too full. */
-  readonly code: RefusalCode;
+/** The resources whose cluster-wide capacity all people share, each with the refusal code for using too much. */
+const SHARED_RESOURCES = {
+  accounts: 'too-many-people',
+  sessions: 'too-many-sessions',
+  rooms: 'too-many-rooms',
+  'idempotency keys': 'too-many-keys',
+  'file storage': 'over-quota',
+  deletions: 'list-full',
+  pins: 'list-full',
+  locks: 'list-full',
+  'queue for this lock': 'list-full',
+} as const;
+
+interface Usage {
   readonly capacity: number;
   /** The usage of all accounts together, including capacity that is only reserved. */
   readonly used: number;
@@ -173,21 +181,22 @@ export interface SharedTable {
 export function refuseTreeShare(
   { state, work }: { readonly state: ChatState; readonly work: WorkBudget },
   key: PersonKey,
-  { name, code, capacity, used, usedBy }: SharedTable,
+  resource: keyof typeof SHARED_RESOURCES,
+  { capacity, used, usedBy }: Usage,
   needed = 1,
 ): Refusal | undefined {
   const free = capacity - used;
   if (state.isLegacy || used + needed <= free || isExempt(state, key)) return undefined;
   const payer = payerOf(state, key);
-  const own = totalOf(accountsOf(state, payer), usedBy);
-  if (own + needed <= GUARANTEED_SHARE * free || state.isAdmin(payer)) return undefined;
+  const ofPayer = totalOf(accountsOf(state, payer), usedBy);
+  if (ofPayer + needed <= GUARANTEED_SHARE * free || state.isAdmin(payer)) return undefined;
   const root = pathToRoot(state, payer).at(-1) as PersonKey;
   const accounts = treeOf(state, root).flatMap((one) => accountsOf(state, one));
   work.chargeScan(key, accounts.length - 1);
   const ofTree = totalOf(accounts, usedBy);
-  if (ofTree === own || ofTree + needed <= free) return undefined;
+  if (ofTree === ofPayer || ofTree + needed <= free) return undefined;
   return {
-    code,
-    message: `${state.nickOf(root)} and the people whom they invited use too much of the cluster's ${name}; ask an admin`,
+    code: SHARED_RESOURCES[resource],
+    message: `${state.nickOf(root)} and the people whom they invited use too much of the cluster's ${resource}; ask an admin`,
   };
 }

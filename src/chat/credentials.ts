@@ -69,13 +69,9 @@ function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
 function refuseUnknownDevice(state: ChatState, open: Open): Refusal | undefined {
   const { access } = state;
   if (isGateway(state, open)) return undefined;
-  if (isAnonymous(open))
-    return mayStay(access, { role: 'anonymous', cameAs: cameAs(open) })
-      ? undefined
-      : open.anonymous
-        ? NO_ANONYMOUS_USERS
-        : NOT_INVITED;
-  return access.mode === 'open' || state.isFirstAdmin(open.key) ? undefined : NOT_INVITED;
+  if (!isAnonymous(open)) return access.mode === 'open' || state.isFirstAdmin(open.key) ? undefined : NOT_INVITED;
+  if (mayStay(access, { role: 'anonymous', cameAs: cameAs(open) })) return undefined;
+  return open.anonymous ? NO_ANONYMOUS_USERS : NOT_INVITED;
 }
 
 export function mayStay(

@@ -6,7 +6,7 @@
  * can post without a session, so everything after the copy is in new epochs. A client remembers the epoch of its position and
  * sends both when it reconnects. (Kafka's consumers do the same: KIP-320.)
  */
-import { count, type Of, record, text } from '../lib/schema';
+import { count, type Of, record, text, type ValuesOf } from '../lib/schema';
 import { Name } from './ids';
 
 /** What a client has seen of the log, for comparison when it reconnects. */
@@ -18,8 +18,7 @@ export const seen = {
   /** The client has acknowledgements for all its commands up to this sequence number. */
   settled: count,
 };
-export type Seen = Of<typeof Seen>;
-const Seen = record(seen);
+export type Seen = ValuesOf<typeof seen>;
 
 export const Epoch = record({
   /** Chosen at random by the server process. */
@@ -37,11 +36,7 @@ export type Tip = Of<typeof Tip>;
 const MAX_EPOCHS = 256;
 
 export class Epochs {
-  private list: readonly Epoch[];
-
-  constructor(list: readonly Epoch[] = []) {
-    this.list = list;
-  }
+  constructor(private list: readonly Epoch[] = []) {}
 
   [Symbol.iterator](): Iterator<Epoch> {
     return this.list[Symbol.iterator]();

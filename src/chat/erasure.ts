@@ -3,6 +3,7 @@
  * hands them all to the history, which hides the data from readers until the affected segments are rewritten.
  */
 
+import { addCount } from '../lib/multimap';
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { keyOfFile } from './attachments';
 import { MAX_UNERASED } from './limits';
@@ -104,7 +105,7 @@ export class Erasure {
   addMessage(message: DeletedMessage): void {
     const { room, index, by } = message;
     this.messagesByRoom.set(room, (this.messagesByRoom.get(room) ?? new Map()).set(index, message));
-    this.countsByDeleter.set(by, (this.countsByDeleter.get(by) ?? 0) + 1);
+    addCount(this.countsByDeleter, by, 1);
     this.messageCount += 1;
   }
 

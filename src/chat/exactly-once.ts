@@ -86,16 +86,10 @@ function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undef
 /** Refuses a command if there is no capacity to store its idempotency key for the full time. */
 function refuseKey(application: Application, key: PersonKey): Result {
   const { size, countOf } = application.state.table(UsedKeys);
-  const table = {
-    name: 'idempotency keys',
-    code: 'too-many-keys',
-    capacity: MAX_USED_KEYS,
-    used: size,
-    usedBy: countOf,
-  } as const;
-  if (size < MAX_USED_KEYS) return refuseTreeShare(application, key, table);
+  const usage = { capacity: MAX_USED_KEYS, used: size, usedBy: countOf };
+  if (size < MAX_USED_KEYS) return refuseTreeShare(application, key, 'idempotency keys', usage);
   const message = `the cluster remembers ${MAX_USED_KEYS} idempotency keys, the most allowed; try again later, or without a key`;
-  return { code: table.code, message };
+  return { code: 'too-many-keys', message };
 }
 
 /** One user can create any number of anonymous users, and their keys would stay long after the users are forgotten. */
@@ -124,11 +118,8 @@ export function applyAdvance<Inner>(
       code: 'bad-position',
       message: `the consumer ${name} can only move from ${from} to a later position, up to ${state.position}`,
     };
-  setConsumers(
-    state,
-    person,
-    person.consumers.map((one) => (one === found ? { name, position: to } : one)),
-  );
+  const moved = person.consumers.map((one) => (one === found ? { name, position: to } : one));
+  setConsumers(state, person, moved);
   application.work.chargeCommands(person.key, answers.length - 1);
   return answers.map(run).find((refusal) => refusal !== undefined);
 }

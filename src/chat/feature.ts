@@ -68,17 +68,12 @@ export function internal<Type extends string, Described extends Fields>(
 }
 
 /** Marks a command that needs a message's author. The state machine cannot read the history, so `Request.checked` supplies it. */
-export function aboutMessage<Type extends string, Described extends Fields>(
-  described: CommandDescription<Type, Described, true>,
-): CommandDescription<Type, Described, true> {
+export function aboutMessage<Described extends object>(described: Described): Described {
   return { ...described, isAboutMessage: true };
 }
 
 /** Marks a command that older servers cannot decode. It is not proposed until the log has enabled this version (ADR 26). */
-export function since<Type extends string, Described extends Fields>(
-  version: number,
-  described: CommandDescription<Type, Described, true>,
-): CommandDescription<Type, Described, true> {
+export function since<Described extends object>(version: number, described: Described): Described {
   return { ...described, since: version };
 }
 
@@ -191,15 +186,15 @@ export interface MessageList {
   readonly changedBy: readonly string[];
 }
 
+/** Declares a read-only query. `row` has the fields of one row of its result. */
 export function query<const What extends string, const Row extends Fields>(
   what: What,
-  row: Row,
-  description: NoInfer<Omit<QueryDescription<What, Row>, 'what' | 'row'>>,
+  description: { readonly row: Row } & NoInfer<Omit<QueryDescription<What, Row>, 'what' | 'row'>>,
 ): QueryDescription<What, Row> {
-  return { what, row, ...description };
+  return { what, ...description };
 }
 
-/** Formats a title followed by one indented line per row. */
-export function listed(title: string, rows: readonly string[]): readonly string[] {
-  return [rows.length === 0 ? `${title}: none` : title, ...rows.map((row) => `  ${row}`)];
+/** Formats a title, followed by the indented lines of each row. */
+export function listed<Row>(title: string, rows: readonly Row[], format: (row: Row) => string | string[]): string[] {
+  return [rows.length === 0 ? `${title}: none` : title, ...rows.flatMap(format).map((text) => `  ${text}`)];
 }

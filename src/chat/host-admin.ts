@@ -61,6 +61,6 @@ export function revokeHostTokens(application: Application, tokens: readonly Devi
   const [admin, keys] = [state.editPerson(HOST_ADMIN), tokens.map(({ key }) => key)];
   for (const { id, device } of state.sessionsOf(HOST_ADMIN))
     if (keys.includes(device)) application.end(state.edit(id), EXPIRED);
-  state.revokeDevices(admin, keys);
+  state.revokeDevices(admin, tokens);
   state.trimRevoked(admin, MAX_DEVICES);
 }

@@ -1,5 +1,6 @@
 /** The base class of `ChatState`: log position, clocks, limits, cluster membership, and the changes made by the current batch. */
 
+import { invariant } from '../lib/assert';
 import { NEW_CLUSTER } from './cluster';
 import { Epochs } from './epochs';
 import { Erasure, NEVER_ERASED } from './erasure';
@@ -49,6 +50,25 @@ export abstract class LogState {
   /** Whether rounds are still applied by the rules of release 0.2.0, to match its servers and to replay its journals (ADR 26). */
   get isLegacy(): boolean {
     return this.cluster.version < BUDGETS_VERSION;
+  }
+
+  /** Returns an item that this batch may modify, and lists it once in `edited`. An item that a snapshot shares is copied first. */
+  protected copyOnWrite<Item extends { edition: number }>(
+    items: Map<string, Item>,
+    key: string,
+    copy: (item: Item, edition: number) => Item,
+    edited: { push(item: Item): void },
+  ): Item {
+    let item = items.get(key);
+    invariant(item, 'a person, session or room must exist in the chat state before it is modified');
+    if (item.edition === this.edition) return item;
+    if (item.edition <= this.frozen) {
+      item = copy(item, this.edition);
+      items.set(key, item);
+    }
+    item.edition = this.edition;
+    edited.push(item);
+    return item;
   }
 
   /** Adds a change to the digest of this batch. The string must contain no user-written text (ADR 13). */

@@ -3,6 +3,7 @@
  * log order, and gets the same state and the same digest.
  */
 
+import { pushTo } from '../lib/multimap';
 import { toRow } from '../lib/schema';
 import { Application } from './application';
 import { applyBatch } from './apply';
@@ -22,7 +23,7 @@ import { type Person, PersonFacts } from './people';
 import { dueFloor } from './retention';
 import { isAbandoned, RoomFacts } from './rooms';
 import { SessionFacts } from './sessions';
-import { type ChatImage, readSnapshot, SnapshotWalk, TABLES } from './snapshot';
+import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
 import { ChatState } from './state';
 import type { Table } from './table';
 
@@ -41,19 +42,7 @@ export class ChatMachine extends ChatState {
     super(TABLES);
     if (!image) return;
     const { head, lists } = image;
-    const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = head;
-    Object.assign(this, {
-      logId,
-      position,
-      time,
-      monotonicTime,
-      lastNumber,
-      chain,
-      limits,
-      cluster,
-      access,
-      lastErasure,
-    });
+    Object.assign(this, plainFieldsOf(head));
     this.epochs = new Epochs(head.epochs);
     this.unerased = new Erasure(head.unerased);
     for (const id of head.ended) this.endedTable.add(id);
@@ -69,7 +58,9 @@ export class ChatMachine extends ChatState {
    * @throws SchemaError if a chunk is wrong or missing
    */
   static restore(chunks: Iterable<unknown>): ChatMachine {
-    return new ChatMachine(readSnapshot(chunks));
+    const reader = new SnapshotReader(true);
+    for (const chunk of chunks) reader.add(chunk);
+    return new ChatMachine(reader.end());
   }
 
   /** A frozen view of the present state, which later batches do not change. Takes milliseconds. */
@@ -79,13 +70,12 @@ export class ChatMachine extends ChatState {
   }
 
   private image(): ChatImage {
-    const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = this;
     const byName = <Value>(of: (table: Table) => Value) =>
       Object.fromEntries(TABLES.map((Class) => [Class.format.name, of(this.table(Class))]));
     return {
       head: {
         ...byName((table) => table.head?.()),
-        ...{ logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure },
+        ...plainFieldsOf(this),
         epochs: [...this.epochs],
         ended: [...this.endedTable],
         unerased: this.unerased.stored,
@@ -164,15 +154,17 @@ export class ChatMachine extends ChatState {
   }
 }
 
+/** The fields that have the same form in the state and in the header of a snapshot. */
+function plainFieldsOf(source: ChatMachine | ChatImage['head']) {
+  const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = source;
+  return { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure };
+}
+
 /** The members of each room, in the order of joining. */
 function membersOf(people: readonly Person[]): ReadonlyMap<string, readonly PersonKey[]> {
   const joins = people.flatMap(({ key, rooms }) => Array.from(rooms, ([room, from]) => ({ key, room, from })));
   const members = new Map<string, PersonKey[]>();
-  for (const { key, room } of joins.sort((a, b) => a.from - b.from)) {
-    const existing = members.get(room);
-    if (existing) existing.push(key);
-    else members.set(room, [key]);
-  }
+  for (const { key, room } of joins.sort((a, b) => a.from - b.from)) pushTo(members, room, key);
   return members;
 }
 

@@ -27,7 +27,8 @@ const DOT_OF_I_AND_J = /(?<=[lj]\p{M}*)\u0307/gu;
 /** Longer texts, in UTF-16 units, cannot be names and are not folded: that would take too long. */
 const MAX_COMPARED_UNITS = 1024;
 
-type Verdict = { readonly name: string } | { readonly problem: string };
+/** The result of validating a name: either its normalized form, or what is wrong with it. */
+type Verdict = { readonly name?: string; readonly problem?: string };
 
 /** The room that is used when the user names none. */
 export const DEFAULT_ROOM = 'lobby';
@@ -83,22 +84,22 @@ export function isService(name: string): boolean {
 
 /** The display form of a room name: normalized and without the leading `#`; undefined if the name is invalid. */
 export function roomName(text: string, limits: ChatLimits): string | undefined {
-  return nameOf(validateRoom(text, limits));
+  return validateRoom(text, limits).name;
 }
 
 /** The normalized display form of a nick; undefined if the nick is invalid. */
 export function nickName(text: string, limits: ChatLimits): string | undefined {
-  return nameOf(validateNick(text, limits));
+  return validateNick(text, limits).name;
 }
 
 /** Says why a name is not valid for a room. */
 export function badRoom(text: string, limits: ChatLimits): Refusal {
-  return { code: 'bad-room', message: `a room name ${problemOf(validateRoom(text, limits))}` };
+  return { code: 'bad-room', message: `a room name ${validateRoom(text, limits).problem ?? 'is valid'}` };
 }
 
 /** Says why a nick is not valid. */
 export function badNick(text: string, limits: ChatLimits): Refusal {
-  return { code: 'bad-nick', message: `a username ${problemOf(validateNick(text, limits))}` };
+  return { code: 'bad-nick', message: `a username ${validateNick(text, limits).problem ?? 'is valid'}` };
 }
 
 /** Case-folds a name for comparison, in every script. `ß` equals `ss`. */
@@ -166,7 +167,7 @@ function validateRoom(text: string, limits: ChatLimits): Verdict {
 /** Nicks have stricter rules than room names, because a letter from another script could be used to impersonate somebody. */
 function validateNick(text: string, limits: ChatLimits): Verdict {
   const verdict = validateName(text, limits);
-  if ('problem' in verdict) return verdict;
+  if (verdict.name === undefined) return verdict;
   if (!isInOneScript(verdict.name)) {
     return { problem: 'cannot mix scripts, except Latin with Chinese, Japanese or Korean' };
   }
@@ -192,14 +193,6 @@ function validateName(text: string, limits: ChatLimits): Verdict {
   if (!GOOD_START.test(name)) return { problem: 'must begin with a letter or digit' };
   if (BAD_MARKS.test(name)) return { problem: 'cannot have a misplaced or repeated accent' };
   return [...name].length <= limits.nameChars ? { name } : tooLong;
-}
-
-function nameOf(verdict: Verdict): string | undefined {
-  return 'name' in verdict ? verdict.name : undefined;
-}
-
-function problemOf(verdict: Verdict): string {
-  return 'problem' in verdict ? verdict.problem : 'is valid';
 }
 
 /** Names the first bad character. Outside of printable ASCII it is written as `U+XXXX`, because it may be invisible. */

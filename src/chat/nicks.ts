@@ -26,7 +26,7 @@ export function refuseNick(state: ChatState, requested: string, key: PersonKey):
 }
 
 export function noSuchPerson(who: string): Refusal {
-  return { code: 'no-such-person', message: `nobody has the username ${excerpt(who)}; /people lists who is here` };
+  return { code: 'no-such-person', message: `nobody has the username ${excerpt(who)}; check the spelling` };
 }
 
 /** Finds a person who was not removed. */

@@ -8,44 +8,35 @@ import { converted, count, listOf, record } from '../lib/schema';
 import { Outcome } from './events';
 
 /** The read-only view of an `OutcomeList`. */
-export interface Outcomes extends Iterable<Outcome> {
-  /** The number of stored entries. One entry may cover a run of consecutive commands. */
-  readonly size: number;
-  /** Outcomes up to this sequence number have been dropped. */
-  readonly droppedThrough: number;
-  /** The outcomes of `count` commands from `firstSeq` on, without dropped ones. */
-  of(firstSeq: number, count: number): readonly Outcome[];
-}
+export type Outcomes = Readonly<Omit<OutcomeList, 'add' | 'drop'>>;
 
 /** Dropped outcomes stay in the array until they exceed this fraction of it, because removing them one at a time would be slow. */
 const DROPPED_SHARE = 1 / 4;
 
-/** The mutable implementation, used by the state machine. */
-export class OutcomeList implements Outcomes {
+export class OutcomeList {
   private readonly runs: Outcome[];
   /** Index of the first run that is not dropped. */
   private first = 0;
-  private dropped: number;
+  /** Outcomes up to this sequence number have been dropped. */
+  droppedThrough: number;
 
   constructor(runs: Iterable<Outcome> = [], droppedThrough = 0) {
     this.runs = [...runs];
-    this.dropped = droppedThrough;
+    this.droppedThrough = droppedThrough;
   }
 
+  /** The number of stored entries. One entry may cover several consecutive commands. */
   get size(): number {
     return this.runs.length - this.first;
-  }
-
-  get droppedThrough(): number {
-    return this.dropped;
   }
 
   *[Symbol.iterator](): Iterator<Outcome> {
     for (let at = this.first; at < this.runs.length; at += 1) yield this.runs[at] as Outcome;
   }
 
+  /** The outcomes of `count` commands from `firstSeq` on, without dropped ones. */
   of(firstSeq: number, count: number): readonly Outcome[] {
-    const from = Math.max(firstSeq, this.dropped + 1);
+    const from = Math.max(firstSeq, this.droppedThrough + 1);
     const through = firstSeq + count - 1;
     const found: Outcome[] = [];
     for (let at = this.indexOf(from); at < this.runs.length; at += 1) {
@@ -68,8 +59,8 @@ export class OutcomeList implements Outcomes {
 
   /** Drops outcomes up to this sequence number. A run that extends beyond it is kept whole. */
   drop(through: number): void {
-    if (through <= this.dropped) return;
-    this.dropped = through;
+    if (through <= this.droppedThrough) return;
+    this.droppedThrough = through;
     while (this.first < this.runs.length && endOf(this.runs[this.first] as Outcome) <= through) this.first += 1;
     if (this.first <= this.runs.length * DROPPED_SHARE) return;
     this.runs.splice(0, this.first);

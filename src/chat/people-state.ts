@@ -16,6 +16,7 @@ import {
   hasDevice,
   isBot,
   MAX_FORMER_NICKS,
+  NO_CODE,
   type Person,
   type Role,
   unusedPasswordKey,
@@ -45,7 +46,6 @@ export abstract class PeopleState extends LogState {
   /** The bots and webhooks of each owner. */
   private readonly botTable = new Map<PersonKey, Set<PersonKey>>();
   private readonly numberTable = new Map<number, PersonKey>();
-  /** The admins who have joined, that is, who are not merely invited. */
   private readonly adminTable = new Set<PersonKey>();
   /** Cache of the owners of the devices in `access.unlimited`; undefined if it must be recomputed. */
   private unlimited: ReadonlySet<PersonKey> | undefined;
@@ -59,35 +59,19 @@ export abstract class PeopleState extends LogState {
   readonly people: ReadonlyMap<PersonKey, Person> = this.personTable;
   /** All sessions by ID, in the order of opening. */
   readonly sessions: ReadonlyMap<SessionId, Session> = this.sessionTable;
+  /** The keys of the admins who have joined, unordered. The built-in account `HOST_ADMIN` is not included. */
+  readonly admins: ReadonlySet<PersonKey> = this.adminTable;
 
   // ---- Changes -------------------------------------------------------------------------------------------------------
 
   /** Returns the person for modification in this batch (copy-on-write). References taken from `people` earlier may be stale. */
   editPerson(key: PersonKey): EditablePerson {
-    let person = this.personTable.get(key);
-    invariant(person, 'a person who is not there is edited');
-    if (person.edition === this.edition) return person;
-    if (person.edition <= this.frozen) {
-      person = editablePerson(person, this.edition);
-      this.personTable.set(key, person);
-    }
-    person.edition = this.edition;
-    this.edited.people.push(person);
-    return person;
+    return this.copyOnWrite(this.personTable, key, editablePerson, this.edited.people);
   }
 
   /** Returns the session for modification in this batch (copy-on-write). References taken from `sessions` earlier may be stale. */
   edit(id: SessionId): EditableSession {
-    let session = this.sessionTable.get(id);
-    invariant(session, 'a session that is not there is edited');
-    if (session.edition === this.edition) return session;
-    if (session.edition <= this.frozen) {
-      session = editableSession(session, this.edition);
-      this.sessionTable.set(id, session);
-    }
-    session.edition = this.edition;
-    this.edited.sessions.push(session);
-    return session;
+    return this.copyOnWrite(this.sessionTable, id, editableSession, this.edited.sessions);
   }
 
   /** Adds a person, whose nick must be free. */
@@ -171,7 +155,8 @@ export abstract class PeopleState extends LogState {
   }
 
   /** Revokes these devices. Also cancels the person's outstanding one-time code, which one of the devices may have created. */
-  revokeDevices(person: EditablePerson, keys: readonly PersonKey[]): void {
+  revokeDevices(person: EditablePerson, devices: readonly Device[]): void {
+    const keys = devices.map(({ key }) => key);
     person.devices = person.devices.filter(({ key }) => !keys.includes(key));
     person.revoked = [...person.revoked, ...keys];
     for (const table of this.tables) table.onDevicesRevoked?.(person.key, keys);
@@ -197,7 +182,7 @@ export abstract class PeopleState extends LogState {
   endCode(person: EditablePerson): void {
     this.codeTable.delete(person.code);
     removeFrom(this.linkTable, person.codeBy, person.key);
-    Object.assign(person, { code: '', codeUntil: 0, codeBy: '' });
+    Object.assign(person, NO_CODE);
   }
 
   addSession(session: Session): void {
@@ -224,10 +209,8 @@ export abstract class PeopleState extends LogState {
   setAccess(rules: AccessRules): void {
     this.access = rules;
     this.unlimited = undefined;
-    this.edited.notes.push(
-      `${rules.mode} ${rules.firstAdmin} ${rules.anonymousUsers} ${rules.gatewayKey}`,
-      ...rules.unlimited,
-    );
+    this.note(`${rules.mode} ${rules.firstAdmin} ${rules.anonymousUsers} ${rules.gatewayKey}`);
+    for (const key of rules.unlimited) this.note(key);
   }
 
   // ---- Queries -------------------------------------------------------------------------------------------------------
@@ -235,6 +218,11 @@ export abstract class PeopleState extends LogState {
   /** The person who owns or owned the device with this key. Any other key is returned unchanged, as a person key. */
   personOf(key: PersonKey): PersonKey {
     return this.deviceTable.get(key) ?? key;
+  }
+
+  /** The person who has this nick now, in upper or lower case. */
+  personNamed(nick: string): Person | undefined {
+    return this.people.get(this.nicks.holderOf(nick) ?? '');
   }
 
   /** The person to whom the code with this hash adds a device; undefined if the code is wrong, used or expired. */
@@ -272,11 +260,6 @@ export abstract class PeopleState extends LogState {
 
   isAdmin(key: PersonKey): boolean {
     return this.adminTable.has(key) || key === HOST_ADMIN;
-  }
-
-  /** The keys of the active admins, unordered and without the host admin. */
-  get admins(): ReadonlySet<PersonKey> {
-    return this.adminTable;
   }
 
   /** Whether the cluster has no admin yet, and this device is configured to make its owner the first one. */

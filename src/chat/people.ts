@@ -118,21 +118,14 @@ export const MAX_FORMER_NICKS = 4;
 /** The longest name of a device, in UTF-16 units. */
 const MAX_DEVICE_UNITS = 64;
 
+/** The fields of a person for whom no one-time code is outstanding. */
+export const NO_CODE = { code: '', codeUntil: 0, codeBy: '' };
+
 /** Creates a member who is invited and has no device yet. */
 export function newPerson(key: PersonKey, nick: string): Person {
   const lists = { devices: [], revoked: [], rooms: new Map(), past: [], formerNicks: [], formerRooms: [], levels: [] };
-  const nothing = {
-    until: 0,
-    away: '',
-    muted: '',
-    code: '',
-    codeUntil: 0,
-    codeBy: '',
-    inviter: '',
-    number: 0,
-    messages: 0,
-  };
-  return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...nothing, ...lists, consumers: [] };
+  const unset = { ...NO_CODE, until: 0, away: '', muted: '', inviter: '', number: 0, messages: 0 };
+  return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...unset, ...lists, consumers: [] };
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster than spreading. */
@@ -169,6 +162,11 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
 /** Whether the account is a bot or a webhook. */
 export function isBot({ role }: Pick<Person, 'role'>): boolean {
   return role === 'bot' || role === 'webhook';
+}
+
+/** Whether the account is a bot or webhook whose token has not been revoked. */
+export function isWorkingBot(person: Person): boolean {
+  return isBot(person) && person.devices.length > 0;
 }
 
 /** Whether the person was in the room at this position. */

@@ -11,7 +11,7 @@ import { isBot, type Person } from './people';
 import type { Refusal } from './refusals';
 import { type EditableRoom, type Room, shareOf } from './rooms';
 import type { ChatState } from './state';
-import { excerpt } from './text';
+import { excerpt, formatNames } from './text';
 import { mayRead } from './visibility';
 
 /** The maximum number of moderators that a refusal names. */
@@ -112,13 +112,7 @@ export function refuseRoom(application: Application, key: string, founder: Perso
       code: 'too-many-rooms',
       message: `the cluster is full: it has ${max} rooms and direct messages; ${raise}`,
     };
-  return refuseTreeShare(application, founder.key, {
-    name: 'rooms',
-    code: 'too-many-rooms',
-    capacity: limits.rooms,
-    used: roomsByKey.size,
-    usedBy,
-  });
+  return refuseTreeShare(application, founder.key, 'rooms', { capacity: limits.rooms, used: roomsByKey.size, usedBy });
 }
 
 /** The subject of a refusal about a shared budget: "you", "you and your bots", or "bob and their bots". */
@@ -184,8 +178,8 @@ export function requireLifecycleRight(state: ChatState, room: Room, key: PersonK
 export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   const present = moderatorsOf(state, room);
   if (present.length === 0 || present.includes(key) || state.isAdmin(key)) return undefined;
-  const named = present.slice(0, MAX_NAMED).map((one) => state.nickOf(one));
-  const who = [...named, ...(present.length > MAX_NAMED ? ['…'] : [])].join(', ');
+  const nicks = present.map((one) => state.nickOf(one));
+  const who = formatNames(nicks, MAX_NAMED);
   return { code: 'missing-role', message: `only moderators of #${room.name} (${who}) may ${what}` };
 }
 

@@ -85,11 +85,8 @@ export function markBefore(room: Growing, time: number, size: number, isNeeded: 
   }
   if (!isNeeded && room.marks.length >= MAX_MARKS && !isMarkDue(room, last, time)) return;
   const marks = [...room.marks, endOf(room, time, size)];
-  if (isLimited(room.retention))
-    marks.splice(
-      0,
-      marks.findLastIndex((mark) => isExpired(room, mark, time)),
-    );
+  const lastExpired = isLimited(room.retention) ? marks.findLastIndex((mark) => isExpired(room, mark, time)) : 0;
+  marks.splice(0, lastExpired);
   while (marks.length > MAX_MARKS) marks.splice(leastUsefulMark(room, marks), 1);
   room.marks = marks;
 }

@@ -27,7 +27,6 @@ const RecentPost = record({
   /** On the log's monotonic clock. */
   time: count,
 });
-export type RecentPost = Of<typeof RecentPost>;
 
 const FormerName = record({
   name: text,
@@ -78,7 +77,6 @@ export const StoredRoom = record({
   marks: listOf(Mark),
   /** Always empty, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
   recentPosts: listOf(RecentPost),
-  /** The room's moderators. */
   moderators: listOf(PersonKey),
   /** The people who are muted in this room. */
   quiet: listOf(PersonKey),
@@ -190,12 +188,6 @@ export function namesOf({ key, name, formerNames, isDeleted }: Of<typeof StoredR
   if (isConversation(key) || key === AUDIT_ROOM) return [];
   const held = formerNames.filter(({ isHeld }) => isHeld).map((former) => fold(former.name));
   return isDeleted ? held : [fold(name), ...held];
-}
-
-/** A room's name at a log position. With it, a client that catches up sees the same events as one that was connected. */
-export function nameAt({ name, formerNames }: Room, position: number): string {
-  for (const former of formerNames) if (position <= former.until) return former.name;
-  return name;
 }
 
 /** The key of the conversation between these people, in any order, or of one with themselves. */

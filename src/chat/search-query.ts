@@ -66,11 +66,8 @@ function filterOf(name: string, value: string): Partial<ParsedQuery> | string {
   if (name === 'in')
     return value === '' ? 'in: needs a room, as in in:lobby or in:@bob' : { room: value.replace(/^#/, '') };
   if (name === 'has') {
-    return /^file$/i.test(value)
-      ? { hasFile: true }
-      : /^link$/i.test(value)
-        ? { hasLink: true }
-        : 'has: takes file or link';
+    if (/^file$/i.test(value)) return { hasFile: true };
+    return /^link$/i.test(value) ? { hasLink: true } : 'has: takes file or link';
   }
   const time = startOf(value);
   if (time === undefined) return `${name}: needs a day, a month or a year, as in 2026-11-24, 2026-11 or 2026`;

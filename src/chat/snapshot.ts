@@ -143,16 +143,6 @@ function sizeOf(value: unknown): number {
   return Array.isArray(value) ? value.reduce((sum: number, one) => sum + sizeOf(one), VALUE_BYTES) : VALUE_BYTES;
 }
 
-/**
- * Reads all chunks of a SnapshotWalk.
- * @throws SchemaError if they are not one complete and consistent snapshot, in order
- */
-export function readSnapshot(chunks: Iterable<unknown>): ChatImage {
-  const reader = new SnapshotReader(true);
-  for (const chunk of chunks) reader.add(chunk);
-  return reader.end();
-}
-
 /** Reads and checks one chunk at a time, so that a snapshot can be checked while the service continues. */
 export class SnapshotReader {
   private chunks = 0;
@@ -242,7 +232,7 @@ class Consistency implements SnapshotCheck {
 
   addRoom(room: Of<typeof StoredRoom>): void {
     const { key, messages, lastPosition } = room;
-    if (this.messages.has(key)) throw twice('room');
+    this.once('room', key);
     for (const name of namesOf(room)) this.once('name of a room', name);
     if (lastPosition > this.position) throw new SchemaError(`room ${key} is ahead of the snapshot`);
     this.messages.set(key, messages);
@@ -263,13 +253,9 @@ class Consistency implements SnapshotCheck {
 
   once(what: string, key: string): void {
     const keys = this.seen.get(what) ?? new Set();
-    if (keys.has(key)) throw twice(what);
+    if (keys.has(key)) throw new SchemaError(`the snapshot has a ${what} twice`);
     this.seen.set(what, keys.add(key));
   }
-}
-
-function twice(what: string): SchemaError {
-  return new SchemaError(`the snapshot has a ${what} twice`);
 }
 
 /** Checks that the outcomes have no gap and end with the last command. */

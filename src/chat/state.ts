@@ -4,7 +4,7 @@
  */
 
 import { invariant } from '../lib/assert';
-import { addCount, addTo, removeFrom } from '../lib/multimap';
+import { addCount, addTo, pushTo, removeFrom } from '../lib/multimap';
 import type { PersonKey } from './ids';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, numberIn, roomName } from './names';
 import { type Membership, ONGOING } from './people';
@@ -17,7 +17,6 @@ import {
   type EditableRoom,
   editableRoom,
   MAX_FORMER_NAMES,
-  nameAt,
   namesOf,
   partnersIn,
   type Room,
@@ -70,16 +69,7 @@ export class ChatState extends PeopleState {
 
   /** Returns the room for modification in this batch (copy-on-write). References taken from `roomsByKey` earlier may be stale. */
   editRoom(key: string): EditableRoom {
-    let room = this.roomTable.get(key);
-    invariant(room, 'a room that is not there is edited');
-    if (room.edition === this.edition) return room;
-    if (room.edition <= this.frozen) {
-      room = editableRoom(room, this.edition);
-      this.roomTable.set(key, room);
-    }
-    room.edition = this.edition;
-    this.edited.rooms.push(room);
-    return room;
+    return this.copyOnWrite(this.roomTable, key, editableRoom, this.edited.rooms);
   }
 
   addRoom(room: Room): void {
@@ -90,11 +80,7 @@ export class ChatState extends PeopleState {
     this.indexRoom(room);
     if (!isConversation(room.key)) return;
     addTo(this.numberedTable, conversationNumber(room.key), room.key);
-    for (const person of new Set(conversationOf(room.key))) {
-      const existing = this.conversationTable.get(person);
-      if (existing) existing.push(room.key);
-      else this.conversationTable.set(person, [room.key]);
-    }
+    for (const person of new Set(conversationOf(room.key))) pushTo(this.conversationTable, person, room.key);
   }
 
   /** Removes a room from the state. It must have no members. */
@@ -137,11 +123,9 @@ export class ChatState extends PeopleState {
   releaseName(name: string): void {
     const holder = this.holderOfName(name);
     if (!holder || (fold(holder.name) === fold(name) && !holder.isDeleted)) return;
-    const release = (one: Room['formerNames'][number]) => ({
-      ...one,
-      isHeld: one.isHeld && fold(one.name) !== fold(name),
-    });
-    this.editRoom(holder.key).formerNames = holder.formerNames.map(release);
+    this.editRoom(holder.key).formerNames = holder.formerNames.map((one) =>
+      fold(one.name) === fold(name) ? { ...one, isHeld: false } : one,
+    );
     this.nameTable.delete(fold(name));
   }
 
@@ -154,9 +138,8 @@ export class ChatState extends PeopleState {
   /** A deleted room stays in the state, because the history uses its key. A private room's names stay reserved until explicitly reused. */
   markDeleted(room: EditableRoom): void {
     this.unindexRoom(room);
-    const names = [...room.formerNames, { name: room.name, until: this.position, isHeld: true }].slice(
-      -MAX_FORMER_NAMES,
-    );
+    const last = { name: room.name, until: this.position, isHeld: true };
+    const names = [...room.formerNames, last].slice(-MAX_FORMER_NAMES);
     room.formerNames = room.options.includes('invite-only') ? names : names.map((one) => ({ ...one, isHeld: false }));
     room.isDeleted = true;
     for (const table of this.tables) table.onRoomDeleted?.(room.key);
@@ -263,9 +246,11 @@ export class ChatState extends PeopleState {
       : this.nameOf(key, position);
   }
 
-  /** The name of a room by its key. @param position of an event, for the name that the room had then */
+  /** The name of the room with this key. @param position of an event, to get the name that the room had at that time */
   nameOf(key: string, position = Number.POSITIVE_INFINITY): string {
     const room = this.roomsByKey.get(key);
-    return room ? nameAt(room, position) : key;
+    if (!room) return key;
+    for (const former of room.formerNames) if (position <= former.until) return former.name;
+    return room.name;
   }
 }

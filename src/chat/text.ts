@@ -4,7 +4,7 @@
  */
 
 import { areUtf8 } from '#utf8';
-import { custom, isCount, type Schema, SchemaError } from '../lib/schema';
+import { isCount, type Schema, SchemaError } from '../lib/schema';
 import { type ChatLimits, MAX_STRING_BYTES } from './limits';
 import type { Refusal } from './refusals';
 
@@ -198,7 +198,8 @@ export class Texts {
  * @param max the maximum number of texts
  */
 export function textsTo(max: number): Schema<Texts> {
-  return custom('texts', {
+  return {
+    holds: { kind: 'custom', name: 'texts' },
     width: 2,
     write: (texts, row) => {
       const lengths: number[] = [];
@@ -222,7 +223,7 @@ export function textsTo(max: number): Schema<Texts> {
       if (!areUtf8(bytes, ends)) throw new SchemaError(`${name}: a text that is not UTF-8`);
       return new Texts(bytes, ends);
     },
-  });
+  };
 }
 
 function one(bytes: Uint8Array): Texts {
@@ -255,4 +256,9 @@ function isPrintableByte(byte: number): boolean {
 /** @param reason '' for none */
 export function withReason(what: string, reason: string): string {
   return reason === '' ? what : `${what}: ${reason}`;
+}
+
+/** Joins the first `max` names with commas, and adds `…` if there are more. */
+export function formatNames(names: readonly string[], max: number): string {
+  return [...names.slice(0, max), ...(names.length > max ? ['…'] : [])].join(', ');
 }

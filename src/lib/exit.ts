@@ -37,8 +37,6 @@ export const EXIT = {
   removed: 79,
 } as const;
 
-export type ExitStatus = (typeof EXIT)[keyof typeof EXIT];
-
 /**
  * An expected failure that ends the process. `main.ts` prints the message as one line to standard error and exits with
  * the status. The message says what failed, where, and what to do.

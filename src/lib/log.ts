@@ -5,9 +5,8 @@
 import type { Writable } from 'node:stream';
 import { thisMachine } from './machine';
 
-export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
-
-const ORDER: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
+const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
+export type LogLevel = (typeof LEVELS)[number];
 
 export const LOG_FORMATS = ['text', 'json'] as const;
 export type LogFormat = (typeof LOG_FORMATS)[number];
@@ -26,12 +25,7 @@ function lineOf(part: string, level: LogLevel, text: string, prefix = part): str
   return `${JSON.stringify({ time, level, part, pid: thisMachine.pid, message: text })}\n`;
 }
 
-export interface Logger {
-  debug(text: string): void;
-  info(text: string): void;
-  warn(text: string): void;
-  error(text: string): void;
-}
+export type Logger = Record<LogLevel, (text: string) => void>;
 
 /**
  * A logger that calls `write` with lines such as `server 1 warn: text`.
@@ -40,7 +34,7 @@ export interface Logger {
  */
 export function createLogger(part: string, min: LogLevel, write: (line: string) => void): Logger {
   const at = (level: LogLevel) => {
-    if (ORDER.indexOf(level) < ORDER.indexOf(min)) return () => {};
+    if (LEVELS.indexOf(level) < LEVELS.indexOf(min)) return () => {};
     const prefix = level === 'info' ? part : `${part} ${level}`;
     return (text: string) => write(lineOf(part, level, singleLine(text), prefix));
   };
@@ -49,7 +43,7 @@ export function createLogger(part: string, min: LogLevel, write: (line: string) 
 
 /** @returns undefined if no level has this name */
 export function parseLogLevel(name: string | undefined): LogLevel | undefined {
-  return ORDER.find((level) => level === name);
+  return LEVELS.find((level) => level === name);
 }
 
 /** Replaces control characters and line breaks by spaces, so that text from a peer cannot forge a log line. */

@@ -3,6 +3,7 @@
  * argument, so that the simulator can run the same code on a virtual one, where a seed decides everything.
  */
 import { randomBytes } from '#crypto';
+import { deferred } from './deferred';
 import { type Random, seededRandom } from './prng';
 
 export interface Clock {
@@ -106,10 +107,8 @@ export async function settledWithin(
   promise: Promise<unknown>,
   { timers }: Pick<Machine, 'timers'> = thisMachine,
 ): Promise<void> {
-  let cancel: Cancel = () => {};
-  const timeout = new Promise<void>((resolve) => {
-    cancel = timers.after(timeoutMs, resolve);
-  });
-  await Promise.race([promise, timeout]);
+  const timeout = deferred();
+  const cancel = timers.after(timeoutMs, timeout.resolve);
+  await Promise.race([promise, timeout.promise]);
   cancel();
 }

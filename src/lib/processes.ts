@@ -10,16 +10,13 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 
-/** `unknown` means that the process may be running on another host or in another container, where it cannot be checked. */
-export type ProcessState = 'runs' | 'gone' | 'unknown';
-
 /** A string that identifies a local process even if its PID is reused: a hash of boot and namespace, the PID, the start time. */
 export function processMark(pid: number): string {
   return `${pidSpace()}-${pid}-${startOf(pid)}`;
 }
 
-/** Whether the process with this mark still runs. `gone` if the text is not a mark. */
-export function stateOfProcess(mark: string): ProcessState {
+/** Whether the process that a `processMark` identifies still runs; `unknown` if it is on another host or in another container. */
+export function stateOfProcess(mark: string): 'runs' | 'gone' | 'unknown' {
   const [, where, number, start] = /^([0-9a-f]+)-([1-9]\d*)-(\d+)$/.exec(mark) ?? [];
   if (number === undefined) return 'gone';
   if (where !== pidSpace()) return 'unknown';

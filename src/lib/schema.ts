@@ -55,6 +55,7 @@ export type Holds =
   | { readonly kind: 'union'; readonly members: readonly Schema<unknown>[]; readonly numbers: readonly number[] }
   | { readonly kind: 'converted'; readonly inner: Schema<unknown>; readonly from: (inner: unknown) => unknown }
   | { readonly kind: 'checked'; readonly inner: Schema<unknown>; readonly passes: (value: unknown) => boolean }
+  // `custom` has a hand-written writer and reader, for speed.
   | { readonly kind: 'custom'; readonly name: string };
 
 export type Fields = { readonly [name: string]: Schema<unknown> };
@@ -355,12 +356,4 @@ export function checked<Described extends Schema<unknown>>(
       return value;
     },
   };
-}
-
-/**
- * A schema with a hand-written writer and reader, for performance-critical data.
- * @param name what it describes, for tests and documentation
- */
-export function custom<Value>(name: string, schema: Omit<Schema<Value>, 'holds'>): Schema<Value> {
-  return { ...schema, holds: { kind: 'custom', name } };
 }

@@ -205,10 +205,7 @@ export class NewChat {
   }
 
   private remove(person: EditablePerson): void {
-    this.state.revokeDevices(
-      person,
-      person.devices.map(({ key }) => key),
-    );
+    this.state.revokeDevices(person, person.devices);
     this.state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   }
 

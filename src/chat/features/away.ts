@@ -21,7 +21,8 @@ const setAway = command('away', { text }, ({ application, state, person }, { tex
 });
 
 /** Lists who is online, in the order of account creation. `name` is an optional glob pattern for nicks, with `*` and `?`. */
-const people = query('people', PERSON_ROW, {
+const people = query('people', {
+  row: PERSON_ROW,
   answer: ({ state, name, limit }) => {
     // Truncate the pattern, because the cost of matching grows with its length.
     const mask = fold(name.slice(0, MAX_NAME_UNITS));
@@ -33,73 +34,64 @@ const people = query('people', PERSON_ROW, {
       .map(({ key }) => personRow(state, key));
   },
   scans: ({ state }) => state.people.size,
-  format: (rows) => listed('who is here', rows.map(formatPerson)),
+  format: (rows) => listed('who is here', rows, formatPerson),
 });
 
 /** Returns one row about the person with this nick. `sessions`: how many are online. Rooms that the sender may not read are omitted. */
-const whois = query(
-  'whois',
-  { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), moderatorOf: listOf(text) },
-  {
-    answer: ({ state, person: viewer, name }) => {
-      const person = state.people.get(state.nicks.holderOf(name) ?? '');
-      if (!person) return `nobody has the username ${excerpt(name)}`;
-      if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
-      const { key } = person;
-      const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, viewer, room));
-      const runs = rooms.filter((room) => state.roomsByKey.get(room)?.moderators.includes(key));
-      return [
-        {
-          ...personRow(state, key),
-          key,
-          sessions: state.sessionsOf(key).filter(({ online }) => online).length,
-          rooms: rooms.map((room) => state.nameOf(room)),
-          moderatorOf: runs.map((room) => state.nameOf(room)),
-        },
-      ];
-    },
-    format: (rows, name) =>
-      listed(
-        `whois ${name}`,
-        rows.flatMap((row) => [
-          `nick: ${row.name}`,
-          `key: ${row.key}`,
-          `admin: ${row.admin ? 'yes' : 'no'}`,
-          `state: ${row.online ? (row.away ? `away: ${row.away}` : 'here') : 'offline'}`,
-          withReason('rooms', row.rooms.join(' ')),
-          ...(row.moderatorOf.length > 0 ? [`moderator of: ${row.moderatorOf.join(' ')}`] : []),
-          ...(row.anonymous ? ['anonymous: yes'] : []),
-          ...(row.bot ? ['bot: yes'] : []),
-        ]),
-      ),
+const whois = query('whois', {
+  row: { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), moderatorOf: listOf(text) },
+  answer: ({ state, person: viewer, name }) => {
+    const person = state.personNamed(name);
+    if (!person) return `nobody has the username ${excerpt(name)}`;
+    if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
+    const { key } = person;
+    const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, viewer, room));
+    const runs = rooms.filter((room) => state.roomsByKey.get(room)?.moderators.includes(key));
+    return [
+      {
+        ...personRow(state, key),
+        key,
+        sessions: state.sessionsOf(key).filter(({ online }) => online).length,
+        rooms: rooms.map((room) => state.nameOf(room)),
+        moderatorOf: runs.map((room) => state.nameOf(room)),
+      },
+    ];
   },
-);
+  format: (rows, name) =>
+    listed(`whois ${name}`, rows, (row) => [
+      `nick: ${row.name}`,
+      `key: ${row.key}`,
+      `admin: ${row.admin ? 'yes' : 'no'}`,
+      `state: ${row.online ? (row.away ? `away: ${row.away}` : 'here') : 'offline'}`,
+      withReason('rooms', row.rooms.join(' ')),
+      ...(row.moderatorOf.length > 0 ? [`moderator of: ${row.moderatorOf.join(' ')}`] : []),
+      ...(row.anonymous ? ['anonymous: yes'] : []),
+      ...(row.bot ? ['bot: yes'] : []),
+    ]),
+});
 
 /**
  * Lists everybody whose nick contains `name`, sorted by nick, with an exact match first. Anonymous users and bots see only people
  * who are online. Admins also see people who have not joined yet or were removed.
  */
-const directory = query(
-  'directory',
-  { ...PERSON_ROW, state: PersonState },
-  {
-    answer: ({ state, person: viewer, name, limit }) => {
-      const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(viewer)?.role];
-      const isListed = (key: PersonKey) =>
-        role === 'admin' || (role === 'member' ? state.people.get(key)?.state === 'active' : state.isOnline(key));
-      const found = state.nicks.holdersWith(part).filter(({ key }) => isListed(key));
-      return firstOf(
-        found,
-        limit,
-        (a, b) => Number(b.folded === part) - Number(a.folded === part) || (a.folded < b.folded ? -1 : 1),
-      ).map(({ key }) => ({
-        ...personRow(state, key),
-        state: (state.people.get(key) as Person).state,
-      }));
-    },
-    scans: ({ state }) => state.people.size,
-    format: (rows) => listed('people', rows.map(formatPerson)),
+const directory = query('directory', {
+  row: { ...PERSON_ROW, state: PersonState },
+  answer: ({ state, person: viewer, name, limit }) => {
+    const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(viewer)?.role];
+    const isListed = (key: PersonKey) =>
+      role === 'admin' || (role === 'member' ? state.people.get(key)?.state === 'active' : state.isOnline(key));
+    const found = state.nicks.holdersWith(part).filter(({ key }) => isListed(key));
+    return firstOf(
+      found,
+      limit,
+      (a, b) => Number(b.folded === part) - Number(a.folded === part) || (a.folded < b.folded ? -1 : 1),
+    ).map(({ key }) => ({
+      ...personRow(state, key),
+      state: (state.people.get(key) as Person).state,
+    }));
   },
-);
+  scans: ({ state }) => state.people.size,
+  format: (rows) => listed('people', rows, formatPerson),
+});
 
 export const away = feature({ commands: [setAway], queries: [people, whois, directory] });

@@ -56,20 +56,20 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
   const fields = { nick: text, room: withDefault(text, ''), renew: withDefault(flag, false), code: text };
   return command(type, fields, (request, { nick, room: name, renew, code }): Result => {
     const { application, state, person: owner, author } = request;
-    const known = state.people.get(state.nicks.holderOf(nick) ?? '');
-    const own = known?.role === role && mayManageBot(state, owner, known) ? known : undefined;
-    const key = own?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
+    const known = state.personNamed(nick);
+    const existing = known?.role === role && mayManageBot(state, owner, known) ? known : undefined;
+    const key = existing?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
     const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
     const isRoomWanted = !renew && (name !== '' || role === 'webhook');
     const refusal =
       refuseOwner(state, owner) ??
-      (renew ? refuseRenewal(own, role, nick) : refuseNew(request, own, nick)) ??
+      (renew ? refuseRenewal(existing, role, nick) : refuseNew(request, existing, nick)) ??
       (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseMissingRoom(owner, name)) : undefined) ??
       // The generated key may be taken after an import, which keeps person keys but restarts round numbers. Then refuse.
-      refuseCode(state, !own && state.people.has(key) ? '' : code);
+      refuseCode(state, !existing && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
-    if (own?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);
-    const bot = own
+    if (existing?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);
+    const bot = existing
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });
     giveToken(request, bot, code);
@@ -150,7 +150,7 @@ function findBot(state: ChatState, nick: string): Person | Refusal {
 /** Removes a bot or webhook: its token is revoked and it leaves its rooms. Its messages stay. */
 const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Result => {
   const { application, state, person, author } = request;
-  const found = state.people.get(state.nicks.holderOf(nick) ?? '');
+  const found = state.personNamed(nick);
   if (!found || found.state === 'removed' || !mayManageBot(state, person, found))
     return notYours('bot or webhook', nick);
   application.audit(author, remove(request, state.editPerson(found.key), ''));
@@ -162,14 +162,14 @@ function refuseOwner(state: ChatState, owner: Person): Refusal | undefined {
   return refuseMuted(state, owner.key);
 }
 
-function refuseNew(request: Request, own: Person | undefined, nick: string): Refusal | undefined {
+function refuseNew(request: Request, existing: Person | undefined, nick: string): Refusal | undefined {
   const { state, person } = request;
-  if (own?.state === 'removed') return state.isLegacy ? undefined : refuseOneMore(request);
+  if (existing?.state === 'removed') return state.isLegacy ? undefined : refuseOneMore(request);
   return refuseNick(state, nick, '') ?? refuseOneMore(request) ?? refuseBotName(state, person);
 }
 
-function refuseRenewal(own: Person | undefined, role: string, nick: string): Refusal | undefined {
-  return own?.state === 'active' ? undefined : notYours(role, nick);
+function refuseRenewal(existing: Person | undefined, role: string, nick: string): Refusal | undefined {
+  return existing?.state === 'active' ? undefined : notYours(role, nick);
 }
 
 function refuseMissingRoom({ key }: Person, name: string): Refusal {
@@ -230,7 +230,8 @@ const byAge = (a: Person, b: Person) => a.number - b.number;
 
 /** Declares a query that lists the sender's own bots or webhooks. Admins get everybody's. */
 function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
-  return query(what, BOT_ROW, {
+  return query(what, {
+    row: BOT_ROW,
     answer: (context) => {
       const { state, person, limit } = context;
       return (state.isAdmin(person) ? [...state.people.values()] : ownedBy(state, person))
@@ -243,43 +244,38 @@ function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
     format: (rows, _, dateOf) =>
       listed(
         what,
-        rows.map(
-          (row) =>
-            `${row.name}: in ${formatRooms(row, ' ')}, owned by ${row.owner || 'nobody'}, ${formatUse(row, dateOf)}`,
-        ),
+        rows,
+        (row) =>
+          `${row.name}: in ${formatRooms(row, ' ')}, owned by ${row.owner || 'nobody'}, ${formatUse(row, dateOf)}`,
       ),
   });
 }
 
 /** The bots and webhooks of the person with this nick, the oldest first. Only admins may name somebody else. */
-const owned = query(
-  'owned-bots',
-  { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
-  {
-    answer: (context) => {
-      const { state, person, name, limit } = context;
-      const owner = name === '' ? state.people.get(person) : findPerson(state, name);
-      if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
-      if (!owner) return noSuchPerson(name).message;
-      return ownedBy(state, owner.key)
-        .toSorted(byAge)
-        .slice(0, limit)
-        .map((bot) => ({
-          ...botRow(context, bot),
-          role: bot.role as 'bot' | 'webhook',
-          ownBudget: state.table(OwnBudgets).has(bot.key),
-        }));
-    },
-    format: (rows, name, dateOf) =>
-      listed(
-        name === '' ? 'your webhooks and bots' : `webhooks and bots of ${name}`,
-        rows.map(
-          (row) =>
-            `${row.name}: ${kindOfBot(row)} in ${formatRooms(row)}, ${formatUse(row, dateOf)}${row.ownBudget ? ', own budget' : ''}`,
-        ),
-      ),
+const owned = query('owned-bots', {
+  row: { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
+  answer: (context) => {
+    const { state, person, name, limit } = context;
+    const owner = name === '' ? state.people.get(person) : findPerson(state, name);
+    if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
+    if (!owner) return noSuchPerson(name).message;
+    return ownedBy(state, owner.key)
+      .toSorted(byAge)
+      .slice(0, limit)
+      .map((bot) => ({
+        ...botRow(context, bot),
+        role: bot.role as 'bot' | 'webhook',
+        ownBudget: state.table(OwnBudgets).has(bot.key),
+      }));
   },
-);
+  format: (rows, name, dateOf) =>
+    listed(
+      name === '' ? 'your webhooks and bots' : `webhooks and bots of ${name}`,
+      rows,
+      (row) =>
+        `${row.name}: ${kindOfBot(row)} in ${formatRooms(row)}, ${formatUse(row, dateOf)}${row.ownBudget ? ', own budget' : ''}`,
+    ),
+});
 
 export const bots = feature({
   commands: [

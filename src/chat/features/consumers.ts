@@ -14,27 +14,17 @@ const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, pe
 });
 
 const removeConsumer = command('remove-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
-  setConsumers(
-    state,
-    person,
-    person.consumers.filter((one) => one.name !== name),
-  );
+  const others = person.consumers.filter((one) => one.name !== name);
+  setConsumers(state, person, others);
   return undefined;
 });
 
 /** Lists the sender's consumers, or only the one named. `position`: that of the last event that the consumer has handled. */
-const list = query(
-  'consumers',
-  { name: text, position: count },
-  {
-    answer: ({ state, person, name }) =>
-      (state.people.get(person)?.consumers ?? []).filter((one) => name === '' || one.name === name),
-    format: (rows) =>
-      listed(
-        'your consumers',
-        rows.map(({ name, position }) => `${name}: at position ${position}`),
-      ),
-  },
-);
+const list = query('consumers', {
+  row: { name: text, position: count },
+  answer: ({ state, person, name }) =>
+    (state.people.get(person)?.consumers ?? []).filter((one) => name === '' || one.name === name),
+  format: (rows) => listed('your consumers', rows, ({ name, position }) => `${name}: at position ${position}`),
+});
 
 export const consumers = feature({ commands: [addConsumer, removeConsumer], queries: [list], tables: [UsedKeys] });

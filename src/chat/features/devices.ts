@@ -40,16 +40,15 @@ const remove = command(
     const [matching, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
     if (!matching || others.length > 0)
       return { code: 'no-such-device', message: 'you have no such device; /devices lists them' };
-    const { key } = matching;
     if (person.devices.length === 1) {
       return { code: 'last-device', message: 'this is your only device: add another one first' };
     }
-    state.revokeDevices(person, [key]);
+    state.revokeDevices(person, [matching]);
     // Cancel the person's outstanding links and codes: whoever had the removed device may have created them.
     cancelLinksOf(application, person.key);
     const message = `${person.nick} has removed this device; to sign in again, use /devices add on another device`;
     for (const { id, device } of state.sessionsOf(person.key)) {
-      if (device === key) application.end(state.edit(id), { code: 'device-removed', message });
+      if (device === matching.key) application.end(state.edit(id), { code: 'device-removed', message });
     }
   },
 );
@@ -69,21 +68,19 @@ export function formatDeviceUse({ since, lastUse, online }: DeviceRow, dateOf: (
 }
 
 /** Lists the sender's devices. `current` marks the device that sent the query. */
-const ownDevices = query(
-  'devices',
-  { ...DEVICE_ROW, current: flag },
-  {
-    answer: ({ state, person: key, device }) => {
-      const person = state.people.get(key);
-      return person ? deviceRows(state, person).map((row) => ({ ...row, current: row.key === device })) : [];
-    },
-    format: (rows, _, dateOf) =>
-      listed(
-        'your devices',
-        rows.map((row) => `${row.name}${row.current ? ' (this one)' : ''}: ${formatDeviceUse(row, dateOf)}`),
-      ),
+const ownDevices = query('devices', {
+  row: { ...DEVICE_ROW, current: flag },
+  answer: ({ state, person: key, device }) => {
+    const person = state.people.get(key);
+    return person ? deviceRows(state, person).map((row) => ({ ...row, current: row.key === device })) : [];
   },
-);
+  format: (rows, _, dateOf) =>
+    listed(
+      'your devices',
+      rows,
+      (row) => `${row.name}${row.current ? ' (this one)' : ''}: ${formatDeviceUse(row, dateOf)}`,
+    ),
+});
 
 export const devices = feature({
   commands: [

@@ -27,7 +27,7 @@ const BOT_NAMES_FACTOR = 4;
 /** Creates an account that the one-time code with hash `code` can claim. For an invitee who has not joined yet, replaces their link. */
 const invitePerson = command('invite-person', { nick: text, code: text }, (request, { nick, code }): Result => {
   const { application, state, person: inviter, author } = request;
-  const known = state.people.get(state.nicks.holderOf(nick) ?? '');
+  const known = state.personNamed(nick);
   const key = known?.key ?? syntheticKey('link', author.session, application.round, author.seq);
   const refusal =
     refuseInviter(state, inviter) ??
@@ -50,7 +50,7 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
 
 /** Revokes an invitation link. If the account was created by that invitation, it is deleted and its nick becomes free. */
 const uninvite = command('uninvite', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
-  const invited = state.people.get(state.nicks.holderOf(nick) ?? '');
+  const invited = state.personNamed(nick);
   if (
     !invited ||
     isBot(invited) ||
@@ -68,33 +68,27 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
 });
 
 /** Lists the sender's unexpired invitation links for other people, newest first; admins get everybody's. `by`: the creator's nick. */
-const openLinks = query(
-  'invitations',
-  { name: text, by: text, until: count },
-  {
-    answer: ({ state, person, limit }) => {
-      const all = state.isAdmin(person)
-        ? [...state.people.values()]
-        : state.linksOf(person).flatMap((key) => state.people.get(key) ?? []);
-      const open = all.filter(
-        ({ key, code, codeBy, codeUntil }) => code !== '' && codeBy !== key && codeUntil > state.monotonicTime,
-      );
-      return firstOf(open, limit, (a, b) => b.codeUntil - a.codeUntil || b.number - a.number).map(
-        ({ nick, codeBy, codeUntil }) => ({
-          name: nick,
-          by: codeBy && state.nickOf(codeBy),
-          until: state.time + codeUntil - state.monotonicTime,
-        }),
-      );
-    },
-    scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
-    format: (rows, _, dateOf) =>
-      listed(
-        'open invitations',
-        rows.map(({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),
-      ),
+const openLinks = query('invitations', {
+  row: { name: text, by: text, until: count },
+  answer: ({ state, person, limit }) => {
+    const all = state.isAdmin(person)
+      ? [...state.people.values()]
+      : state.linksOf(person).flatMap((key) => state.people.get(key) ?? []);
+    const open = all.filter(
+      ({ key, code, codeBy, codeUntil }) => code !== '' && codeBy !== key && codeUntil > state.monotonicTime,
+    );
+    return firstOf(open, limit, (a, b) => b.codeUntil - a.codeUntil || b.number - a.number).map(
+      ({ nick, codeBy, codeUntil }) => ({
+        name: nick,
+        by: codeBy && state.nickOf(codeBy),
+        until: state.time + codeUntil - state.monotonicTime,
+      }),
+    );
   },
-);
+  scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
+  format: (rows, _, dateOf) =>
+    listed('open invitations', rows, ({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),
+});
 
 export const invitations = feature({ commands: [internal(invitePerson), uninvite], queries: [openLinks] });
 
@@ -136,14 +130,8 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
       max === 0 ? 'only admins may invite people' : `you have invited ${max} people and bots, the most allowed`;
     return tooManyPeople(`${why}; ask an admin`);
   }
-  const table = {
-    name: 'accounts',
-    code: 'too-many-people',
-    capacity: limits.people,
-    used: people.size,
-    usedBy: () => 1,
-  } as const;
-  return refuseNewPerson(state, false) ?? refuseTreeShare(application, key, table);
+  const usage = { capacity: limits.people, used: people.size, usedBy: () => 1 };
+  return refuseNewPerson(state, false) ?? refuseTreeShare(application, key, 'accounts', usage);
 }
 
 /** Refuses a bot with a new name if the member has already used up their limit of bot names. */

@@ -191,9 +191,13 @@ const lock = command(
     const { application, state, person } = request;
     const { name, claims } = lockNamed(state, requested);
     const [holder] = claims;
-    const own = claimOf(claims, person, id);
-    if (holder && (own?.isRevoked || (!wait && own !== holder))) return held(state, name, holder);
-    if (own) return own.leaseMs === leaseMs ? renewClaim(application, { name, claims }, own) : otherLease(name, own);
+    const existing = claimOf(claims, person, id);
+    if (holder && (existing?.isRevoked || (!wait && existing !== holder)))
+      return { code: 'locked', message: `${state.nickOf(holder.person)} holds ${name}` };
+    if (existing)
+      return existing.leaseMs === leaseMs
+        ? renewClaim(application, { name, claims }, existing)
+        : otherLease(name, existing);
     const room = where === '' ? defaultRoom(state, person, holder) : roomOf(state, person, where);
     if (!room) return notInRoom(where);
     const refusal =
@@ -218,13 +222,13 @@ const renew = command(
   CLAIM_FIELDS,
   ({ application, state, person }, { name: requested, claim: id }): Result => {
     const { name, claims } = lockNamed(state, requested);
-    const own = claimOf(claims, person, id);
-    if (!own || own.isRevoked)
+    const existing = claimOf(claims, person, id);
+    if (!existing || existing.isRevoked)
       return {
         code: 'no-claim',
         message: `you no longer hold or wait for the lock ${excerpt(name)}; request it again`,
       };
-    return renewClaim(application, { name, claims }, own);
+    return renewClaim(application, { name, claims }, existing);
   },
 );
 
@@ -245,8 +249,8 @@ const unlock = command(
       return requested === ALL ? endAll(request, matching) : endFirst(request, found, matching, id);
     }
     const [holder, next] = found.claims;
-    const own = claimOf(found.claims, person, id);
-    if (own) return drop(application, found, own, 'released');
+    const existing = claimOf(found.claims, person, id);
+    if (existing) return drop(application, found, existing, 'released');
     if (!holder || id !== '')
       return { code: 'no-claim', message: `you neither hold the lock ${excerpt(found.name)} nor wait for it` };
     if (next && mayEnd(request, holder)) {
@@ -376,8 +380,9 @@ function announce(application: Application, { claims }: Lock, about: Claim, happ
   const { state } = application;
   const person = state.people.get(about.person);
   const author = withoutCommand(state.nickOf(about.person), person?.number);
-  const own = state.roomsByKey.get(about.room);
-  if (own) application.addEvent(own, author, { ...happening, text: happening.kind === 'unlocked' ? '' : about.why });
+  const origin = state.roomsByKey.get(about.room);
+  if (origin)
+    application.addEvent(origin, author, { ...happening, text: happening.kind === 'unlocked' ? '' : about.why });
   const others = [...new Set(claims.map(({ room }) => room))]
     .flatMap((key) => state.roomsByKey.get(key) ?? [])
     .filter((room) => room.key !== about.room && person && postsFreely(state, person, room));
@@ -387,10 +392,6 @@ function announce(application: Application, { claims }: Lock, about: Claim, happ
 function postsFreely(state: ChatState, { key, rooms }: Person, room: Room): boolean {
   const isSlowed = state.isLegacy && room.pauseMs > 0 && !state.isAdmin(key);
   return rooms.has(room.key) && !isSlowed && !requireVoice(state, room, key) && !refuseMuted(state, key);
-}
-
-function held(state: ChatState, name: string, { person }: Claim): Refusal {
-  return { code: 'locked', message: `${state.nickOf(person)} holds ${name}` };
 }
 
 /** Refuses to renew a claim with a different lease duration, because the sender would time its work by the wrong duration. */
@@ -429,21 +430,17 @@ function refuseClaim({ application, state, person }: Request, { name, claims }: 
     return full(
       `${who} have ${SHARE_OF_QUEUE} places in the queue for the lock ${name}, the most allowed; /unlock one first`,
     );
-  if (
-    state
-      .table(Locks)
-      .ofPerson(owner)
-      .reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS
-  )
-    return full(`${who} hold or wait for ${MAX_CLAIMS} locks, the most allowed; /unlock one first`);
   const locks = state.table(Locks);
-  if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isAdmin(key))
+  if (locks.ofPerson(owner).reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS)
+    return full(`${who} hold or wait for ${MAX_CLAIMS} locks, the most allowed; /unlock one first`);
+  if (claims.length > 0) {
+    const usage = { capacity: MAX_QUEUE, used: claims.length, usedBy: claimsBy(claims) };
+    return refuseTreeShare(application, key, 'queue for this lock', usage);
+  }
+  const used = locks.byName.size;
+  if (used >= MAX_LOCKS && !state.isAdmin(key))
     return full(`there are ${MAX_LOCKS} locks, the most allowed; an admin can /unlock some`);
-  const table =
-    claims.length === 0
-      ? { name: 'locks', capacity: MAX_LOCKS, used: locks.byName.size, usedBy: (one: PersonKey) => locks.heldBy(one) }
-      : { name: `queue for ${name}`, capacity: MAX_QUEUE, used: claims.length, usedBy: claimsBy(claims) };
-  return refuseTreeShare(application, key, { ...table, code: 'list-full' });
+  return refuseTreeShare(application, key, 'locks', { capacity: MAX_LOCKS, used, usedBy: (one) => locks.heldBy(one) });
 }
 
 function claimsBy(claims: readonly Claim[]): UsedBy {
@@ -475,7 +472,8 @@ const CLAIM_ROW = {
 };
 
 /** Lists the queue of the named lock. Without a name, lists all locks with a claim in a room that the sender may read; admins get all. */
-const list = query('locks', CLAIM_ROW, {
+const list = query('locks', {
+  row: CLAIM_ROW,
   answer: ({ state, person, name, limit }) => {
     const isSeen = (claim: Claim) =>
       claim.person === person || (claim.room !== '' && mayRead(state, person, claim.room));
@@ -496,22 +494,16 @@ const list = query('locks', CLAIM_ROW, {
         text: isSeen(claim) ? claim.why : '',
       }));
   },
-  scans: ({ state, name }) =>
-    name === ''
-      ? state
-          .table(Locks)
-          .rows()
-          .reduce((sum, { claims }) => sum + claims.length, 0)
-      : 0,
+  scans: ({ state, name }) => {
+    const scanned = name === '' ? state.table(Locks).rows() : [];
+    return scanned.reduce((sum, { claims }) => sum + claims.length, 0);
+  },
   format: (rows, _, dateOf) =>
-    listed(
-      'locks',
-      rows.map(({ name, nick, holds, since, leaseMs, text }) => {
-        const who = `${nick}${leaseMs > 0 ? ' (a program)' : ''}`;
-        const what = holds ? `${name}: ${who} holds it` : `  ${who} waits`;
-        return withReason(`${what} since ${dateOf(since, true)}`, text);
-      }),
-    ),
+    listed('locks', rows, ({ name, nick, holds, since, leaseMs, text }) => {
+      const who = `${nick}${leaseMs > 0 ? ' (a program)' : ''}`;
+      const what = holds ? `${name}: ${who} holds it` : `  ${who} waits`;
+      return withReason(`${what} since ${dateOf(since, true)}`, text);
+    }),
 });
 
 const UNLOCK_CAUSES = ['released', 'expired', 'ended', 'stopping', 'withdrawn'] as const;

@@ -138,13 +138,12 @@ export function memberRow(state: ChatState, key: PersonKey, moderator: boolean, 
 
 function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_FIELDS> {
   const { nick, number, away, role } = state.people.get(key) as Person;
-  const anonymous = role === 'anonymous';
   return {
     name: nick,
     person: number,
     online: state.isOnline(key),
     away,
-    anonymous,
+    anonymous: role === 'anonymous',
     bot: isBot({ role }),
   };
 }
@@ -156,7 +155,8 @@ export function formatPerson(row: PersonRow | MemberRow): string {
 }
 
 /** The members of a room, in the order of joining; or the people of a conversation. */
-const names = query('names', MEMBER_ROW, {
+const names = query('names', {
+  row: MEMBER_ROW,
   answer: (context) => {
     const room = readableRoom(context);
     if (!room) return noSuchRoom(context.name);
@@ -165,7 +165,7 @@ const names = query('names', MEMBER_ROW, {
       .slice(0, MAX_MEMBER_ROWS)
       .map((key) => memberRow(context.state, key, room.moderators.includes(key), room.speakers.includes(key)));
   },
-  format: (rows, name) => listed(`in ${roomLabel(name)}`, rows.map(formatPerson)),
+  format: (rows, name) => listed(`in ${roomLabel(name)}`, rows, formatPerson),
 });
 
 const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
@@ -186,52 +186,48 @@ const formatRoom = (row: ValuesOf<typeof ROOM_ROW>) =>
   withReason(`${row.name} (${row.members}${row.private ? ', private' : ''})`, row.topic);
 const isArchived = ({ options }: Room) => options.includes('archived');
 
-const archived = query('archived', ROOM_ROW, {
+const archived = query('archived', {
+  row: ROOM_ROW,
   answer: (context) => roomRows(context, [...context.state.roomsByKey.values()].filter(isArchived)),
   scans: ({ state }) => state.roomsByKey.size,
-  format: (rows) => listed('archived rooms', rows.map(formatRoom)),
+  format: (rows) => listed('archived rooms', rows, formatRoom),
 });
 
 /** The rooms that are not archived, in the order of creation; or the one with that name. */
-const rooms = query('rooms', ROOM_ROW, {
+const rooms = query('rooms', {
+  row: ROOM_ROW,
   answer: (context) => {
     const { state, name } = context;
-    if (name === '')
-      return roomRows(
-        context,
-        [...state.roomsByKey.values()].filter((room) => !isArchived(room)),
-      );
     const named = state.roomNamed(name);
-    return roomRows(context, named ? [named] : []);
+    if (name !== '') return roomRows(context, named ? [named] : []);
+    const active = [...state.roomsByKey.values()].filter((room) => !isArchived(room));
+    return roomRows(context, active);
   },
   scans: ({ state, name }) => (name === '' ? state.roomsByKey.size : 0),
   format: (rows, name) => {
     const [label, topic] = [roomLabel(name), rows[0]?.topic];
     if (name !== '') return [topic ? `the topic of ${label}: ${topic}` : `${label} has no topic`];
-    return listed('rooms', rows.map(formatRoom));
+    return listed('rooms', rows, formatRoom);
   },
 });
 
 /** Lists rooms whose current or former name contains `name`: an exact match first, then by member count, and archived rooms last. */
-const roomDirectory = query(
-  'room-directory',
-  { ...ROOM_ROW, archived: flag },
-  {
-    answer: ({ state, person, name, limit }) => {
-      const part = fold(name.slice(0, MAX_NAME_UNITS));
-      const named = state.roomNamed(part);
-      const rank = (room: Room) => (room === named ? 0 : isArchived(room) ? 2 : 1);
-      const found = firstOf(
-        state.roomsNamedWith(part).filter(({ key }) => mayRead(state, person, key)),
-        limit,
-        (a, b) => rank(a) - rank(b) || b.members.length - a.members.length || (a.name < b.name ? -1 : 1),
-      );
-      return found.map((room) => ({ ...roomRow(room), archived: isArchived(room) }));
-    },
-    scans: ({ state }) => state.roomsByKey.size,
-    format: (rows) => listed('rooms', rows.map(formatRoom)),
+const roomDirectory = query('room-directory', {
+  row: { ...ROOM_ROW, archived: flag },
+  answer: ({ state, person, name, limit }) => {
+    const part = fold(name.slice(0, MAX_NAME_UNITS));
+    const named = state.roomNamed(part);
+    const rank = (room: Room) => (room === named ? 0 : isArchived(room) ? 2 : 1);
+    const found = firstOf(
+      state.roomsNamedWith(part).filter(({ key }) => mayRead(state, person, key)),
+      limit,
+      (a, b) => rank(a) - rank(b) || b.members.length - a.members.length || (a.name < b.name ? -1 : 1),
+    );
+    return found.map((room) => ({ ...roomRow(room), archived: isArchived(room) }));
   },
-);
+  scans: ({ state }) => state.roomsByKey.size,
+  format: (rows) => listed('rooms', rows, formatRoom),
+});
 
 const hasLeft = ({ nick, text }: Happened) => withReason(`${nick} has left`, text);
 

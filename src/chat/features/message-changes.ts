@@ -59,17 +59,14 @@ const deleteMessage = command('delete', { room: text, index: count }, (request, 
 function hasCapacityToDelete({ application, state, person }: Request): boolean {
   const { unerased, people } = state;
   const usedBy = (account: PersonKey) => unerased.countOf(people.get(account)?.number ?? 0);
-  const table = {
-    name: 'deletions',
-    code: 'list-full',
-    capacity: MAX_UNERASED,
-    used: unerased.messageCount,
-    usedBy,
-  } as const;
   return (
-    table.used < table.capacity &&
+    unerased.messageCount < MAX_UNERASED &&
     totalOf(accountsOf(state, person.key), usedBy) < MAX_UNERASED_OF_ONE &&
-    !refuseTreeShare(application, person.key, table)
+    !refuseTreeShare(application, person.key, 'deletions', {
+      capacity: MAX_UNERASED,
+      used: unerased.messageCount,
+      usedBy,
+    })
   );
 }
 

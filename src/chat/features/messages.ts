@@ -68,22 +68,15 @@ const sendTags = command('tags', { room: text, text }, (request, { room: name, t
 });
 
 /** The latest conversations of the person, in the order of creation. */
-const conversations = query(
-  'conversations',
-  { name: text, messages: count },
-  {
-    answer: ({ state, person, limit }) =>
-      state
-        .conversations(person)
-        .slice(-limit)
-        .map((room) => ({ name: state.nameFor(person, room), messages: state.roomsByKey.get(room)?.messages ?? 0 })),
-    format: (rows) =>
-      listed(
-        'your conversations',
-        rows.map(({ name }) => name),
-      ),
-  },
-);
+const conversations = query('conversations', {
+  row: { name: text, messages: count },
+  answer: ({ state, person, limit }) =>
+    state
+      .conversations(person)
+      .slice(-limit)
+      .map((room) => ({ name: state.nameFor(person, room), messages: state.roomsByKey.get(room)?.messages ?? 0 })),
+  format: (rows) => listed('your conversations', rows, ({ name }) => name),
+});
 
 export const messages = feature({
   commands: [Messages, internal(direct), internal(sendTags)],
@@ -143,7 +136,7 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
   if (numberIn(`@${named}`) !== undefined)
     return { code: 'no-such-nick', message: `you have no direct message ${named}, or nobody is left in it` };
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
-  const other = state.people.get(state.nicks.holderOf(nick) ?? '');
+  const other = state.personNamed(nick);
   const why = other?.state === 'removed' ? 'is no longer in this chat' : 'is a webhook, and cannot receive messages';
   const message = other ? `${other.nick} ${why}` : `nobody has the username ${excerpt(nick)}`;
   return { code: 'no-such-nick', message };

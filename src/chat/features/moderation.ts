@@ -2,7 +2,7 @@
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../bot-owners';
-import { command, event, feature, internal, messageKind, type Result } from '../feature';
+import { command, feature, internal, messageKind, type Result } from '../feature';
 import { PAUSE, setSlowMode, slowModeEvent } from '../legacy-slow-mode';
 import { findPerson, findPresent } from '../nicks';
 import { invitedTo, noSuchRoom, requireAdmin } from '../preconditions';
@@ -10,7 +10,7 @@ import type { Refusal } from '../refusals';
 import type { EditableRoom } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, refuseNote, withReason } from '../text';
-import { ACTOR_DETAIL, findIn } from './room-options';
+import { actorEvent, findIn } from './room-options';
 
 /** The result of an admin command: the text for the audit room, or the refusal. */
 export type AdminResult = string | Refusal;
@@ -104,21 +104,13 @@ const legacySlow = internal(
   }),
 );
 
-/** Declares an event whose sentence ends with who acted and their reason. */
-function doneBy<const Kind extends string>(kind: Kind, what: (nick: string) => string) {
-  return event(kind, {
-    details: ACTOR_DETAIL,
-    format: ({ nick, by, text }) => withReason(`${what(nick)} by ${by}`, text),
-  });
-}
-
 export const moderation = feature({
   commands: [kick, mute, legacySlow],
   events: [
-    doneBy('kick', (nick) => `${nick} was removed from the room`),
-    doneBy('uninvited', (nick) => `the invitation of ${nick} was withdrawn`),
-    doneBy('mute', (nick) => `${nick} was muted`),
-    doneBy('unmute', (nick) => `${nick} was unmuted`),
+    actorEvent('kick', (nick, by) => `${nick} was removed from the room by ${by}`),
+    actorEvent('uninvited', (nick, by) => `the invitation of ${nick} was withdrawn by ${by}`),
+    actorEvent('mute', (nick, by) => `${nick} was muted by ${by}`),
+    actorEvent('unmute', (nick, by) => `${nick} was unmuted by ${by}`),
     slowModeEvent,
     messageKind('audit', 'written', {}),
   ],

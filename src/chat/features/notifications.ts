@@ -41,63 +41,52 @@ export function levelRows(state: ChatState, key: string): readonly { readonly ro
 }
 
 /** Lists the sender's notification levels that differ from the default. After a change, the server sends the result unprompted. */
-const levels = query(
-  'levels',
-  { room: text, level: Level },
-  {
-    answer: ({ state, person }) => levelRows(state, person),
-    format: (rows) =>
-      listed(
-        'notification levels that differ from the default (mentions in rooms, all in direct messages)',
-        rows.map(({ room, level }) => `${roomLabel(room)}: ${level}`),
-      ),
-  },
-);
+const levels = query('levels', {
+  row: { room: text, level: Level },
+  answer: ({ state, person }) => levelRows(state, person),
+  format: (rows) =>
+    listed(
+      'notification levels that differ from the default (mentions in rooms, all in direct messages)',
+      rows,
+      ({ room, level }) => `${roomLabel(room)}: ${level}`,
+    ),
+});
 
 /** Lists the sender's rooms, and their conversations with unread messages, except muted ones. `read`: the last index read. */
-const unread = query(
-  'unread',
-  { name: text, messages: count, read: count },
-  {
-    answer: ({ state, person }) => {
-      const muted = new Set(levelRows(state, person).flatMap(({ room, level }) => (level === 'muted' ? [room] : [])));
-      return listOwnRooms(state, person).filter(({ name }) => !muted.has(name));
-    },
-    scans: ({ state, person }) => state.conversations(person).length,
-    format: (rows) =>
-      listed(
-        'unread messages',
-        rows.map(({ name, messages, read }) => `${roomLabel(name)}: ${messages - read}`),
-      ),
+const unread = query('unread', {
+  row: { name: text, messages: count, read: count },
+  answer: ({ state, person }) => {
+    const muted = new Set(levelRows(state, person).flatMap(({ room, level }) => (level === 'muted' ? [room] : [])));
+    return listOwnRooms(state, person).filter(({ name }) => !muted.has(name));
   },
-);
+  scans: ({ state, person }) => state.conversations(person).length,
+  format: (rows) =>
+    listed('unread messages', rows, ({ name, messages, read }) => `${roomLabel(name)}: ${messages - read}`),
+});
 
 /** Returns which of the given people are not in the room, away or offline. `name` is a room followed by nicks: `lobby bob carol`. */
-const absent = query(
-  'absent',
-  { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
-  {
-    answer: (context) => {
-      const { state } = context;
-      const [name = '', ...nicks] = context.name.split(' ', 1 + MAX_IN_CONVERSATION);
-      const room = readableRoom({ ...context, name });
-      if (!room) return noSuchRoom(name);
-      return nicks.flatMap((nick) => {
-        const person = state.people.get(state.nicks.holderOf(nick) ?? '');
-        if (person?.state !== 'active') return [];
-        const isIn = isConversation(room.key) ? listenersOf(room).includes(person.key) : person.rooms.has(room.key);
-        const why = !isIn ? 'outside' : person.away ? 'away' : state.isOnline(person.key) ? undefined : 'offline';
-        const hidden = isConversation(room.key) || room.options.includes('invite-only');
-        return why ? [{ name: person.nick, room: name, why, away: person.away, private: hidden } as const] : [];
-      });
-    },
-    format: (rows) =>
-      rows.map(({ name, room, why, away, private: hidden }) => {
-        if (why !== 'outside') return withReason(`${name} is ${why}`, away);
-        if (isConversation(room)) return `${name} is not in this direct message, and cannot read it`;
-        return `${name} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not notified'}; /invite ${name} invites them`;
-      }),
+const absent = query('absent', {
+  row: { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
+  answer: (context) => {
+    const { state } = context;
+    const [name = '', ...nicks] = context.name.split(' ', 1 + MAX_IN_CONVERSATION);
+    const room = readableRoom({ ...context, name });
+    if (!room) return noSuchRoom(name);
+    return nicks.flatMap((nick) => {
+      const person = state.personNamed(nick);
+      if (person?.state !== 'active') return [];
+      const isIn = isConversation(room.key) ? listenersOf(room).includes(person.key) : person.rooms.has(room.key);
+      const why = !isIn ? 'outside' : person.away ? 'away' : state.isOnline(person.key) ? undefined : 'offline';
+      const hidden = isConversation(room.key) || room.options.includes('invite-only');
+      return why ? [{ name: person.nick, room: name, why, away: person.away, private: hidden } as const] : [];
+    });
   },
-);
+  format: (rows) =>
+    rows.map(({ name, room, why, away, private: hidden }) => {
+      if (why !== 'outside') return withReason(`${name} is ${why}`, away);
+      if (isConversation(room)) return `${name} is not in this direct message, and cannot read it`;
+      return `${name} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not notified'}; /invite ${name} invites them`;
+    }),
+});
 
 export const notifications = feature({ commands: [setLevel], queries: [levels, unread, absent] });

@@ -35,13 +35,22 @@ import { addHostToken } from '../host-admin';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
-import { findPerson, findPresent, refuseNick } from '../nicks';
-import { type EditablePerson, isBot, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
+import { findPerson, findPresent, noSuchPerson, refuseNick } from '../nicks';
+import {
+  type EditablePerson,
+  isBot,
+  isWorkingBot,
+  MAX_DEVICES_EVER,
+  newPerson,
+  type Person,
+  PersonState,
+  Role,
+} from '../people';
 import { refuseCode } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
-import { excerpt, withReason } from '../text';
+import { formatNames, withReason } from '../text';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
@@ -65,8 +74,8 @@ const setRole = adminCommand(
   { who: text, role: oneOf(['admin', 'member']) },
   (request, { who, role }): AdminResult => {
     const { application, state } = request;
-    const found = findPerson(state, who) ?? unknown(who);
-    if (!('key' in found)) return found;
+    const found = findPerson(state, who);
+    if (!found) return noSuchPerson(who);
     const refusal =
       refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLastAdmin(state, found));
     if (refusal) return refusal;
@@ -76,10 +85,7 @@ const setRole = adminCommand(
       disownInvitees(state, found);
     }
     const bots = ownedBy(state, found.key);
-    const announceMuted = watchForMuting(
-      application,
-      bots.map(({ key }) => key),
-    );
+    const announceMuted = watchForMuting(application, bots);
     state.setRights(state.editPerson(found.key), role);
     announceMuted(request.author, `its owner, ${found.nick}, is no longer an admin`);
     if (role === 'admin') state.editPerson(found.key).muted = '';
@@ -97,8 +103,8 @@ function disownInvitees(state: ChatState, admin: Person): void {
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
 const recover = adminCommand('recover', { nick: text, code: text }, (request, { nick, code }): AdminResult => {
   const { application, state, person, author } = request;
-  const found = findPerson(state, nick) ?? unknown(nick);
-  if (!('key' in found)) return found;
+  const found = findPerson(state, nick);
+  if (!found) return noSuchPerson(nick);
   if (found.key === person.key) {
     return {
       code: 'last-device',
@@ -116,7 +122,7 @@ const removePerson = adminCommand(
   { who: text, text: reason },
   (request, { who, text }): AdminResult => {
     const { state } = request;
-    const found = findPerson(state, who) ? findPresent(state, who) : unknown(who);
+    const found = findPresent(state, who);
     if (!('key' in found)) return found;
     return refuseLastAdmin(state, found) ?? remove(request, state.editPerson(found.key), text);
   },
@@ -132,8 +138,8 @@ const removeWithInvitees = adminCommand(
   { who: text, text: reason, confirmed: withDefault(flag, false) },
   (request, { who, text, confirmed }): AdminResult => {
     const { state } = request;
-    const root = findPerson(state, who) ?? unknown(who);
-    if (!('key' in root)) return root;
+    const root = findPerson(state, who);
+    if (!root) return noSuchPerson(who);
     if (root.key === request.person.key) return { code: 'last-device', message: 'ask another admin to remove you' };
     const refusal = refuseLastAdmin(state, root);
     if (refusal) return refusal;
@@ -144,24 +150,21 @@ const removeWithInvitees = adminCommand(
       .filter(({ key }) => key !== root.key)
       .map(({ nick }) => nick)
       .sort();
-    const what = `${root.nick} with ${counted(invitees.length, 'invitee')}, ${counted(bots.filter(({ role }) => role === 'bot').length, 'bot')} and ${counted(bots.filter(({ role }) => role === 'webhook').length, 'webhook')}`;
+    const countOf = (role: Role) => counted(bots.filter((bot) => bot.role === role).length, role);
+    const what = `${root.nick} with ${counted(invitees.length, 'invitee')}, ${countOf('bot')} and ${countOf('webhook')}`;
     if (confirmed) {
       removeAll(request, [...bots, ...present], text);
       return `removed ${what}`;
     }
-    const named = formatNames([...invitees, ...bots.map(({ nick }) => nick)]);
+    const named = formatNames([...invitees, ...bots.map(({ nick }) => nick)], MAX_NAMED);
     return { code: 'needs-confirmation', message: withReason(`this would remove ${what}`, named) };
   },
 );
 
-function formatNames(nicks: readonly string[]): string {
-  return [...nicks.slice(0, MAX_NAMED), ...(nicks.length > MAX_NAMED ? ['…'] : [])].join(', ');
-}
-
 /** Removes many people from the chat at once, with a bounded number of events and one pass over each room. */
 function removeAll(request: Request, people: readonly Person[], text: string): void {
   const { application, state, author } = request;
-  const working = people.filter((one) => isBot(one) && one.devices.length > 0);
+  const working = people.filter(isWorkingBot);
   const formerRooms = new Map(people.map((one) => [one.key, formerRoomsOf(state, one)]));
   const rooms = roomsOfAll(people);
   const inhabited = new Set(
@@ -175,13 +178,7 @@ function removeAll(request: Request, people: readonly Person[], text: string): v
     (bot) => [...bot.rooms.keys()].filter((key) => inhabited.has(key)),
   );
   const quit = { kind: 'quit', text: `was removed by ${author.nick}` } as const;
-  removeMembers(
-    application,
-    rooms,
-    ({ key }) => formerRooms.has(key),
-    () => quit,
-    MAX_QUIT_EVENTS,
-  );
+  removeMembers(application, rooms, MAX_QUIT_EVENTS, ({ key }) => (formerRooms.has(key) ? quit : undefined));
   release(request, new Set(formerRooms.keys()));
   for (const [key, former] of formerRooms) {
     // An invitee who never joined may already have been forgotten when their inviter was removed earlier in this loop.
@@ -192,7 +189,7 @@ function removeAll(request: Request, people: readonly Person[], text: string): v
 /** Removes a person from the chat. @returns the text for the audit room */
 export function remove(request: Request, person: EditablePerson, text: string): string {
   const { application, state, author } = request;
-  if (isBot(person) && person.devices.length > 0 && person.inviter !== request.person.key)
+  if (isWorkingBot(person) && person.inviter !== request.person.key)
     announceStopped(application, author, [person], () => `${author.nick} removed it`);
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
@@ -250,8 +247,8 @@ const erasePerson = adminCommand(
   { who: text, confirmed: withDefault(flag, false) },
   (request, { who, confirmed }): AdminResult => {
     const { application, state } = request;
-    const found = findPerson(state, who) ?? unknown(who);
-    if (!('key' in found)) return found;
+    const found = findPerson(state, who);
+    if (!found) return noSuchPerson(who);
     const { key, nick, number } = found;
     const written = counted(
       state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages),
@@ -263,7 +260,8 @@ const erasePerson = adminCommand(
       const bots = state.isLegacy ? [] : workingBotsOf(state, key).map((bot) => bot.nick);
       return {
         code: 'deletes-messages',
-        message: bots.length > 0 ? `${message}; these webhooks and bots would stop: ${formatNames(bots)}` : message,
+        message:
+          bots.length > 0 ? `${message}; these webhooks and bots would stop: ${formatNames(bots, MAX_NAMED)}` : message,
       };
     }
     // Emit an event in the person's rooms, so that clients stop showing the person's messages.
@@ -371,10 +369,7 @@ function recoverPerson(
 export function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
   const { state } = application;
   for (const { id } of state.sessionsOf(person.key)) application.end(state.edit(id), refusal);
-  state.revokeDevices(
-    person,
-    person.devices.map(({ key }) => key),
-  );
+  state.revokeDevices(person, person.devices);
   cancelLinksOf(application, person.key);
   const message = `this token was revoked together with the devices of its owner, ${person.nick}; an admin can renew it`;
   for (const { key } of workingBotsOf(state, person.key))
@@ -383,13 +378,6 @@ export function lockOut(application: Application, person: EditablePerson, refusa
 
 function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
   return roomsByKey.get(room)?.options.includes('invite-only') ?? false;
-}
-
-function unknown(who: string): Refusal {
-  return {
-    code: 'no-such-person',
-    message: `nobody has the username ${excerpt(who)}; synod people list, or /people list, shows everybody`,
-  };
 }
 
 function refuseNonMember({ nick, role }: Person): Refusal | undefined {
@@ -465,7 +453,8 @@ function maySee({ state, person, device }: QueryContext): boolean {
 const NOT_ADMIN = 'only admins may see account details';
 
 /** Lists all accounts sorted by nick, one page at a time, starting after the nick in `name`. */
-const accounts = query('accounts', ACCOUNT_ROW, {
+const accounts = query('accounts', {
+  row: ACCOUNT_ROW,
   answer: (context) => {
     if (!maySee(context)) return NOT_ADMIN;
     const [{ state }, after] = [context, fold(context.name)];
@@ -476,42 +465,33 @@ const accounts = query('accounts', ACCOUNT_ROW, {
   },
   scans: (context) => (maySee(context) ? context.state.people.size : 0),
   format: (rows, _, dateOf) => [
-    ...listed(
-      'people',
-      rows.map((row) => formatAccount(row, dateOf)),
-    ),
+    ...listed('people', rows, (row) => formatAccount(row, dateOf)),
     ...(rows.length === PEOPLE_ROWS ? [`more: /people list ${rows.at(-1)?.name}`] : []),
   ],
 });
 
 /** Returns one row with the details of a person. `invited`: the nicks of the people whom they invited. */
-const account = query(
-  'account',
-  { ...ACCOUNT_ROW, formerNicks: listOf(text), invited: listOf(text), devices: listOf(record(DEVICE_ROW)) },
-  {
-    answer: (context) => {
-      if (!maySee(context)) return NOT_ADMIN;
-      const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
-      if (!person) return unknown(name).message;
-      const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key))
-        .sort()
-        .slice(0, PEOPLE_ROWS);
-      return [
-        { ...accountRow(state, person), formerNicks: person.formerNicks, invited, devices: deviceRows(state, person) },
-      ];
-    },
-    format: (rows, _, dateOf) =>
-      rows.flatMap((row) => [
-        formatAccount(row, dateOf),
-        ...(row.formerNicks.length > 0 ? [`earlier usernames: ${row.formerNicks.join(', ')}`] : []),
-        `has invited: ${row.invited.join(', ') || 'nobody'}`,
-        ...listed(
-          'devices',
-          row.devices.map((device) => `${device.name}: ${formatDeviceUse(device, dateOf)}`),
-        ),
-      ]),
+const account = query('account', {
+  row: { ...ACCOUNT_ROW, formerNicks: listOf(text), invited: listOf(text), devices: listOf(record(DEVICE_ROW)) },
+  answer: (context) => {
+    if (!maySee(context)) return NOT_ADMIN;
+    const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
+    if (!person) return noSuchPerson(name).message;
+    const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key))
+      .sort()
+      .slice(0, PEOPLE_ROWS);
+    return [
+      { ...accountRow(state, person), formerNicks: person.formerNicks, invited, devices: deviceRows(state, person) },
+    ];
   },
-);
+  format: (rows, _, dateOf) =>
+    rows.flatMap((row) => [
+      formatAccount(row, dateOf),
+      ...(row.formerNicks.length > 0 ? [`earlier usernames: ${row.formerNicks.join(', ')}`] : []),
+      `has invited: ${row.invited.join(', ') || 'nobody'}`,
+      ...listed('devices', row.devices, (device) => `${device.name}: ${formatDeviceUse(device, dateOf)}`),
+    ]),
+});
 
 export const people = feature({
   commands: [setRole, internal(recover), removePerson, erasePerson, since(BUDGETS_VERSION, removeWithInvitees)],

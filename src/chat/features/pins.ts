@@ -187,13 +187,7 @@ function refuseOneMore({ application, state, person }: Request, room: Room): Ref
   if (totalOf(accountsOf(state, person.key), usedBy) >= MAX_PINS_OF_ONE && !isExempt(state, person.key))
     return full(`${budgetName(state, person.key)} have`, MAX_PINS_OF_ONE);
   if (table.size >= MAX_PINS) return full('this chat has', MAX_PINS);
-  return refuseTreeShare(application, person.key, {
-    name: 'pins',
-    code: 'list-full',
-    capacity: MAX_PINS,
-    used: table.size,
-    usedBy,
-  });
+  return refuseTreeShare(application, person.key, 'pins', { capacity: MAX_PINS, used: table.size, usedBy });
 }
 
 /** The nick that the person had when they pinned the message. */
@@ -212,29 +206,23 @@ const unpinned = event('unpin', {
 });
 
 /** Lists the pinned messages of a room, the latest pin first. */
-const list = query(
-  'pins',
-  { index: count },
-  {
-    answer: (context) => {
-      const { state, name } = context;
-      const room = readableRoom(context);
-      // A conversation does not exist before its first message.
-      if (!room) return isConversation(name) ? [] : noSuchRoom(name);
-      return state
-        .table(Pins)
-        .of(room.key)
-        .map(({ index }) => ({ index }))
-        .reverse();
-    },
-    messageList: {
-      title: 'Pinned messages',
-      hint: 'To keep a message here, choose Pin in its menu.',
-      changedBy: ['pin', 'unpin'],
-    },
-    format: ({ length }, name) => [`${roomLabel(name)} has ${counted(length, 'pinned message')}`],
+const list = query('pins', {
+  row: { index: count },
+  answer: (context) => {
+    const { state, name } = context;
+    const room = readableRoom(context);
+    // A conversation does not exist before its first message.
+    if (!room) return isConversation(name) ? [] : noSuchRoom(name);
+    const pins = state.table(Pins).of(room.key);
+    return pins.map(({ index }) => ({ index })).reverse();
   },
-);
+  messageList: {
+    title: 'Pinned messages',
+    hint: 'To keep a message here, choose Pin in its menu.',
+    changedBy: ['pin', 'unpin'],
+  },
+  format: ({ length }, name) => [`${roomLabel(name)} has ${counted(length, 'pinned message')}`],
+});
 
 export const pins = feature({
   commands: [since(BUDGETS_VERSION, aboutMessage(pin)), since(BUDGETS_VERSION, unpin)],

@@ -169,7 +169,7 @@ export class Pushes implements Table<Subscriber> {
     this.end(person, () => true);
   }
 
-  /** How many subscriptions there are. */
+  /** The number of push subscriptions in the cluster. */
   get size(): number {
     return this.owners.size;
   }
@@ -299,19 +299,16 @@ export function applyActive({ state, work, time }: Application, { session: id, o
 }
 
 /** Returns the VAPID key, or no row if no gateway has ever sent pushes. `subscribed`: whether the querying device is subscribed. */
-const ownPush = query(
-  'push',
-  { vapid: text, subscribed: flag },
-  {
-    answer: ({ state, person, device }) => {
-      const pushes = state.table(Pushes);
-      const { vapid } = pushes.sender;
-      const subscribed = pushes.of(person)?.subscriptions.some((one) => one.device === device) ?? false;
-      return vapid === '' ? [] : [{ vapid, subscribed }];
-    },
-    format: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}push notifications`],
+const ownPush = query('push', {
+  row: { vapid: text, subscribed: flag },
+  answer: ({ state, person, device }) => {
+    const pushes = state.table(Pushes);
+    const { vapid } = pushes.sender;
+    const subscribed = pushes.of(person)?.subscriptions.some((one) => one.device === device) ?? false;
+    return vapid === '' ? [] : [{ vapid, subscribed }];
   },
-);
+  format: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}push notifications`],
+});
 
 export const push = feature({
   commands: [

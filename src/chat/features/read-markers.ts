@@ -50,17 +50,13 @@ export class ReadMarkers implements Table<MarkersOf> {
 
   /** The markers of each person. People and markers are both ordered by last change. The lists are replaced, never mutated. */
   private readonly byKey = new Map<PersonKey, readonly ReadMarker[]>();
-  private count = 0;
+  /** How many markers all people have together. */
+  size = 0;
 
   constructor(private readonly state: ChatState) {}
 
   restore(rows: readonly MarkersOf[]): void {
     for (const { key, markers } of rows) this.put(key, markers);
-  }
-
-  /** How many markers all people have together. */
-  get size(): number {
-    return this.count;
   }
 
   rows(): readonly MarkersOf[] {
@@ -78,7 +74,7 @@ export class ReadMarkers implements Table<MarkersOf> {
     // Removing the entry first moves the person to the end of the table.
     this.put(key, []);
     this.put(key, [...known.filter((marker) => marker.room !== room), { room, index }].slice(-max));
-    if (this.state.isLegacy && this.count > LEGACY_MAX_MARKERS) this.evictOldest();
+    if (this.state.isLegacy && this.size > LEGACY_MAX_MARKERS) this.evictOldest();
     this.state.note(`${key} read ${room} ${index}`);
     this.state.table(Pushes).touch(key);
   }
@@ -105,7 +101,7 @@ export class ReadMarkers implements Table<MarkersOf> {
   }
 
   private put(key: PersonKey, markers: readonly ReadMarker[]): void {
-    this.count += markers.length - this.of(key).length;
+    this.size += markers.length - this.of(key).length;
     if (markers.length > 0) this.byKey.set(key, markers);
     else this.byKey.delete(key);
   }
@@ -128,23 +124,16 @@ function maxMarkersOf(state: ChatState, key: PersonKey): number {
 }
 
 /** Returns the index of the last message read in each room, in the order in which the rooms were last read. */
-const markers = query(
-  'markers',
-  { room: text, index: count },
-  {
-    answer: ({ state, person }) =>
-      state
-        .table(ReadMarkers)
-        .of(person)
-        .filter(({ room }) => mayRead(state, person, room))
-        .map(({ room, index }) => ({ room: state.nameFor(person, room), index })),
-    format: (rows) =>
-      listed(
-        'how far you have read',
-        rows.map(({ room, index }) => `${room}: message ${index}`),
-      ),
-  },
-);
+const markers = query('markers', {
+  row: { room: text, index: count },
+  answer: ({ state, person }) =>
+    state
+      .table(ReadMarkers)
+      .of(person)
+      .filter(({ room }) => mayRead(state, person, room))
+      .map(({ room, index }) => ({ room: state.nameFor(person, room), index })),
+  format: (rows) => listed('how far you have read', rows, ({ room, index }) => `${room}: message ${index}`),
+});
 
 export const readMarkers = feature({ commands: [internal(read)], queries: [markers], tables: [ReadMarkers] });
 
@@ -158,12 +147,8 @@ export interface OwnRoom {
 
 /** The rooms that a person is in, plus their conversations that have unread messages. */
 export function listOwnRooms(state: ChatState, key: PersonKey): readonly OwnRoom[] {
-  const read = new Map(
-    state
-      .table(ReadMarkers)
-      .of(key)
-      .map(({ room, index }) => [room, index]),
-  );
+  const markers = state.table(ReadMarkers).of(key);
+  const read = new Map(markers.map(({ room, index }) => [room, index]));
   const stateOf = (room: string) => {
     const messages = state.roomsByKey.get(room)?.messages ?? 0;
     return { name: state.nameFor(key, room), messages, read: read.get(room) ?? 0 };

@@ -75,38 +75,28 @@ function ownRoom({ state, person }: Request, name: string, what: string): Editab
 }
 
 /** Suggests people (`@carol`) and rooms with a similar name, for a user who asked for a room that does not exist. */
-const similar = query(
-  'similar',
-  { name: text },
-  {
-    answer: ({ state, person, name }) => {
-      const requested = fold(name.slice(0, MAX_NAME_UNITS));
-      const people = [...state.people.values()]
-        .filter(
-          (one) =>
-            one.state !== 'removed' &&
-            one.key !== person &&
-            one.key !== HOST_ADMIN &&
-            isLike(requested, fold(one.nick)),
-        )
-        .map(({ nick }) => `@${nick}`);
-      const rooms = [...state.roomsByKey.values()]
-        .filter((room) => namesOf(room).some((one) => isLike(requested, one)) && mayRead(state, person, room.key))
-        .map((room) => room.name);
-      const isSame = (one: string) => Number(fold(one) === `@${requested}`);
-      const best = [...rooms, ...people].sort((a, b) => isSame(b) - isSame(a));
-      return best.slice(0, MAX_SUGGESTED).map((one) => ({ name: one }));
-    },
-    scans: ({ state }) => state.people.size + state.roomsByKey.size,
-    format: (rows, name) => {
-      const matching = rows.map((row) =>
-        isConversation(row.name) ? `/msg ${row.name.slice(1)}` : `/join ${row.name}`,
-      );
-      const suggestion = matching.length > 0 ? `; did you mean ${matching.join(' or ')}?` : '';
-      return [`there is no #${name}${suggestion}`, `/create ${name} makes a room that everybody can read`];
-    },
+const similar = query('similar', {
+  row: { name: text },
+  answer: ({ state, person, name }) => {
+    const requested = fold(name.slice(0, MAX_NAME_UNITS));
+    const people = [...state.people.values()]
+      .filter((one) => one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN)
+      .filter(({ nick }) => isLike(requested, fold(nick)))
+      .map(({ nick }) => `@${nick}`);
+    const rooms = [...state.roomsByKey.values()]
+      .filter((room) => namesOf(room).some((one) => isLike(requested, one)) && mayRead(state, person, room.key))
+      .map((room) => room.name);
+    const isSame = (one: string) => Number(fold(one) === `@${requested}`);
+    const best = [...rooms, ...people].sort((a, b) => isSame(b) - isSame(a));
+    return best.slice(0, MAX_SUGGESTED).map((one) => ({ name: one }));
   },
-);
+  scans: ({ state }) => state.people.size + state.roomsByKey.size,
+  format: (rows, name) => {
+    const matching = rows.map((row) => (isConversation(row.name) ? `/msg ${row.name.slice(1)}` : `/join ${row.name}`));
+    const suggestion = matching.length > 0 ? `; did you mean ${matching.join(' or ')}?` : '';
+    return [`there is no #${name}${suggestion}`, `/create ${name} makes a room that everybody can read`];
+  },
+});
 
 /** Whether one name is a prefix of the other, or they differ by one letter or by one swap of adjacent letters. */
 function isLike(requested: string, name: string): boolean {

@@ -33,6 +33,7 @@ import type { Refusal } from '../refusals';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
 import type { ChatState } from '../state';
+import { withReason } from '../text';
 import { formatPerson, MEMBER_ROW, memberRow } from './membership';
 
 /** The maximum length of each of a room's lists: moderators, muted people and speakers. */
@@ -42,8 +43,6 @@ const MAX_INVITED = 500;
 /** The cost of checking whether a bot may post, expressed as a number of scanned table entries. */
 const VOICE_CHECK_ENTRIES = 8;
 const on = withDefault(flag, true);
-/** The event detail `by`: the nick of the moderator or admin who acted. */
-export const ACTOR_DETAIL = { by: text };
 
 /**
  * For each command, the room's list that it changes. `name`: the list's name in refusals. `what`: the action, which completes the
@@ -73,16 +72,12 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
     if (refusal) return refusal;
     dropForgotten(state, room.key);
     const others = room[list].filter((one) => one !== key);
-    if (change.on === others.length < room[list].length) return undefined;
+    if (change.on === room[list].includes(key)) return undefined;
     if (change.on && others.length >= MAX_LISTED) return tooMany(room, MAX_LISTED, name);
     const announceMuted = watchRoom(request, room, [key, ...[...state.botsOf(key)].sort()]);
     room[list] = change.on ? [...others, key] : others;
-    application.addAbout(
-      room,
-      state.editPerson(key),
-      { kind: kinds[change.on ? 0 : 1], by: author.nick },
-      author.number,
-    );
+    const kind = kinds[change.on ? 0 : 1];
+    application.addAbout(room, state.editPerson(key), { kind, by: author.nick }, author.number);
     announceMuted();
   });
 }
@@ -116,7 +111,8 @@ function watchRoom(
 ): () => void {
   if (state.isLegacy) return () => {};
   application.work.chargeScan(person.key, VOICE_CHECK_ENTRIES * (accounts.length - 1));
-  const announce = watchForMuting(application, accounts, ({ rooms }) => (rooms.has(room.key) ? [room.key] : []));
+  const people = accounts.map((key) => state.people.get(key) as Person);
+  const announce = watchForMuting(application, people, ({ rooms }) => (rooms.has(room.key) ? [room.key] : []));
   return () => announce(author, `${author.nick} has changed who may post here`);
 }
 
@@ -186,36 +182,29 @@ function letBotIn({ application, state, person }: Request, bot: Person, room: Ro
 }
 
 /** Lists the options that are turned on in a room. */
-const options = query(
-  'options',
-  { name: RoomOption },
-  {
-    answer: (context) => readableRoom(context)?.options.map((name) => ({ name })) ?? noSuchRoom(context.name),
-    format: (rows, room) =>
-      listed(
-        `options of ${roomLabel(room)}`,
-        rows.map(({ name }) => name),
-      ),
-  },
-);
+const options = query('options', {
+  row: { name: RoomOption },
+  answer: (context) => readableRoom(context)?.options.map((name) => ({ name })) ?? noSuchRoom(context.name),
+  format: (rows, room) => listed(`options of ${roomLabel(room)}`, rows, ({ name }) => name),
+});
 
 /** Lists the people who may join an invite-only room and are not in it yet. */
-const invited = query('invited', MEMBER_ROW, {
+const invited = query('invited', {
+  row: MEMBER_ROW,
   answer: (context) => {
     const [{ state }, room] = [context, readableRoom(context)];
     if (!room) return noSuchRoom(context.name);
     return invitedTo(state, room).map((key) => memberRow(state, key, room.moderators.includes(key)));
   },
-  format: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows.map(formatPerson)),
+  format: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows, formatPerson),
 });
 
 /**
  * Returns one row with a room's settings, the number of messages that it keeps, and the nicks muted in it. The last three fields
  * say whether the sender may: moderate the room; set moderators and shorten retention; rename, archive and delete the room.
  */
-const settings = query(
-  'settings',
-  {
+const settings = query('settings', {
+  row: {
     name: text,
     options: listOf(RoomOption),
     /** Clients of 0.2.0 require this field (legacy-slow-mode.ts). */
@@ -227,35 +216,29 @@ const settings = query(
     maySetModerator: flag,
     mayDelete: flag,
   },
-  {
-    answer: (context) => {
-      const [{ state, person }, room] = [context, readableRoom(context)];
-      if (!room || isConversation(room.key)) return noSuchRoom(context.name);
-      const { name, options, pauseMs, retention } = room;
-      const may = (check: typeof requireModerator) =>
-        state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
-      return [
-        {
-          ...{ name, options, pauseMs, retention, messages: room.messages - room.floor.index },
-          muted: room.quiet.flatMap((key) => state.people.get(key)?.nick ?? []),
-          ...{
-            mayModerate: may(requireModerator),
-            maySetModerator: may(requireStrictModerator),
-            mayDelete: may(requireLifecycleRight),
-          },
-        },
-      ];
-    },
-    format: (rows) =>
-      rows.flatMap(({ name, options, retention, muted }) =>
-        listed(`settings of #${name}`, [
-          `options: ${options.join(', ') || 'none'}`,
-          `kept: ${retentionText(retention)}`,
-          `muted: ${muted.join(', ') || 'nobody'}`,
-        ]),
-      ),
+  answer: (context) => {
+    const [{ state, person }, room] = [context, readableRoom(context)];
+    if (!room || isConversation(room.key)) return noSuchRoom(context.name);
+    const { name, options, pauseMs, retention } = room;
+    const may = (check: typeof requireModerator) =>
+      state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
+    return [
+      {
+        ...{ name, options, pauseMs, retention, messages: room.messages - room.floor.index },
+        muted: room.quiet.flatMap((key) => state.people.get(key)?.nick ?? []),
+        mayModerate: may(requireModerator),
+        maySetModerator: may(requireStrictModerator),
+        mayDelete: may(requireLifecycleRight),
+      },
+    ];
   },
-);
+  format: (rows, name) =>
+    listed(`settings of #${rows[0]?.name ?? name}`, rows, ({ options, retention, muted }) => [
+      `options: ${options.join(', ') || 'none'}`,
+      `kept: ${retentionText(retention)}`,
+      `muted: ${muted.join(', ') || 'nobody'}`,
+    ]),
+});
 
 /** For each room option, the text of the event for turning it on and for turning it off. */
 const OPTION_TEXTS: Readonly<Record<RoomOption, readonly [on: string, off: string]>> = {
@@ -272,25 +255,18 @@ const OPTION_TEXTS: Readonly<Record<RoomOption, readonly [on: string, off: strin
   'auto-join': ['lets new people start in this room', 'no longer lets new people start in this room'],
 };
 
+/** Declares an event in which a moderator or admin (`by`) acts on a person (`nick`). The event's text is an optional reason. */
+export function actorEvent<const Kind extends string>(kind: Kind, format: (nick: string, by: string) => string) {
+  return event(kind, { details: { by: text }, format: ({ nick, by, text }) => withReason(format(nick, by), text) });
+}
+
 export const roomOptions = feature({
   commands: [changeList('set-moderator'), changeList('silence'), changeList('let-speak'), setRoomOption, inviteToRoom],
   events: [
-    event('moderator', {
-      details: ACTOR_DETAIL,
-      format: ({ nick, by }) => `${nick} was made a moderator here by ${by}`,
-    }),
-    event('no-moderator', {
-      details: ACTOR_DETAIL,
-      format: ({ nick, by }) => `${by} removed ${nick} as a moderator here`,
-    }),
-    event('speaker', {
-      details: ACTOR_DETAIL,
-      format: ({ nick, by }) => `${by} allowed ${nick} to post while this room is moderated`,
-    }),
-    event('no-speaker', {
-      details: ACTOR_DETAIL,
-      format: ({ nick, by }) => `${by} no longer allows ${nick} to post while this room is moderated`,
-    }),
+    actorEvent('moderator', (nick, by) => `${nick} was made a moderator here by ${by}`),
+    actorEvent('no-moderator', (nick, by) => `${by} removed ${nick} as a moderator here`),
+    actorEvent('speaker', (nick, by) => `${by} allowed ${nick} to post while this room is moderated`),
+    actorEvent('no-speaker', (nick, by) => `${by} no longer allows ${nick} to post while this room is moderated`),
     event('option', {
       details: { option: RoomOption },
       format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][0]}`,

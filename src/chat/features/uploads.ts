@@ -27,7 +27,7 @@ import { command, feature, internal, messageKind, type Result } from '../feature
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { isConversation } from '../names';
-import { isBot, type Person } from '../people';
+import type { Person } from '../people';
 import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { Mark } from '../retention';
@@ -277,8 +277,7 @@ const share = command(
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
     state.edit(request.author.session).messages += 1;
-    const bot = isBot(person) || undefined;
-    request.emit(room, { kind: 'message', text, target: sent.target, bot, file: file && attachmentOf(file, sent) });
+    request.emit(room, { kind: 'message', text, target: sent.target, file: file && attachmentOf(file, sent) });
     if (file) state.table(Files).set({ ...file, room: key, messageIndex: room.messages });
   },
 );
@@ -322,9 +321,8 @@ export function applyChunk(
   // The file may have been erased, and this late chunk has put its bytes into the log again, so another erasure is needed.
   if (file?.number !== number) state.unerased.hasCopies = true;
   else if (index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index)) {
-    state
-      .table(Files)
-      .set({ ...file, chunks: index, type: index === 1 ? typeOf(bytes) : file.type, until: monotonicTime + UPLOAD_MS });
+    const type = index === 1 ? typeOf(bytes) : file.type;
+    state.table(Files).set({ ...file, chunks: index, type, until: monotonicTime + UPLOAD_MS });
     application.addChunk(file, index, bytes);
   }
 }
@@ -380,12 +378,6 @@ function refuseSize({ application, state, person }: Request, size: Pick<StoredFi
   const refusal =
     over(whose, own, limits.fileQuotaPerPerson, `delete some: /search has:file from:${person.nick}`) ??
     over('the files of this cluster', files.used, limits.fileQuota, 'an admin can raise limits.fileQuota');
-  const table = {
-    name: 'file storage',
-    code: 'over-quota',
-    capacity: limits.fileQuota,
-    used: files.used,
-    usedBy,
-  } as const;
-  return refusal ?? refuseTreeShare(application, person.key, table, chargeOf(size));
+  const usage = { capacity: limits.fileQuota, used: files.used, usedBy };
+  return refusal ?? refuseTreeShare(application, person.key, 'file storage', usage, chargeOf(size));
 }
