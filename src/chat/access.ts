@@ -3,14 +3,14 @@ import { flag, listOf, type Of, oneOf, optional, record } from '../lib/schema';
 import { PersonKey } from './ids';
 import { MAX_KEYS } from './limits';
 
-/** `closed`: only people who were invited get in. `open`: so does everybody who has the clients' key file. */
+/** `closed`: only invited people can connect. `open`: so can anybody who has the cluster's client key file. */
 export const ACCESS_MODES = ['closed', 'open'] as const;
 
 export const AccessRules = record({
   mode: oneOf(ACCESS_MODES),
   /** The key of a device. While the cluster has no admin, this device is admitted and its owner becomes the first admin. */
   firstAdmin: optional(PersonKey),
-  /** Keys of devices whose people have no limit for posts, sessions and invitations. */
+  /** The owners of these devices are exempt from the per-person limits on posts, sessions and invitations. */
   unlimited: listOf(PersonKey, MAX_KEYS),
   /** Whether anonymous users are allowed. */
   anonymousUsers: flag,

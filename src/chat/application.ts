@@ -1,4 +1,4 @@
-/** The context in which a batch is applied: the state, and the events and outcomes produced so far. */
+/** `Application` is the act of applying one batch of log entries: it holds the state, and collects the resulting events and outcomes. */
 
 import { keyOfFile } from './attachments';
 import { payerOf } from './budgets';
@@ -25,7 +25,7 @@ export interface Author {
   /** The sequence number of the command that caused the event; 0 if no command did. */
   readonly seq: number;
   readonly nick: string;
-  /** The person's number; 0 for nobody. */
+  /** The author's numeric account ID; 0 if the event has no author. */
   readonly number: number;
 }
 
@@ -35,15 +35,15 @@ export interface Request {
   readonly state: ChatState;
   readonly person: EditablePerson;
   readonly author: Author;
-  /** The messages that the commands in this group refer to, as the server looked them up before proposing it. */
+  /** Facts about the earlier messages that the command refers to. The server read them from the history before proposing it. */
   readonly checked: readonly CheckedMessage[];
   /** Adds an event to a room, attributed to this command. */
   emit(room: Room, happening: Happening): undefined;
 }
 
-/** A table with entries that count against the budget of an account. */
+/** A feature's table whose entries, such as locks or uploads, count against the quota of an account. */
 export interface Releasing extends Table {
-  /** Frees the entries of accounts that are about to be removed, or whose owners are. Not called under the rules of release 0.2.0. */
+  /** Frees the entries of these accounts when they or their owners are removed. Not called in 0.2.0 compatibility mode. */
   release?(request: Request, accounts: ReadonlySet<PersonKey>): void;
 }
 
@@ -98,7 +98,7 @@ export class Application implements Applied {
     const isMessage = this.events.messageKinds.has(kind);
     const position = state.position + 1;
     const index = isMessage ? room.messages + 1 : room.messages;
-    // Conversations have no retention limits, so they need no retention marks.
+    // Direct messages are kept forever, so they need no checkpoints (marks) for deleting old history.
     const hasMarks = !isConversation(room.key);
     const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
     for (let offset = 0; offset < texts.count; offset += 1) {
@@ -144,12 +144,12 @@ export class Application implements Applied {
     this.audiences.push([]);
   }
 
-  /** Adds an event about a person that none of their own commands caused. @param by the person number of the actor */
+  /** Adds an event about a person who sent no command for it, such as a kick. @param by the numeric ID of whoever acted */
   addAbout(room: Room, { nick, number }: Person, happening: Happening, by = number): void {
     this.addEvent(room, withoutCommand(nick, by), happening);
   }
 
-  /** Like `addAbout`, for every room that the person is in, in the order of joining. */
+  /** Adds the same event about a person to every room that they are in, in the order of joining. */
   addEverywhere(person: Person, happening: Happening, by = person.number): void {
     for (const key of person.rooms.keys()) this.addAbout(this.state.editRoom(key), person, happening, by);
   }

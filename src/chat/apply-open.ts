@@ -25,7 +25,7 @@ import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 
-/** This many leading characters of an assignment ID identify the server process. */
+/** The ID of a client's assignment to a server begins with this many characters that identify the server process. */
 const PROCESS_CHARS = 8;
 
 const ROLLED_BACK: Refusal = {
@@ -42,7 +42,7 @@ export const NO_ACCOUNT: Refusal = {
 export function applyOpen(application: Application, open: Open): void {
   const { state, opened, monotonicTime } = application;
   const { session: id, server, assignment, nick, resume } = open;
-  // The round's work budget is spent. The session's server proposes the entry again.
+  // This round has reached its work limit, so skip the entry. The client's server proposes it again in a later round.
   if (!application.work.admits(state.personOf(open.key))) return;
   state.beginEpoch(assignment.slice(0, PROCESS_CHARS));
   const before = state.position;
@@ -137,7 +137,7 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   return { code: 'too-many-sessions', message };
 }
 
-/** Whether the person, or a bot together with the other bots of its budget, has as many sessions as allowed. */
+/** Whether the account has reached its session limit. The bots of one owner share a single limit. */
 function isFull(state: ChatState, person: PersonKey): boolean {
   return !isExempt(state, person) && sessionsInPool(state, person).length >= state.limits.sessionsPerPerson;
 }
@@ -203,7 +203,7 @@ function addDevice(application: Application, person: EditablePerson, { key, code
   }
 }
 
-/** Drops the person's past memberships that all of their sessions and consumers have already read to the end. */
+/** Drops the records of rooms that the person has left, once none of their clients needs to catch up on events there. */
 function forgetPast(state: ChatState, person: EditablePerson): void {
   const handled = Math.min(state.position, ...person.consumers.map(({ position }) => position));
   const read = state.sessionsOf(person.key).reduce((min, session) => Math.min(min, session.read), handled);

@@ -70,7 +70,7 @@ function applyEntry(application: Application, entry: Entry): void {
     if (entry.access) state.setAccess(entry.access);
     return;
   }
-  // Paxos obeys a membership change even if the entry with the log ID was lost in a leader change, so the state must too.
+  // Entries before the log ID are ignored, except a change of the voting servers: Paxos acts on that anyway, so the state must too.
   if (!hasLogId(state.logId) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
@@ -167,7 +167,7 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
     session.outcomes.add(outcome);
     pushOutcome(outcomes, outcome);
   }
-  // Cap `settled` at `lastSeq`: a client must not acknowledge outcomes that do not exist yet.
+  // Drop the outcomes that the client has acknowledged (`settled`), but never beyond the last command that was applied.
   session.outcomes.drop(Math.max(Math.min(settled, session.lastSeq), session.lastSeq - state.limits.sessionWindow));
   limitOutcomes(application, session);
 }
@@ -249,7 +249,7 @@ function applyNewCommand(
     const first = runs.length;
     const result = applyCommand(application, session, command, checked);
     work.charge(session.person, runs, first);
-    // If a session's first command ended it, `lastSeq` was still 0, so `removeSession` did not record it as ended.
+    // Record a session that this command closed. `removeSession` misses that if this was the session's first command.
     if (!state.sessions.has(id)) state.rememberEnded(id);
     if (typeof result === 'number') addOutcome(1, result);
     else addOutcome(1, state.position > position ? position + 1 : position, result);

@@ -49,7 +49,7 @@ export function removeBotsOf(application: Application, owner: Person, { key }: R
   removeBots(application, [key], ({ inviter }) => inviter === owner.key);
 }
 
-/** A person's bots and webhooks, except removed ones. Sorted, so that a restored state has the same order. */
+/** A person's bots and webhooks, except removed ones. Sorted, so that the order is the same on every server. */
 export function ownedBy(state: ChatState, owner: PersonKey): readonly Person[] {
   const all = [...state.botsOf(owner)].sort().map((key) => state.people.get(key) as Person);
   return all.filter((bot) => bot.state !== 'removed');

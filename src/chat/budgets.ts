@@ -20,21 +20,24 @@ import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
 import type { WorkBudget } from './work-budget';
 
-/** The fraction of a table's free capacity that a person may use however much their invitation tree uses. Below 1 / `invitedPerPerson`. */
+/**
+ * Each person may always use this fraction of a resource's free capacity, however much their inviter and fellow invitees use.
+ * It is below 1 / `invitedPerPerson`, so that together they cannot use all of it.
+ */
 export const GUARANTEED_SHARE = 1 / 128;
 
-/** The bots that share a budget may together have this many times one person's limit of room memberships and read markers. */
+/** The bots of one owner may together have this many times the room memberships and read markers allowed to one person. */
 export const BOTS_FACTOR = 4;
-/** How many levels of an invitation tree are followed upwards. New trees are shallower; an import may have longer chains, or cycles. */
+/** How many inviters are followed upwards from a person. Only imported data can have longer chains of invitations, or cycles. */
 const MAX_DEPTH = 32;
 
-/** How much of a table one account uses, in the table's own unit. */
+/** Returns how much of a resource one account uses, such as its number of rooms or its bytes of files. */
 export type UsedBy = (account: PersonKey) => number;
 
 const OwnBudget = record({ key: PersonKey });
 type OwnBudget = Of<typeof OwnBudget>;
 
-/** The bots and webhooks that do not use their owner's budget, and the people who are not in their inviter's tree. */
+/** The accounts with independent quotas: bots and webhooks that do not share their owner's, and people who do not share their inviter's. */
 export class OwnBudgets implements Table<OwnBudget> {
   static readonly format: TableFormat<OwnBudget> = {
     name: 'ownBudgets',
@@ -42,7 +45,7 @@ export class OwnBudgets implements Table<OwnBudget> {
     since: BUDGETS_VERSION,
     check({ key }, snapshot) {
       snapshot.once('budget', key);
-      if (!snapshot.isPerson(key)) throw new SchemaError('a budget belongs to nobody');
+      if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has a quota for an account that does not exist');
     },
   };
 
@@ -102,7 +105,7 @@ export function botsInBudget(state: ChatState, key: PersonKey): readonly PersonK
  */
 export function sessionsInPool(state: ChatState, key: PersonKey): readonly Session[] {
   if (state.isLegacy || payerOf(state, key) === key) return state.sessionsOf(key);
-  // Sorted, so that a restored state has the same order.
+  // Sorted, so that the order is the same on every server.
   return botsInBudget(state, key)
     .toSorted()
     .flatMap((bot) => state.sessionsOf(bot));
@@ -139,7 +142,7 @@ export function treeOf(
   return [...tree];
 }
 
-/** Whether somebody counts against the tree of their inviter. */
+/** Whether a person's usage counts against the quota that their inviter shares with all invitees. */
 function isBranch(chat: ChatState, { key, role, state }: Person): boolean {
   return role === 'member' && state !== 'removed' && !chat.table(OwnBudgets).has(key);
 }

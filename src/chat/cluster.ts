@@ -11,7 +11,7 @@ export const Ticket = record({ id: countFrom(1, 65_535), disk: Unique, process: 
 export const MemberChange = checked(
   record({ generation: countFrom(1, 65_535), tickets: listOf(Ticket, MAX_MEMBERS) }),
   ({ tickets }) => tickets.length % 2 === 1 && tickets.every(({ id }, at) => id > (tickets[at - 1]?.id ?? 0)),
-  'not an odd number of ascending ids',
+  'a cluster needs an odd number of servers, listed by ascending ID',
 );
 export type MemberChange = Of<typeof MemberChange>;
 

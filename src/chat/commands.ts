@@ -45,7 +45,7 @@ type FeatureCommand = (typeof FEATURES)[number]['commands'][number];
 
 /** A feature's command as clients create it: one `say` per message, not batched. */
 export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Messages>;
-/** The commands that a consumer may send as replies in an `advance`. Each causes at most one event. */
+/** The commands that a bot may send atomically with moving its event cursor (`advance`). Each causes at most one event. */
 export const ANSWERS = ['say', 'direct', 'react', 'edit', 'delete', 'topic'] as const;
 export type AnswerCommand = Extract<PlainCommand, { readonly type: (typeof ANSWERS)[number] }>;
 
@@ -99,7 +99,7 @@ export function needsConfirmation(code: string): boolean {
   return code === 'deletes-messages' || code === 'needs-confirmation';
 }
 
-/** How many sequence numbers a command of a group takes. */
+/** How many of the session's sequence numbers a command uses: one per text for a batch of messages, otherwise one. */
 export function countOf(command: GroupCommand): number {
   return command.type === 'messages' ? command.texts.count : 1;
 }
@@ -145,7 +145,7 @@ export const Group = checked(
     const size = countOfAll(commands);
     return size > 0 && size <= MAX_GROUP_COMMANDS && settled < firstSeq;
   },
-  `no command, more than ${MAX_GROUP_COMMANDS}, or settled before it was sent`,
+  `must have 1 to ${MAX_GROUP_COMMANDS} commands, and may acknowledge only earlier commands`,
 );
 export type Group = Of<typeof Group>;
 
@@ -153,7 +153,7 @@ const ABOUT_MESSAGE = new Set<string>(
   GroupCommand.members.flatMap((one) => ('isAboutMessage' in one ? [one.type] : [])),
 );
 
-/** Whether the server looks up the message that such a command names. The command then needs a real index, not 0. */
+/** Whether the server must read the command's target message from the history first. The index 0 for "latest" is then not allowed. */
 export function needsLookup({ type }: { readonly type: string }): boolean {
   return ABOUT_MESSAGE.has(type);
 }
@@ -174,8 +174,8 @@ export function versionNeededBy({ commands }: Group): number {
 
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
 const LogIdEntry = typed('log-id', {
-  id: checked(LogId, hasLogId, 'a log ID that is not complete'),
-  /** After a restore: the IDs of the data folders that start the log, as in the `disk` field of their tickets. */
+  id: checked(LogId, hasLogId, 'the log ID is empty or incomplete'),
+  /** After a restore from a backup: the IDs of the data folders of the servers that start the new log. */
   disks: optional(listOf(textLike(ID, 'the name of a folder'), MAX_MEMBERS)),
   /** The initial access rules, so that they apply from the very first session. */
   access: optional(AccessRules),
@@ -243,9 +243,15 @@ export const Entry = union(
   /** Enables the new features of a protocol version, once all servers of the cluster support it. */
   typed('version', { version: count }),
   typed('members', { change: MemberChange }),
-  /** Applied only if the audit room has exactly `audited` messages. Applying it adds one, so a late duplicate is ignored. */
+  /**
+   * Grants admin access on the authority of a server's key. `audited` must equal the length of the audit log, which the entry
+   * extends, so a late duplicate is ignored.
+   */
   typed('rescue', { rescue: Rescue, audited: count }),
-  /** A group plus the messages that it refers to, looked up by its server after the erasure at round `erasedAt`. Clients cannot send it. */
+  /**
+   * Commands together with facts about their target messages, which the server read from the history. `erasedAt` is the round of
+   * the last erasure of deleted data before that read. Clients cannot send this entry.
+   */
   typed('checked', { group: Group, messages: listOf(CheckedMessage, MAX_GROUP_COMMANDS), erasedAt: count }),
   /** After this round, every server erases from disk everything that was deleted so far (erasure.ts). */
   typed('erase', {}),

@@ -18,7 +18,7 @@ type DeletedMessage = Of<typeof DeletedMessage>;
 const MovedFloor = record({ room: text, from: Floor, to: Floor });
 export type MovedFloor = Of<typeof MovedFloor>;
 
-/** A deleted file. All its chunks have positions above `after`. */
+/** A deleted file. All its chunks are after the log position `after`, so earlier history need not be searched. */
 const DeletedFile = record({ number: count, after: count });
 type DeletedFile = Of<typeof DeletedFile>;
 
@@ -34,7 +34,7 @@ export const StoredErasure = record({
 });
 export type StoredErasure = Of<typeof StoredErasure>;
 
-/** The last `erase` entry in the log that had anything to erase. */
+/** When deleted data was last erased from disk. */
 export const LastErasure = record({
   /** The round after the `erase` entry; 0 if there was none. */
   round: count,
@@ -97,7 +97,7 @@ export class Erasure {
     );
   }
 
-  /** How many of the pending message deletions a person made. @param by the person's number */
+  /** How many of the pending message deletions a person made. @param by the person's numeric ID */
   countOf(by: number): number {
     return this.countsByDeleter.get(by) ?? 0;
   }

@@ -12,7 +12,7 @@ import { Texts } from './text';
 // biome-ignore lint/suspicious/noEmptyInterface: only an interface can be extended by another file
 export interface DeclaredEvents {}
 
-/** An event without its author, place and time. */
+/** The content of an event (kind, text and details), before the author, room and time are added. */
 export type Happening = (DeclaredEvents extends { readonly all: infer All } ? All : { readonly kind: string }) & {
   readonly text?: string;
   readonly target?: number | undefined;
@@ -33,7 +33,7 @@ export interface ChatEvent {
   /** The session that caused the event; all zeros if none did. */
   readonly session: SessionId;
   readonly nick: string;
-  /** The person number of the actor; 0 for nobody. If an admin or moderator acted on somebody, `nick` names the person affected. */
+  /** The numeric account ID of the actor; 0 for nobody. If an admin or moderator acted on somebody, `nick` names the person affected. */
   readonly author: number;
   /** The sequence number of the command that caused the event; 0 if no command did. */
   readonly seq: number;
@@ -84,13 +84,13 @@ export const CheckedMessage = record({
 });
 export type CheckedMessage = Of<typeof CheckedMessage>;
 
-/** A group that overtook earlier commands: none of it was applied. The session continues with `expectedSeq`. */
+/** Commands that reached the log before earlier ones of their session, and were skipped. The client resends from `expectedSeq`. */
 export interface Gap {
   readonly session: SessionId;
   readonly expectedSeq: number;
 }
 
-/** The result of an `Open`. */
+/** The result of a request to open or resume a session. */
 export interface Opened {
   readonly session: SessionId;
   readonly server: number;
@@ -115,7 +115,7 @@ export interface Applied {
   readonly round: number;
   readonly time: number;
   readonly runs: readonly EventRun[];
-  /** The people who get each run. Consecutive runs with the same people share one list object. */
+  /** For each item of `runs`, the people to deliver it to. Consecutive items with the same recipients share one array. */
   readonly audiences: readonly (readonly PersonKey[])[];
   readonly outcomes: readonly Outcome[];
   readonly gaps: readonly Gap[];
@@ -141,12 +141,12 @@ export function lastPositionOf({ position, texts }: Pick<EventRun, 'position' | 
   return position + texts.count - 1;
 }
 
-/** An event as a run of one. */
+/** Wraps a single event in the batched form, `EventRun`. */
 export function runOf({ text, ...event }: ChatEvent): EventRun {
   return { ...event, texts: Texts.of([text]) };
 }
 
-/** The single events of these runs. */
+/** Expands batched events into individual ones. */
 export function eventsOf(runs: readonly EventRun[]): readonly ChatEvent[] {
   const events: ChatEvent[] = [];
   for (const run of runs) {

@@ -74,7 +74,7 @@ export function applyOnce<Inner>(
   usedKeys.add(entry, state.isLegacy ? usedKeys.legacyEviction(entry) : evicted);
 }
 
-/** If the budget that this account shares is at its limit of idempotency keys, returns its account with the most keys, for eviction. */
+/** If a person and their bots are at their limit of idempotency keys, returns the one of them with the most keys, which must evict one. */
 function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undefined {
   const usedKeys = state.table(UsedKeys);
   if (usedKeys.size < MAX_KEYS_OF_PERSON) return undefined;
@@ -146,9 +146,9 @@ export type UsedKey = Of<typeof UsedKey>;
 export const MAX_KEYS_OF_PERSON = 10_000;
 /** The maximum number of idempotency keys in the cluster. */
 export const MAX_USED_KEYS = 100_000;
-/** The limits of `legacyEviction`. */
+/** In release 0.2.0, once an owner's accounts have `ofOwner` idempotency keys, each account may keep only `share`. */
 const LEGACY = { ofOwner: 30_000, share: 100 };
-/** Expired keys trigger a sweep only after this delay, so that sweeps are rare. Near a limit they trigger one at once. */
+/** Expired keys trigger a clean-up of the state only after this delay, to keep clean-ups rare. Near a limit there is no delay. */
 const SWEEP_AFTER_MS = 3_600_000;
 
 /** The idempotency keys that were used. Each person's keys are in the order of use, also after restoring a snapshot. */
@@ -189,7 +189,7 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
     this.state.note(`key ${used.key} ${this.size}`);
   }
 
-  /** Whose oldest key a new key evicts under the rules of release 0.2.0, where a full table left each person only a small share. */
+  /** Whose oldest key a new key evicts in 0.2.0 compatibility mode, where a full table left each person only a small share. */
   legacyEviction({ person, owner }: UsedKey): PersonKey | undefined {
     const isCrowded = this.size >= MAX_USED_KEYS || this.countOfOwner(owner) >= LEGACY.ofOwner;
     return this.countOf(person) >= (isCrowded ? LEGACY.share : MAX_KEYS_OF_PERSON) ? person : undefined;

@@ -10,12 +10,12 @@ import type { Refusal } from './refusals';
 import { partnersIn } from './rooms';
 import type { ChatState } from './state';
 
-/** A person keeps at most this many conversations whose other participants were all forgotten, the newest ones. */
+/** A person keeps at most this many conversations whose other participants' accounts were all deleted, the newest ones. */
 export const MAX_ORPHANED = 256;
-/** The maximum number of people that one sweep forgets. The round's work budget may allow fewer. */
+/** The maximum number of expired accounts that one periodic clean-up deletes. */
 const MAX_FORGOTTEN = 2000;
 
-/** Whether a sweep would forget the person, or expire their one-time code. @param monotonicTime now, on the log's monotonic clock */
+/** Whether the person's temporary account or one-time code has expired. @param monotonicTime now, on the log's monotonic clock */
 export function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {
   if (person.key === HOST_ADMIN) return expiredHostTokens(state, monotonicTime).length > 0;
   if (person.until > 0) return person.until < monotonicTime && !state.isOnline(person.key);
@@ -54,7 +54,7 @@ export function cancelRescueLinks(application: Application): void {
   }
 }
 
-/** @param text the reason shown to other people @param refusal the reason sent to the person's own clients */
+/** Deletes a temporary account. @param text the reason shown to other people @param refusal the reason sent to the person's clients */
 export function forget(application: Application, person: EditablePerson, text: string, refusal?: Refusal): void {
   const { state } = application;
   const { key } = person;
@@ -68,7 +68,7 @@ export function forget(application: Application, person: EditablePerson, text: s
   }
 }
 
-/** Removes forgotten people from a room's lists. Those who never joined the room are removed only when a list is next changed. */
+/** Removes deleted accounts from a room's lists of moderators, muted people, speakers and invitees. */
 export function dropForgotten(state: ChatState, key: string): void {
   const room = state.roomsByKey.get(key);
   const isKnown = (one: PersonKey) => state.people.has(one);
@@ -77,7 +77,10 @@ export function dropForgotten(state: ChatState, key: string): void {
   }
 }
 
-/** Cleans up after a participant was forgotten. The conversation is kept for the others, up to `MAX_ORPHANED`, as it may be unread. */
+/**
+ * Cleans up a conversation after a participant's account was deleted. It is kept for the others, up to `MAX_ORPHANED`, as it
+ * may be unread.
+ */
 function endOrphaned(state: ChatState, room: string, partners: readonly PersonKey[]): void {
   const isKnown = (one: PersonKey) => state.people.has(one);
   const [partner, third] = partners.filter(isKnown);

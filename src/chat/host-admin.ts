@@ -44,7 +44,7 @@ export function addHostToken(application: Application, code: string): void {
   if (!state.people.has(HOST_ADMIN)) state.addPerson({ ...newPerson(HOST_ADMIN, HOST_ADMIN_NICK), role: 'admin' });
   const admin = state.editPerson(HOST_ADMIN);
   revokeHostTokens(application, admin.devices.slice(0, 1 - MAX_DEVICES));
-  // These devices are never shown, so `since` can use the monotonic clock, by which they expire.
+  // The token is stored as a device. Its `since` is never displayed, so it can use the monotonic clock, by which the token expires.
   state.addDevice(admin, { key: unusedPasswordKey(code), name: code, since: monotonicTime, lastUse: 0 });
   application.audit(withoutCommand(HOST_ADMIN_NICK), 'was used for a command on the host of a server');
 }

@@ -47,5 +47,5 @@ export function isReader(key: PersonKey): boolean {
 /** Matches the hash of a one-time code that admits a new device (protocol/wire/proof.ts). */
 export const CODE_HASH = /^[0-9a-f]{32}$/;
 
-/** The name of a room, nick or epoch. The chat's own limit is lower (`nameChars`). */
+/** Any name on the wire, such as a room name or nick. The state machine enforces the lower limit `nameChars`. */
 export const Name = textTo(MAX_NAME_UNITS);

@@ -11,7 +11,7 @@ export const MAX_IN_CONVERSATION = 8;
 export const MAX_NAME_UNITS = 512;
 /** The maximum number of keys in one list of `AccessRules`. */
 export const MAX_KEYS = 2000;
-/** The maximum number of commands in one group. */
+/** The maximum number of commands in one log entry. */
 export const MAX_GROUP_COMMANDS = 4096;
 /** The maximum number of people in one query result. */
 export const PEOPLE_ROWS = 1000;
@@ -20,7 +20,7 @@ export const MAX_WATCHED = 100;
 /** How many deleted messages may await erasure from disk: per deleting person (with their bots), and in total. */
 export const MAX_UNERASED_OF_ONE = 2048;
 export const MAX_UNERASED = 65_536;
-/** The maximum number of sessions in one `touch` entry. */
+/** The maximum number of sessions that a server reports as connected in one log entry. */
 export const MAX_TOUCH_SESSIONS = 4096;
 
 /** The protocol version that introduced shared budgets (ADR 48). Earlier rounds are applied by the rules of 0.2.0. */
@@ -28,7 +28,7 @@ export const BUDGETS_VERSION = 18;
 
 const DAY_MS = 24 * 3600 * 1000;
 
-/** The maximum number of replies that a consumer may send in one `advance` command. */
+/** The maximum number of replies that a bot may send atomically with moving its event cursor (`advance`). */
 export const MAX_ANSWERS = 16;
 /** The maximum lifetime of the idempotency key of a `once` command. */
 export const MAX_KEEP_MS = DAY_MS;
@@ -59,7 +59,7 @@ export const CHAT_BOUNDS = {
   invitedPerPerson: [0, 10_000_000],
   /** All people, including invited and removed ones. Admins can always add more. */
   people: [1, 10_000_000],
-  /** How many outcomes are kept for a session. A client never has more unacknowledged commands. */
+  /** How many command results are kept per session to answer retries. A client never has more unacknowledged commands. */
   sessionWindow: [2048, 65_536],
   /** How many outcomes all sessions of one person may keep. Beyond that, the session with the most is ended. */
   outcomesPerPerson: [64, 10_000_000],
@@ -69,7 +69,7 @@ export const CHAT_BOUNDS = {
   fileQuota: [0, 2 ** 38],
   /** The chunk size of new uploads, in bytes. */
   fileChunkBytes: [64, MAX_STRING_BYTES],
-  /** The work budget of one round, in bytes (work-budget.ts). */
+  /** How many bytes of events one round may produce before further commands are deferred (work-budget.ts). */
   roundWork: [1024, 4 * 1024 * 1024],
   /** A session counts as offline if its server has not confirmed it for this long, by the monotonic clock. */
   offlineAfterMs: [20_000, DAY_MS],

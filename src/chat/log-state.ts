@@ -32,7 +32,7 @@ export abstract class LogState {
   lastNumber = 0;
   limits: ChatLimits = FIRST_LIMITS;
   cluster = NEW_CLUSTER;
-  /** What was deleted since the last erasure. */
+  /** The deleted data that has not been erased from disk yet. */
   unerased = new Erasure();
   lastErasure = NEVER_ERASED;
   /** Records when server processes started, to detect a log that was rolled back. Change it only with `beginEpoch`. */
@@ -47,7 +47,10 @@ export abstract class LogState {
   /** What the present batch has changed. */
   protected edited: Edited = { people: [], sessions: [], rooms: [], notes: [] };
 
-  /** Whether rounds are still applied by the rules of release 0.2.0, to match its servers and to replay its journals (ADR 26). */
+  /**
+   * Whether the cluster is in 0.2.0 compatibility mode: until an upgrade completes, entries must be applied exactly as 0.2.0
+   * does (ADR 26).
+   */
   get isLegacy(): boolean {
     return this.cluster.version < BUDGETS_VERSION;
   }
@@ -76,7 +79,10 @@ export abstract class LogState {
     this.edited.notes.push(change);
   }
 
-  /** Allocates a unique ID. IDs track the log's time, so a restored log never reuses one unless a clock was wrong (`--fence-above`). */
+  /**
+   * Allocates a unique, increasing ID. It is at least the current time, so a cluster restored from an old backup reuses none
+   * unless a clock was wrong.
+   */
   newNumber(): number {
     this.lastNumber = Math.max(this.lastNumber + 1, this.time);
     return this.lastNumber;

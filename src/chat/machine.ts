@@ -120,7 +120,7 @@ export class ChatMachine extends ChatState {
     return new Application(this, EVENT_RULES, round, time, monotonicTime);
   }
 
-  /** Whether the event's room still retains it, that is, the event is above the room's retention floor. */
+  /** Whether the event still exists, that is, the room's retention limits have not deleted it. */
   keeps({ room, kind, position, index }: Pick<ChatEvent, 'room' | 'kind' | 'position' | 'index'>): boolean {
     const floor = this.roomsByKey.get(room)?.floor;
     if (!floor || position <= this.floorOf(room)) return false;
@@ -197,7 +197,7 @@ function nextChain(
     const { members, marks, recentPosts, moderators, quiet, speakers, invited } = room;
     digest.row(toRow(RoomFacts, room)).row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
     digest.row([moderators, quiet, speakers, invited]);
-    // Only the last entry is new. Earlier ones went into the chain when they were the last.
+    // Hash only the newest recent post: each earlier one was hashed in the batch that added it.
     const last = recentPosts.at(-1);
     if (last) digest.row([last.key, last.time]);
   }

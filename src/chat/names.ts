@@ -19,7 +19,7 @@ import type { Refusal } from './refusals';
 
 const ASCII = /^[\0-\x7f]*$/;
 const GOOD_START = /^[\p{L}\p{N}]/u;
-/** A mark that is not on a letter or digit, the same mark twice, or more than four (UTS #39, 5.4). */
+/** Matches invalid combining marks: one that follows punctuation, the same one twice, or more than four in a row (UTS #39, 5.4). */
 const BAD_MARKS = /[_.-]\p{M}|(\p{Mn})\1|\p{Mn}{5}/u;
 /** The dot above `i` and `j`: names that differ only in it look alike. */
 const DOT_OF_I_AND_J = /(?<=[lj]\p{M}*)\u0307/gu;
@@ -195,7 +195,7 @@ function validateName(text: string, limits: ChatLimits): Verdict {
   return [...name].length <= limits.nameChars ? { name } : tooLong;
 }
 
-/** Names the first bad character. Outside of printable ASCII it is written as `U+XXXX`, because it may be invisible. */
+/** Reports the first invalid character. Outside of printable ASCII it is written as `U+XXXX`, because it may be invisible. */
 function badCharacter(text: string, isBad: (character: string) => boolean): Verdict {
   const found = [...text].find(isBad) ?? text;
   const code = `U+${(found.codePointAt(0) as number).toString(16).toUpperCase().padStart(4, '0')}`;

@@ -8,9 +8,9 @@ type Holder = Pick<Person, 'nick' | 'key'>;
 
 /** Finds who has a nick, or one that looks like it. */
 export class Nicks {
-  /** By folded nick. */
+  /** The people by case-folded nick. */
   private readonly holders = new Map<string, Holder>();
-  /** Folded nicks by skeleton: those in one set look alike. */
+  /** Sets of nicks that look alike, such as `bill` and `bi11`, by their Unicode confusable skeleton. */
   private readonly bySkeleton = new Map<string, Set<string>>();
 
   get size(): number {
@@ -41,7 +41,7 @@ export class Nicks {
     for (const skeleton of skeletonsOf(nick)) addTo(this.bySkeleton, skeleton, folded);
   }
 
-  /** @param nick as it was added */
+  /** @param nick with the same capitalization as when it was added */
   remove(nick: string): void {
     const folded = fold(nick);
     this.holders.delete(folded);

@@ -53,7 +53,7 @@ export class OutcomeList {
   /** Adds the outcome of the next command. */
   add(outcome: Outcome): void {
     const last = this.runs[this.runs.length - 1];
-    invariant(!last || endOf(last) + 1 === outcome.firstSeq, 'an outcome that is not the next one is recorded');
+    invariant(!last || endOf(last) + 1 === outcome.firstSeq, 'command outcomes must be recorded in sequence order');
     pushOutcome(this.runs, outcome);
   }
 

@@ -23,7 +23,7 @@ import {
 } from './people';
 import { type EditableSession, editableSession, type Session } from './sessions';
 
-/** A forgotten person has no nick, and is shown as this many characters of the hash of their key. */
+/** A deleted account has no nick, and is shown as this many characters of the hash of its key. */
 const KEY_CHARS = 8;
 /** How many ended sessions are remembered, to reject late duplicates of their requests. Those arrive within seconds. */
 const MAX_ENDED = 8192;
@@ -194,13 +194,13 @@ export abstract class PeopleState extends LogState {
 
   removeSession(id: SessionId): void {
     const session = this.sessionTable.get(id);
-    invariant(session, 'a session that is not there is removed');
+    invariant(session, 'a session must exist in the chat state before it is removed');
     this.sessionTable.delete(id);
     if (session.lastSeq > 0) this.rememberEnded(id);
     removeFrom(this.sessionsByPerson, session.person, id);
   }
 
-  /** @see hasEnded */
+  /** Records that a session has ended, so that a delayed request cannot reopen it. */
   rememberEnded(id: SessionId): void {
     this.endedTable.add(id);
     if (this.endedTable.size > MAX_ENDED) this.endedTable.delete(this.endedTable.values().next().value as SessionId);
@@ -239,7 +239,7 @@ export abstract class PeopleState extends LogState {
     return this.codeTable.has(code) || this.deviceTable.has(unusedPasswordKey(code));
   }
 
-  /** The people for whom `maker` has created an outstanding code. Sorted, so that a restored state has the same order. */
+  /** The people for whom `maker` has created an outstanding code. Sorted, so that the order is the same on every server. */
   linksOf(maker: PersonKey): readonly PersonKey[] {
     return [...(this.linkTable.get(maker) ?? [])].sort();
   }
@@ -283,7 +283,7 @@ export abstract class PeopleState extends LogState {
     return fold(now) === fold(nick) ? undefined : now;
   }
 
-  /** A person's nick. A forgotten person is shown as `_` plus a hash of their key; no real nick begins with `_`. */
+  /** A person's nick. A deleted account is shown as `_` plus a hash of its key; no real nick begins with `_`. */
   nickOf(key: PersonKey): string {
     return this.people.get(key)?.nick ?? `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
   }

@@ -11,7 +11,7 @@ import { Level } from './levels';
 import type { Refusal } from './refusals';
 import { clipped } from './text';
 
-/** Only anonymous users are forgotten once they have joined: a minute after they leave. For bots and webhooks, see features/bots.ts. */
+/** The kind of account. An anonymous user's account is deleted a minute after they leave. For bots and webhooks, see features/bots.ts. */
 export const Role = oneOf(['admin', 'member', 'anonymous', 'bot', 'webhook']);
 export type Role = Of<typeof Role>;
 
@@ -48,7 +48,7 @@ const facts = {
   nick: text,
   role: Role,
   state: PersonState,
-  /** When the person is forgotten unless they are online, on the monotonic clock; 0 for never. */
+  /** When this temporary account is deleted unless its user is online, on the monotonic clock; 0 for a permanent account. */
   until: count,
   /** The away text; '' if the person is not away. */
   away: text,
@@ -61,7 +61,7 @@ const facts = {
   codeBy: text,
   /** The key of whoever invited the person, or owns the bot; '' for nobody. */
   inviter: text,
-  /** The kind of the person's first session (`Visit` in commands.ts). After a `command`, their first chat may still choose a nick. */
+  /** How the account was created (`Visit` in commands.ts). If by a CLI `command`, the person may still choose a nick when they first chat. */
   cameAs: oneOf(['chat', 'command', 'passer-by']),
   /** A numeric ID that identifies the person in events, and is never reused. 0 until `ChatState.addPerson` assigns it. */
   number: count,
@@ -105,7 +105,7 @@ export interface EditablePerson extends Editable<Omit<Person, 'rooms'>> {
 
 /** The value of `to` in a membership that has not ended. */
 export const ONGOING = Number.MAX_SAFE_INTEGER;
-/** An anonymous user is forgotten after being offline for this long. */
+/** An anonymous user's account is deleted after they have been offline for this long. */
 export const ANONYMOUS_MS = 60_000;
 /** How many devices a person may have. */
 export const MAX_DEVICES = 64;
@@ -190,7 +190,7 @@ export function refuseDevice({ role, devices, revoked }: Person, promised = 0): 
   if (devices.length + promised >= MAX_DEVICES)
     return refusal(`you have ${MAX_DEVICES} devices, the most allowed; remove one first`);
   if (devices.length + promised + revoked.length < MAX_DEVICES_EVER) return undefined;
-  return refusal(`you have had ${MAX_DEVICES_EVER} devices, the most allowed; use the key of one that you have`);
+  return refusal(`you have had ${MAX_DEVICES_EVER} devices, the most allowed; ask an admin to recover your account`);
 }
 
 export function hasDevice({ devices }: Person, key: PersonKey): boolean {

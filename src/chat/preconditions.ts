@@ -37,7 +37,7 @@ export function messageIn(room: Room, name: string, index: number): number | Ref
   return { code: 'no-such-message', message: `message ${found} of ${excerpt(name)} was deleted` };
 }
 
-/** The message that a command names, as the session's server looked it up before proposing the command. */
+/** Returns the facts that the server read from the history about a command's target message, or a refusal if the message is gone. */
 export function checkedMessage(
   { state, checked }: Request,
   room: Room,
@@ -130,7 +130,7 @@ export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal |
   const whose = `the bots and webhooks of ${state.nickOf(payerOf(state, key))}`;
   return {
     code: 'too-many-rooms',
-    message: `${whose} are in ${max} rooms together, the most allowed; an admin can give one a budget of its own`,
+    message: `${whose} are in ${max} rooms together, the most allowed; remove one from a room, or ask an admin`,
   };
 }
 
@@ -149,12 +149,12 @@ export function mayEnter(state: ChatState, room: Room, key: PersonKey): boolean 
   return invitedTo(state, room).includes(key);
 }
 
-/** The moderators of a room who were neither removed nor forgotten. */
+/** The moderators of a room who still have an account in the chat. */
 function moderatorsOf({ people }: ChatState, { moderators }: Room): readonly PersonKey[] {
   return moderators.filter((one) => (people.get(one)?.state ?? 'removed') !== 'removed');
 }
 
-/** Requires a moderator or an admin, for drastic actions. Unlike the usual check, a room without moderators requires an admin. */
+/** Requires a moderator or an admin, for irreversible actions. In a room without moderators, only an admin passes. */
 export function requireStrictModerator(
   state: ChatState,
   room: Room,
@@ -174,7 +174,7 @@ export function requireLifecycleRight(state: ChatState, room: Room, key: PersonK
     : requireStrictModerator(state, room, key, what);
 }
 
-/** Requires a moderator or an admin, unless the room has no moderators. @param what the action, which completes the refusal's `… may` */
+/** Requires a moderator or an admin, unless the room has no moderators. @param what the action for the error, such as "set the topic" */
 export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   const present = moderatorsOf(state, room);
   if (present.length === 0 || present.includes(key) || state.isAdmin(key)) return undefined;
@@ -183,7 +183,7 @@ export function requireModerator(state: ChatState, room: Room, key: PersonKey, w
   return { code: 'missing-role', message: `only moderators of #${room.name} (${who}) may ${what}` };
 }
 
-/** Says why a person cannot post in this room now; undefined: the person can. */
+/** Returns why a person cannot post in this room now, or undefined if they can. */
 export function refuseInRoom(application: Application, key: PersonKey, room: EditableRoom): Refusal | undefined {
   return requireVoice(application.state, room, key) ?? refusePosting(application, key, [room.key]);
 }
@@ -208,7 +208,7 @@ export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refu
   };
 }
 
-/** Says why a person cannot post in these rooms now; undefined: the person can. */
+/** Refuses a post if the person is muted in the whole chat, or has to wait in one of these rooms. */
 export function refusePosting(application: Application, key: PersonKey, rooms: Iterable<string>): Refusal | undefined {
   return refuseMuted(application.state, key) ?? refuseInSlowMode(application, key, rooms);
 }

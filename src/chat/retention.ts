@@ -23,7 +23,7 @@ export type Retention = Of<typeof Retention>;
 
 /** A checkpoint in a room's history, directly after an event. Retention deletes history up to such checkpoints. */
 export const Mark = record({
-  /** The position of the event before the mark; 0 at the start. For a floor between two marks, the lowest possible position. */
+  /** The log position of the event before the checkpoint; 0 at the start. Only a lower bound if a limit on the message count set it. */
   position: amount,
   /** The index of the last message before the mark. */
   index: amount,
@@ -55,12 +55,12 @@ export const NO_MARK: Mark = { position: 0, index: 0, time: 0, bytes: 0, nextTim
 
 /** The bytes counted for an event besides its text. */
 export const EVENT_BYTES = 64;
-/** The most marks of one room. Twice 32, because thinning out leaves gaps of two sizes. */
+/** The maximum number of retention checkpoints per room. Thinning doubles some gaps, so 64 are needed for a precision of 1/32. */
 export const MAX_MARKS = 64;
 
 /** The minimum distance between marks in a room that has no retention limit and already has `MAX_MARKS` marks. */
 const SPACING: Retention = { ageMs: 60_000, count: 64, bytes: 16 * 1024 };
-/** When marks are thinned out, time gaps much shorter than this carry little weight. */
+/** When choosing a retention checkpoint to drop, time gaps much shorter than this count as negligible. */
 const SHORT_MS = 3_600_000;
 
 export function isLimited({ ageMs, count, bytes }: Retention): boolean {
@@ -106,9 +106,12 @@ export function dueFloor(room: RetainedRoom, time: number): Mark | undefined {
 
 /** The effect that new retention limits would have on a room's existing messages. */
 export interface Forecast {
-  /** The next sweep deletes the messages up to this index. */
+  /** The next periodic clean-up deletes the messages up to this index. */
   readonly through: number;
-  /** An upper bound on further messages that already exceed a limit. They are deleted when the floor reaches the next mark. */
+  /**
+   * An upper bound on further messages that already exceed a limit. They are deleted later, as history is deleted from
+   * checkpoint to checkpoint.
+   */
   readonly later: number;
 }
 
@@ -125,7 +128,7 @@ export function forecast(before: RetainedRoom, retention: Retention, time: numbe
   return { through: floor.index, later: isExpired(room, following, time) ? next.index - floor.index : 0 };
 }
 
-/** The mark after the last event. */
+/** A retention checkpoint after the room's last event. */
 export function endOf({ lastPosition, messages, lastTime, bytes }: RetainedRoom, nextTime = 0, nextBytes = 0): Mark {
   return { position: lastPosition, index: messages, time: lastTime, bytes, nextTime, nextBytes };
 }

@@ -56,7 +56,7 @@ const facts = {
   /** The retention floor: all events up to this mark are deleted. */
   floor: Mark,
   isDeleted: flag,
-  /** Always 0, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
+  /** Slow mode's minimum time between a person's posts. Only release 0.2.0 has slow mode, so this is 0 after an upgrade. */
   pauseMs: count,
   /** The room options that are turned on, in the order in which they are declared above. */
   options: listOf(RoomOption, ROOM_OPTIONS.length),
@@ -75,7 +75,7 @@ export const StoredRoom = record({
   // These lists are replaced, never mutated, so it is safe to keep a reference to one.
   /** The retention marks: checkpoints up to which the history can be deleted, in ascending order. */
   marks: listOf(Mark),
-  /** Always empty, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
+  /** Who posted recently, for slow mode. Only release 0.2.0 has slow mode, so this is empty after an upgrade. */
   recentPosts: listOf(RecentPost),
   moderators: listOf(PersonKey),
   /** The people who are muted in this room. */

@@ -67,7 +67,7 @@ function filterOf(name: string, value: string): Partial<ParsedQuery> | string {
     return value === '' ? 'in: needs a room, as in in:lobby or in:@bob' : { room: value.replace(/^#/, '') };
   if (name === 'has') {
     if (/^file$/i.test(value)) return { hasFile: true };
-    return /^link$/i.test(value) ? { hasLink: true } : 'has: takes file or link';
+    return /^link$/i.test(value) ? { hasLink: true } : 'the filter has: must be has:file or has:link';
   }
   const time = startOf(value);
   if (time === undefined) return `${name}: needs a day, a month or a year, as in 2026-11-24, 2026-11 or 2026`;

@@ -69,7 +69,7 @@ interface ListFormat extends Pick<TableFormat, 'name' | 'row' | 'since'> {
   check(row: unknown, snapshot: Consistency): void;
 }
 
-/** The lists of an image, in the order in which chunks have them. */
+/** The lists in a snapshot, in the order in which they are written. */
 export const LISTS: readonly ListFormat[] = [
   { name: 'people', row: Person, check: (row: Person, snapshot) => snapshot.addPerson(row) },
   { name: 'sessions', row: Session, check: (row: Session, snapshot) => snapshot.addSession(row) },
@@ -174,7 +174,7 @@ export class SnapshotReader {
 
   /** To be called after the last chunk. @throws SchemaError */
   end(): ChatImage {
-    if (!this.head || !this.ended) throw new SchemaError('the snapshot has no end');
+    if (!this.head || !this.ended) throw new SchemaError('the snapshot is truncated: its end marker is missing');
     for (const [at, { name }] of LISTS.entries()) {
       const [found, expected] = [this.found[at], this.expected[at] ?? 0];
       if (found !== expected) throw new SchemaError(`the snapshot has ${found} ${name}, not ${expected}`);
@@ -225,8 +225,9 @@ class Consistency implements SnapshotCheck {
   addSession(session: Session): void {
     const { id, person, since } = session;
     this.once('session', id);
-    if (!this.isPerson(person) && !isReader(person)) throw new SchemaError(`session ${id} belongs to nobody`);
-    if (since > this.position) throw new SchemaError(`session ${id} is ahead of the snapshot`);
+    if (!this.isPerson(person) && !isReader(person))
+      throw new SchemaError(`session ${id} in the snapshot belongs to a person who does not exist`);
+    if (since > this.position) throw new SchemaError(`session ${id} refers to a log position after the snapshot`);
     checkOutcomes(session);
   }
 
@@ -234,7 +235,7 @@ class Consistency implements SnapshotCheck {
     const { key, messages, lastPosition } = room;
     this.once('room', key);
     for (const name of namesOf(room)) this.once('name of a room', name);
-    if (lastPosition > this.position) throw new SchemaError(`room ${key} is ahead of the snapshot`);
+    if (lastPosition > this.position) throw new SchemaError(`room ${key} refers to a log position after the snapshot`);
     this.messages.set(key, messages);
     this.awaited.delete(key);
   }
@@ -263,11 +264,11 @@ function checkOutcomes({ id, lastSeq, outcomes }: Session): void {
   let through = outcomes.droppedThrough;
   let isWhole = true;
   for (const { firstSeq, count: length } of outcomes) {
-    // Part of the first run may be dropped.
+    // The first entry may begin with commands whose outcomes were already dropped.
     const follows = through === outcomes.droppedThrough ? firstSeq <= through + 1 : firstSeq === through + 1;
     isWhole &&= follows && firstSeq + length > through + 1;
     through = firstSeq + length - 1;
   }
   if (!isWhole || through !== lastSeq)
-    throw new SchemaError(`the outcomes of session ${id} do not reach its last command`);
+    throw new SchemaError(`the snapshot lacks the outcomes of some commands of session ${id}`);
 }

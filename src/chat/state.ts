@@ -61,7 +61,7 @@ export class ChatState extends PeopleState {
   /** The table of a feature. */
   table<One extends Table>(Class: TableClass<One>): One {
     const table = this.tablesByClass.get(Class);
-    invariant(table, 'a table is used that no feature lists');
+    invariant(table, 'a state table must be listed in feature({ tables }) before it is used');
     return table as One;
   }
 
@@ -86,7 +86,7 @@ export class ChatState extends PeopleState {
   /** Removes a room from the state. It must have no members. */
   removeRoom(key: string): void {
     const room = this.roomTable.get(key);
-    invariant(room?.members.length === 0, 'a room is removed that is not there, or has members');
+    invariant(room?.members.length === 0, 'a room must exist and have no members before it is removed');
     this.roomTable.delete(key);
     this.note(`no room ${key}`);
     for (const table of this.tables) table.onRoomRemoved?.(key);
@@ -195,7 +195,7 @@ export class ChatState extends PeopleState {
     const nicks = nicksIn(`@${named}`);
     const others = nicks.flatMap((nick) => this.nicks.holderOf(nick) ?? []);
     if (others.length === nicks.length) return conversationKey(person, ...others);
-    // The only valid names that are not nicks are the placeholders of forgotten people.
+    // A name that is nobody's nick is valid only if it is the placeholder of a deleted account, such as `_1a2b3c4d`.
     const unknown = nicks.filter((nick) => FORGOTTEN.test(nick));
     if (others.length + unknown.length < nicks.length) return undefined;
     const name = conversationName(nicks, this.nickOf(person));
@@ -227,7 +227,7 @@ export class ChatState extends PeopleState {
     return [...found].filter(({ isDeleted }) => !isDeleted);
   }
 
-  /** The rooms that new people start in. Sorted, so that a restored state has the same order. */
+  /** The rooms that new people start in. Sorted, so that the order is the same on every server. */
   get autoJoinRooms(): readonly string[] {
     return [...this.autoJoinTable].sort();
   }

@@ -17,7 +17,7 @@ export interface Table<Row = unknown> {
   rows(): readonly Row[];
   /** Fills the empty table from a snapshot. */
   restore(rows: readonly Row[], head: unknown): void;
-  /** The value for `TableFormat.head`. */
+  /** Extra state to store in the snapshot header. `TableFormat.head` is its schema. */
   head?(): unknown;
 
   onRoundStart?(): void;
@@ -26,12 +26,12 @@ export interface Table<Row = unknown> {
   onDevicesRevoked?(person: PersonKey, devices: readonly PersonKey[]): void;
   /** A member, bot or webhook was removed from the chat. The account stays in the state, and can be recovered. */
   onPersonRemoved?(person: Person): void;
-  /** The person is no longer in the state. */
+  /** A temporary account (an anonymous user, or an invitee who never joined) was deleted from the state. */
   onPersonForgotten?(person: PersonKey): void;
   /** Everything written by the person with this number was deleted. */
   onPersonErased?(author: number): void;
   onMessageDeleted?(room: string, index: number): void;
-  /** All events of the room up to the floor were deleted. */
+  /** Retention, or the deletion of the room, has deleted all of the room's events up to `floor`. */
   onFloorMoved?(room: string, floor: Mark): void;
   /** A user deleted the room. It stays in the state; all its events were deleted before this call. */
   onRoomDeleted?(room: string): void;
@@ -39,7 +39,10 @@ export interface Table<Row = unknown> {
   onRoomRemoved?(room: string): void;
   /** An import added an event about a message. No command runs in an import, so a table that follows such events updates itself here. */
   onEventImported?(event: ImportedEvent, message: ImportedMessage): void;
-  /** Whether the leader should propose a sweep for this table. @param monotonicTime now, on the log's monotonic clock */
+  /**
+   * Whether the table has expired rows, so that the leader should propose a clean-up. @param monotonicTime now, on the log's
+   * monotonic clock
+   */
   isSweepDue?(monotonicTime: number): boolean;
   onSweep?(monotonicTime: number): void;
 }

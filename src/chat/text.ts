@@ -32,7 +32,7 @@ export function isLongerThan(text: string, bytes: number): boolean {
   return text.length > bytes || (MAX_UNIT_BYTES * text.length > bytes && utf8Length(text) > bytes);
 }
 
-/** Says why a message is not valid; undefined: it is. */
+/** Returns why a message's text is invalid, or undefined if it is valid. */
 export function refuseText(
   text: string,
   limits: Pick<ChatLimits, 'textBytes'>,
@@ -42,7 +42,7 @@ export function refuseText(
   return refuseAnyText(text, limits.textBytes, what);
 }
 
-/** Says why a topic, away text or reason is not valid; undefined: it is. It may be empty. */
+/** Returns why a topic, away text or reason is invalid, or undefined if it is valid. It may be empty. */
 export function refuseNote(text: string, limits: ChatLimits): Refusal | undefined {
   return refuseAnyText(text, limits.topicBytes, 'the text');
 }
@@ -209,13 +209,14 @@ export function textsTo(max: number): Schema<Texts> {
     read: (row, at, name) => {
       const [lengths, bytes] = [row[at], row[at + 1]];
       if (!Array.isArray(lengths) || lengths.length === 0 || lengths.length > max) {
-        throw new SchemaError(`${name}: not a list of 1 to ${max}`);
+        throw new SchemaError(`${name}: not a list of 1 to ${max} texts`);
       }
       if (!(bytes instanceof Uint8Array)) throw new SchemaError(`${name}: not bytes`);
       const ends: number[] = [];
       let end = 0;
       for (const length of lengths) {
-        if (!isCount(length) || length > MAX_STRING_BYTES) throw new SchemaError(`${name}: a text of a wrong length`);
+        if (!isCount(length) || length > MAX_STRING_BYTES)
+          throw new SchemaError(`${name}: a text has an invalid length`);
         end += length;
         ends.push(end);
       }
@@ -253,7 +254,7 @@ function isPrintableByte(byte: number): boolean {
   return (byte >= SPACE && byte <= TILDE) || byte === TAB || byte === LINE_BREAK;
 }
 
-/** @param reason '' for none */
+/** Appends `: reason` to a text, unless the reason is empty. */
 export function withReason(what: string, reason: string): string {
   return reason === '' ? what : `${what}: ${reason}`;
 }

@@ -20,13 +20,13 @@ const OUTCOME_BYTES = 64;
 export const COMMAND_BYTES = 2048;
 /** The cost of scanning one table entry. */
 const SCAN_BYTES = 16;
-/** One person's fan-out may use at most 1 / `SHARES` of a round's budget. */
+/** One person's commands with several events, such as nick changes, may use at most 1 / `SHARES` of a round's budget. */
 const SHARES = 64;
 
 export class WorkBudget {
   /** The work of the round so far, in bytes. */
   total = 0;
-  /** Fan-out by budget owner: the work of each command's events after the first. It is charged to their rate limit afterwards. */
+  /** For each person, the cost of their commands beyond one event each. It is charged to their rate limit after the round. */
   readonly fanOut = new Map<PersonKey, number>();
 
   /** @param budget in bytes @param payerOf maps an account to the one whose budget it uses, such as a bot to its owner */

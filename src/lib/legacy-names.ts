@@ -18,7 +18,7 @@ export const STORED_DETAIL_KEYS: ReadonlyMap<string, string> = new Map([
 
 // ---- For a rolling upgrade ------------------------------------------------------------------------------------------
 
-/** The refusal that a server of 0.2.0 sends in place of `HAS_ADMIN`. */
+/** The error text with which a server of 0.2.0 refuses to create a first admin, because the chat already has one. */
 export const LEGACY_HAS_ADMIN = 'this chat has an operator';
 
 /** Error codes and names of queries travel as text. These keep their old spelling on the wire, because 0.2.0 acts on them. */

@@ -101,7 +101,7 @@ export function freshRandom(machine = thisMachine): Random {
   return seededRandom(machine.randomBytes(4).reduceRight((seed, byte) => 256 * seed + byte));
 }
 
-/** Resolves when the promise has settled, or after `timeoutMs`, whichever comes first. */
+/** Waits for the promise, but at most `timeoutMs`. Rejects if the promise rejects first. */
 export async function settledWithin(
   timeoutMs: number,
   promise: Promise<unknown>,

@@ -13,7 +13,7 @@ export function keyOfSeed(seed: Uint8Array): string {
 
 /** Generates a random secret key in the format of `keyOfSeed`, ten times as fast as deriving one from a seed. */
 export function newKey(): string {
-  // Node's types lack this format.
+  // Node's type declarations lack the JWK output format, so the function is cast.
   const generate = generateKeyPairSync as unknown as (type: string, how: object) => { privateKey: JsonWebKey };
   const { d, x } = generate('ed25519', {
     privateKeyEncoding: { format: 'jwk' },
@@ -22,7 +22,7 @@ export function newKey(): string {
   return `${d}.${x}`;
 }
 
-/** A signer for a secret key. Using its public half is ten times as fast as deriving it; mass reconnects need thousands. */
+/** A signer for a secret key. It reuses the stored public key: deriving that is ten times slower, which matters when thousands reconnect. */
 export function signerOfKey(key: string): Signer {
   const [d = '', x = ''] = key.split('.');
   const secret = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });

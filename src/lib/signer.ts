@@ -7,7 +7,7 @@ export const SIGNATURE_BYTES = 64;
 /** 32 bytes in base64url. The last character carries only four bits, so each key can be written in one way only. */
 export const PERSON_KEY = /^[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]$/;
 
-/** Signs as a person. */
+/** Signs data with the private key of a person's device. */
 export interface Signer {
   /** The 32 bytes of the public key. */
   readonly key: Uint8Array;

@@ -31,7 +31,7 @@ test('a run that is partly dropped still gives the rest', () => {
 });
 
 test('only the next outcome can be recorded', () => {
-  expect(() => new OutcomeList([outcome(1)]).add(outcome(3))).toThrow('not the next one');
+  expect(() => new OutcomeList([outcome(1)]).add(outcome(3))).toThrow('in sequence order');
 });
 
 const steps = fc.array(fc.oneof(fc.record({ drop: fc.nat(60) }), fc.record({ first: fc.nat(60), count: fc.nat(9) })), {

@@ -113,9 +113,13 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
   [
     'of what was never said',
     ([, own]) => own.splice(1, 1, 4),
-    `a read marker of ${keyFor(ALICE)} is ahead of its room`,
+    `the snapshot has a read marker of ${keyFor(ALICE)} beyond the last message of its room`,
   ],
-  ['in no room', ([, own]) => own.splice(0, 1, 'attic'), `a read marker of ${keyFor(ALICE)} is ahead of its room`],
+  [
+    'in no room',
+    ([, own]) => own.splice(0, 1, 'attic'),
+    `the snapshot has a read marker of ${keyFor(ALICE)} beyond the last message of its room`,
+  ],
   ['half of one', ([, own]) => own.push('attic'), 'markers: not a list of at most 262144'],
 ])('a snapshot with markers %s is refused', (_, spoil, reason) => {
   const world = talked();

@@ -139,8 +139,8 @@ describe('a snapshot is refused, with the reason, if it has', () => {
   const OUT = 'of the snapshot is missing or out of place';
   const NO_COUNT = 'not a whole number from 0 to 9007199254740991';
   test.each<[string, (chunks: unknown[]) => void, string]>([
-    ['nothing at all', (chunks) => chunks.splice(0), 'the snapshot has no end'],
-    ['no end', (chunks) => chunks.pop(), 'the snapshot has no end'],
+    ['nothing at all', (chunks) => chunks.splice(0), 'the snapshot is truncated: its end marker is missing'],
+    ['no end', (chunks) => chunks.pop(), 'the snapshot is truncated: its end marker is missing'],
     ['no beginning', (chunks) => chunks.shift(), `chunk 0 ${OUT}`],
     ['a chunk too few', (chunks) => chunks.splice(2, 1), `chunk 2 ${OUT}`],
     ['a chunk twice', (chunks) => chunks.splice(2, 0, chunks[1]), `chunk 2 ${OUT}`],
@@ -177,19 +177,35 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['a membership of a wrong kind', field([1, 2, 16], [1, 2]), 'room: not a text'],
     ['a room that is nowhere', field([1, 2, 16], ['attic', 1]), 'alice is in attic, which does not exist'],
     ['a session twice', field([4, 2, 0], ALICE), 'the snapshot has a session twice'],
-    ['a session of nobody', field([3, 2, 1], keyFor(id(7))), `session ${ALICE} belongs to nobody`],
-    ['a session of the future', field([3, 2, 3], 99_999), `session ${ALICE} is ahead of the snapshot`],
+    [
+      'a session of nobody',
+      field([3, 2, 1], keyFor(id(7))),
+      `session ${ALICE} in the snapshot belongs to a person who does not exist`,
+    ],
+    [
+      'a session of the future',
+      field([3, 2, 3], 99_999),
+      `session ${ALICE} refers to a log position after the snapshot`,
+    ],
     ['a flag that is none', field([3, 2, 7], 1), 'online: neither true nor false'],
     ['a number that is no whole one', field([3, 2, 8], 1.5), `lastSeq: ${NO_COUNT}`],
-    ['an outcome too few', field([3, 2, 8], 4002), `the outcomes of session ${ALICE} do not reach its last command`],
-    ['a hole in the outcomes', field([4, 2, 11, 1], 2), `the outcomes of session ${BOB} do not reach its last command`],
+    [
+      'an outcome too few',
+      field([3, 2, 8], 4002),
+      `the snapshot lacks the outcomes of some commands of session ${ALICE}`,
+    ],
+    [
+      'a hole in the outcomes',
+      field([4, 2, 11, 1], 2),
+      `the snapshot lacks the outcomes of some commands of session ${BOB}`,
+    ],
     ['a room twice', field([6, 2, 0], 'lobby'), 'the snapshot has a room twice'],
     [
       'a name of a room twice',
       (chunks) => ['Lobby', 'attic'].forEach((name, at) => void field([6, 2, 1 - at], name)(chunks)),
       'the snapshot has a name of a room twice',
     ],
-    ['a room of the future', field([5, 2, 4], 99_999), 'room lobby is ahead of the snapshot'],
+    ['a room of the future', field([5, 2, 4], 99_999), 'room lobby refers to a log position after the snapshot'],
     ['no floor', field([5, 2, 10], []), `position: ${NO_COUNT}`],
     ['a pause that is none', field([5, 2, 17], -1), `pauseMs: ${NO_COUNT}`],
     ['half a speaker', field([5, 2, 22], ['x']), 'recentPosts: not a list of at most 262144'],

@@ -65,7 +65,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
       refuseOwner(state, owner) ??
       (renew ? refuseRenewal(existing, role, nick) : refuseNew(request, existing, nick)) ??
       (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseMissingRoom(owner, name)) : undefined) ??
-      // The generated key may be taken after an import, which keeps person keys but restarts round numbers. Then refuse.
+      // After an import, the generated account key may already exist. Passing '' then forces a refusal.
       refuseCode(state, !existing && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
     if (existing?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);
@@ -92,7 +92,7 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
   state.trimRevoked(bot, KEPT_TOKENS);
   state.setInviter(bot, owner.key);
   state.addDevice(bot, { key: unusedPasswordKey(code), name: 'token', since: application.time, lastUse: 0 });
-  // The owner may have been removed and recovered, and so may no longer be in all of the bot's private rooms.
+  // Remove the bot from private rooms that its owner is no longer in, or the new token would let the owner read them.
   removeStrayBots(application, bot.rooms.keys());
   if (!hadToken && !state.isLegacy) forgetHiddenPast(state, bot);
 }
@@ -180,7 +180,7 @@ function refuseMissingRoom({ key }: Person, name: string): Refusal {
 function refuseLettingIn(state: ChatState, { key }: Person, room: Room): Refusal | undefined {
   const isPrivate = room.options.includes('invite-only');
   return (
-    (isPrivate ? requireModerator(state, room, key, 'let bots and webhooks in') : undefined) ??
+    (isPrivate ? requireModerator(state, room, key, 'add bots and webhooks') : undefined) ??
     refuseBotMembership(state, key)
   );
 }

@@ -41,7 +41,7 @@ const remove = command(
     if (!matching || others.length > 0)
       return { code: 'no-such-device', message: 'you have no such device; /devices lists them' };
     if (person.devices.length === 1) {
-      return { code: 'last-device', message: 'this is your only device: add another one first' };
+      return { code: 'last-device', message: 'you cannot remove your only device; add another one first' };
     }
     state.revokeDevices(person, [matching]);
     // Cancel the person's outstanding links and codes: whoever had the removed device may have created them.

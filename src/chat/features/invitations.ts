@@ -34,14 +34,14 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
     (known
       ? refuseNewLink(state, inviter, known)
       : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??
-    // The generated key may be taken after an import, which keeps person keys but restarts round numbers. Then refuse.
+    // After an import, the generated account key may already exist. Passing '' then forces a refusal.
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
   const until = application.monotonicTime + LINK_MS;
   const person = known
     ? state.editPerson(key)
     : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), until });
-  // An imported person has messages and must never be forgotten, so their `until` stays 0.
+  // Extend the account's expiry. An imported account has none (0), because it has messages and must never be deleted.
   if (person.until > 0) person.until = until;
   state.setInviter(person, inviter.key);
   state.setCode(person, code, until, inviter.key);
@@ -143,7 +143,7 @@ export function refuseBotName(state: ChatState, { key }: Person): Refusal | unde
   );
 }
 
-/** Invitations count against everybody above the inviter in their invitation tree, too. */
+/** Refuses an invitation if the quota is used up that the person shares with their inviter and everybody else whom that one brought in. */
 function refuseByTree(state: ChatState, { key }: Person): Refusal | undefined {
   if (state.isLegacy || state.isAdmin(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0)
     return undefined;

@@ -35,19 +35,19 @@ import type { Table, TableFormat } from '../table';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
-/** How many claims a person and their bots may have together: in total, and on one lock. */
+/** How many locks a person and their bots may together hold or wait for, and how many places they may have in one lock's queue. */
 export const MAX_CLAIMS = 100;
 export const SHARE_OF_QUEUE = 50;
 /** The maximum number of locks. Admins can always take one more. */
 export const MAX_LOCKS = 1000;
-/** An event about a claim goes to the claim's own room, and to at most this many rooms of other claims on the lock. */
+/** A lock change is announced in the room where the lock was requested, and in at most this many rooms of others in its queue. */
 const MAX_OTHER_ROOMS = 8;
 /** In `unlock`, this name means all locks. */
 const ALL = '*';
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
-/** How many claims a lock has at most, that of its holder included. */
+/** The maximum length of a lock's queue, including its holder. */
 export const MAX_QUEUE = 200;
 
 /** Lock names are lower case and global, not per room, because a resource such as `staging` exists only once. */
@@ -89,7 +89,7 @@ export class Locks implements Table<Lock>, Releasing {
     row: Lock,
     check({ name, claims }, snapshot) {
       snapshot.once('lock', name);
-      if (!claims[0]?.fence) throw new SchemaError(`the lock ${name} has no holder`);
+      if (!claims[0]?.fence) throw new SchemaError(`the lock ${name} in the snapshot has no holder`);
     },
     bounds: (limits) => ({ 'locks.claims.room': maxRoomKeyUnits(limits), 'locks.claims.why': limits.topicBytes }),
   };
@@ -123,7 +123,7 @@ export class Locks implements Table<Lock>, Releasing {
     endClaimsOf(application, accounts);
   }
 
-  /** Claims outlive their room, but lose their reason and their room key, which another room may reuse. */
+  /** A lock stays held when the room where it was requested is removed. Clear the reason and the room key, which may be reused. */
   onRoomRemoved(room: string): void {
     for (const { name, claims } of this.ofRoom(room))
       this.set({ name, claims: claims.map((one) => (one.room === room ? { ...one, room: '', why: '' } : one)) });
@@ -163,7 +163,7 @@ export class Locks implements Table<Lock>, Releasing {
     }
   }
 
-  /** Sorted, so that a restored state has the same order. */
+  /** Sorted, so that the order is the same on every server. */
   private named(names: Iterable<string> = []): readonly Lock[] {
     return [...names].sort().map((name) => this.table.get(name) as Lock);
   }
@@ -216,7 +216,7 @@ const lock = command(
   },
 );
 
-/** Restarts a lease, whether its claim holds the lock or waits. */
+/** Renews a lease. A program must do so both while it holds the lock and while it waits for it. */
 const renew = command(
   'renew',
   CLAIM_FIELDS,
@@ -408,7 +408,7 @@ function refuseLease(id: string, leaseMs: number): Result {
   if (id === '')
     return { code: 'bad-text', message: 'a lock with a lease needs a claim ID; choose one that no other program uses' };
   return leaseMs < MIN_LEASE_MS
-    ? { code: 'bad-text', message: `a lease lasts at least ${MIN_LEASE_MS} ms` }
+    ? { code: 'bad-text', message: `the lease of a lock must be at least ${MIN_LEASE_MS} ms` }
     : undefined;
 }
 

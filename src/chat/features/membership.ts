@@ -108,7 +108,7 @@ const depart = command('depart', { text }, (request, { text }): Result => {
 /** The fields that the rows of all lists of people share. */
 const COMMON_FIELDS = {
   name: text,
-  /** The person's number. */
+  /** The person's numeric ID. */
   person: count,
   online: flag,
   /** The away text; '' if they are not away. */
@@ -124,7 +124,7 @@ export const MEMBER_ROW = {
   speaker: flag,
 };
 export type MemberRow = ValuesOf<typeof MEMBER_ROW>;
-/** A person apart from any room. `speaker` is always false; clients of 0.2.0 require the field. */
+/** The row for a person in lists that are not about one room. `speaker` is always false; clients of 0.2.0 require the field. */
 export const PERSON_ROW = { ...COMMON_FIELDS, admin: flag, speaker: flag };
 export type PersonRow = ValuesOf<typeof PERSON_ROW>;
 

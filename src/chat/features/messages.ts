@@ -34,7 +34,7 @@ const MESSAGES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: 
 const Messages = checked(
   { ...typed('messages', MESSAGES_FIELDS), type: 'messages', isPublic: false } as const,
   (sent) => (sent.tags ?? sent.target) === undefined || sent.texts.count === 1,
-  'tags or a target on several messages',
+  'a reply or a message with IRC tags cannot be batched with other messages',
 );
 export type Messages = Of<typeof Messages>;
 
@@ -134,7 +134,7 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
     };
   if (found !== undefined && (isOngoing || people.every(isReading))) return found;
   if (numberIn(`@${named}`) !== undefined)
-    return { code: 'no-such-nick', message: `you have no direct message ${named}, or nobody is left in it` };
+    return { code: 'no-such-nick', message: `you have no conversation ${named}, or all its other people have left` };
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
   const other = state.personNamed(nick);
   const why = other?.state === 'removed' ? 'is no longer in this chat' : 'is a webhook, and cannot receive messages';

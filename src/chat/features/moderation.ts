@@ -81,7 +81,8 @@ const mute = adminCommand(
     const found = findPresent(state, who);
     if (!('key' in found)) return found;
     const { key, nick, role, muted } = found;
-    if (on && role === 'admin') return { code: 'is-admin', message: `${nick} is an admin; make them a member first` };
+    if (on && role === 'admin')
+      return { code: 'is-admin', message: `${nick} is an admin, and cannot be muted; make them a member first` };
     if (!on && muted === '') return { code: 'no-such-person', message: `${nick} is not muted` };
     state.editPerson(key).muted = on ? withReason(author.nick, text) : '';
     application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', by: author.nick, text }, author.number);

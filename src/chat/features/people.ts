@@ -58,7 +58,7 @@ import { type AdminResult, adminCommand, reason } from './moderation';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
 const MAX_NOTIFIED_ROOMS = 768;
-/** How many `quit` events the removal of an invitation tree adds at most. The other members leave their rooms without one. */
+/** The maximum number of `quit` events when a person is removed with all their invitees. Further people leave their rooms silently. */
 const MAX_QUIT_EVENTS = 4096;
 /** The maximum number of nicks listed in a confirmation prompt. */
 const MAX_NAMED = 8;
@@ -94,7 +94,7 @@ const setRole = adminCommand(
   },
 );
 
-/** When an admin loses the role, makes each of their invitees the root of an invitation tree. Otherwise all would share one quota. */
+/** When an admin loses the role, gives each person whom they invited an independent quota. Otherwise all would share one member's quota. */
 function disownInvitees(state: ChatState, admin: Person): void {
   if (!state.isLegacy)
     for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
@@ -108,7 +108,7 @@ const recover = adminCommand('recover', { nick: text, code: text }, (request, { 
   if (found.key === person.key) {
     return {
       code: 'last-device',
-      message: 'that would lock you out; remove a lost device of yours with /devices remove',
+      message: 'recovering your own account would lock you out; remove a lost device with /devices remove',
     };
   }
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
@@ -116,7 +116,7 @@ const recover = adminCommand('recover', { nick: text, code: text }, (request, { 
   return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, by);
 });
 
-/** Removes a person but keeps their messages and nick. An anonymous user, or an invitee who never joined, is forgotten entirely. */
+/** Removes a person but keeps their messages and nick. The account of an anonymous user, or of an invitee who never joined, is deleted. */
 const removePerson = adminCommand(
   'remove-person',
   { who: text, text: reason },
@@ -140,7 +140,8 @@ const removeWithInvitees = adminCommand(
     const { state } = request;
     const root = findPerson(state, who);
     if (!root) return noSuchPerson(who);
-    if (root.key === request.person.key) return { code: 'last-device', message: 'ask another admin to remove you' };
+    if (root.key === request.person.key)
+      return { code: 'last-device', message: 'you cannot remove yourself; ask another admin' };
     const refusal = refuseLastAdmin(state, root);
     if (refusal) return refusal;
     const tree = treeOf(state, root.key, ({ role }) => role !== 'admin').toSorted();
@@ -234,7 +235,10 @@ function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms
   return Array.from(rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
 }
 
-/** Announces that a person's bots stop. Call it before `lockOut` revokes their tokens. @param what completes `its owner, cleo, …` */
+/**
+ * Posts notices that a person's bots stop working. Call it before their tokens are revoked. @param what happened to the owner,
+ * such as "was removed"
+ */
 function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
   const why = (bot: Person) =>
     `its owner, ${nick}, ${what}. An admin can restore it with ${bot.role === 'webhook' ? '/webhook take-over' : '/bot renew'} ${bot.nick}`;
@@ -254,7 +258,8 @@ const erasePerson = adminCommand(
       state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages),
       auditTerm(state, 'message'),
     );
-    if (key === request.person.key) return { code: 'last-device', message: 'ask another admin to erase you' };
+    if (key === request.person.key)
+      return { code: 'last-device', message: 'you cannot erase yourself; ask another admin' };
     if (!confirmed) {
       const message = `${nick} has written ${written}; this would remove ${nick}, and erase all of them for everybody`;
       const bots = state.isLegacy ? [] : workingBotsOf(state, key).map((bot) => bot.nick);
@@ -285,7 +290,7 @@ const erased = event('erased', {
 /** A request authorized by a server's key: make `nick` an admin with a new one-time code, or issue a host admin token (host-admin.ts). */
 export const Rescue = record({
   nick: Name,
-  code: textLike(CODE_HASH, 'the hash of a code'),
+  code: textLike(CODE_HASH, 'the hash of a one-time code'),
   /** If set, the request succeeds only while the cluster has no admin and nobody has joined with this nick. */
   isFirst: optional(flag),
 });
@@ -400,7 +405,8 @@ function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | und
 
 /** Refuses to promote an invitee whose link a non-admin created, because that member could use the link and become admin. */
 function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person): Refusal | undefined {
-  if (now === 'removed') return { code: 'no-such-person', message: `${nick} was removed; recover them first` };
+  if (now === 'removed')
+    return { code: 'no-such-person', message: `${nick} was removed; /people recover ${nick} restores the account` };
   if (now === 'active' || codeBy === '' || state.isAdmin(codeBy)) return undefined;
   return {
     code: 'no-such-person',

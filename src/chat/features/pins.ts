@@ -46,7 +46,8 @@ export class Pins implements Table<Pin> {
     since: BUDGETS_VERSION,
     check({ room, index }, snapshot) {
       snapshot.once('pin', `${index} ${room}`);
-      if (index === 0 || index > snapshot.messagesOf(room)) throw new SchemaError('a pin names no message');
+      if (index === 0 || index > snapshot.messagesOf(room))
+        throw new SchemaError('the snapshot has a pin of a message that does not exist');
     },
     bounds: (limits) => ({ 'pins.room': maxRoomKeyUnits(limits) }),
   };
@@ -74,7 +75,7 @@ export class Pins implements Table<Pin> {
     return this.of(room).some((pin) => pin.index === index);
   }
 
-  /** How many of the pins a person made. @param by the person's number */
+  /** How many of the pins a person made. @param by the person's numeric ID */
   countOf(by: number): number {
     return this.countsByPinner.get(by) ?? 0;
   }
@@ -98,7 +99,7 @@ export class Pins implements Table<Pin> {
       this.removeWhere(room, ({ author, by }) => author === person || by === person);
   }
 
-  /** This also covers a deleted room, whose floor moves to its end. */
+  /** Unpins the messages that retention has deleted. Deleting a room calls this too, for all of its messages. */
   onFloorMoved(room: string, floor: Mark): void {
     this.removeWhere(room, ({ index }) => index <= floor.index);
   }
@@ -165,7 +166,7 @@ const unpin = command('unpin', { room: text, index: count }, (request, { room: n
   return request.emit(room, { kind: 'unpin', target });
 });
 
-/** The room that a command names, if the sender may change its pins. Anonymous users may not: each new one would get a new budget. */
+/** The room that a command names, if the sender may change its pins. Anonymous users may not: they could evade the quota by reconnecting. */
 function roomToPinIn({ application, state, person }: Request, name: string): Room | Refusal {
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);

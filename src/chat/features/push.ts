@@ -103,7 +103,10 @@ export type Subscriber = Of<typeof Subscriber>;
 export const PushSender = record({ session: text, vapid: text, position: count });
 export type PushSender = Of<typeof PushSender>;
 
-const NOT_SENDER: Refusal = { code: 'not-allowed', message: 'another gateway sends the push notifications' };
+const NOT_SENDER: Refusal = {
+  code: 'not-allowed',
+  message: 'only one gateway sends push notifications at a time, and it is not this one',
+};
 const NEVER_ACTIVE: Subscriber['active'] = { session: '', device: '', at: 0, on: false };
 
 export class Pushes implements Table<Subscriber> {
@@ -113,7 +116,8 @@ export class Pushes implements Table<Subscriber> {
     head: PushSender,
     check({ person, subscriptions }, snapshot) {
       snapshot.once('subscriber', person);
-      if (!snapshot.isPerson(person)) throw new SchemaError('a subscription belongs to nobody');
+      if (!snapshot.isPerson(person))
+        throw new SchemaError('the snapshot has a push subscription of a person who does not exist');
       for (const { number } of subscriptions) snapshot.once('subscription', String(number));
     },
     bounds: () => ({
@@ -216,7 +220,10 @@ export class Pushes implements Table<Subscriber> {
     if (known) this.set({ ...known, subscriptions: known.subscriptions.filter((one) => !isEnded(one)) });
   }
 
-  /** Records activity. "Put away" is ignored unless the person is still active on that session: a later screen timeout is no activity. */
+  /**
+   * Records that the person used a device (`on`) or stopped using it. A stop is ignored unless this session was recently active,
+   * so that a late screen timeout does not count as activity.
+   */
   setActive({ id: session, person, device }: Session, on: boolean, at: number): void {
     const known = this.of(person);
     const wasHere = known?.active.on && known.active.session === session && at - known.active.at < ACTIVE_MS;
@@ -270,10 +277,13 @@ const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, (
   return undefined;
 });
 
-/** Refuses the push sender's commands when a person sends them. The real sender's session has no person (`applySenderCommand`). */
+/** Refuses commands that only the gateway that sends push notifications may use. `applySenderCommand` handles the gateway's. */
 const refusePerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway may send push notifications' });
 
-/** Makes this session the push sender, unless another one is. It reports that notifications were added up to `position`. */
+/**
+ * A gateway claims the job of sending push notifications, unless another has it, and reports that it has processed the log up
+ * to `position`.
+ */
 const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, refusePerson);
 const addNotification = command('add-notification', NEW_NOTIFICATION, refusePerson);
 /** Reports a push's result. `shown`: the position of the message shown, or 0. `ended`: the positions of notifications now finished. */

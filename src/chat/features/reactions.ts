@@ -79,7 +79,7 @@ function without(all: readonly Reaction[], emoji: string, who: Who): readonly Re
   });
 }
 
-/** Falls back to the nick, because imported authors may have no person number. */
+/** Falls back to the nick, because imported authors may have no numeric account ID. */
 function isSamePerson(one: Who, other: Who): boolean {
   return (one.author ?? one.nick) === (other.author ?? other.nick);
 }

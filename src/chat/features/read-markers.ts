@@ -27,7 +27,7 @@ export type ReadMarker = Of<typeof ReadMarker>;
 
 /** The maximum number of read markers per person. Beyond that, the least recently changed marker is evicted. */
 export const MAX_MARKERS_OF_ONE = 256;
-/** The maximum number of read markers in the cluster, under the rules of release 0.2.0. */
+/** The maximum number of read markers in the cluster, in 0.2.0 compatibility mode. */
 export const LEGACY_MAX_MARKERS = 200_000;
 
 /** How far one person has read in each room. */
@@ -43,7 +43,7 @@ export class ReadMarkers implements Table<MarkersOf> {
       if (new Set(markers.map(({ room }) => room)).size < markers.length)
         throw new SchemaError(`the snapshot has a read marker of ${key} in a room twice`);
       if (markers.some(({ room, index }) => index > snapshot.messagesOf(room)))
-        throw new SchemaError(`a read marker of ${key} is ahead of its room`);
+        throw new SchemaError(`the snapshot has a read marker of ${key} beyond the last message of its room`);
     },
     bounds: (limits) => ({ 'markers.markers': MAX_MARKERS_OF_ONE, 'markers.markers.room': maxRoomKeyUnits(limits) }),
   };
@@ -94,7 +94,7 @@ export class ReadMarkers implements Table<MarkersOf> {
     for (const key of conversationOf(room)) this.put(key, this.of(key).filter(isKept));
   }
 
-  /** Under the rules of release 0.2.0, a full table evicts the oldest marker of the person who read least recently. */
+  /** In 0.2.0 compatibility mode, a full table evicts the oldest marker of the person who read least recently. */
   private evictOldest(): void {
     const [key = ''] = this.byKey.keys();
     this.put(key, this.of(key).slice(1));
@@ -115,7 +115,7 @@ const read = command('read', { room: text, index: count }, ({ state, person }, {
   state.table(ReadMarkers).advance(person.key, { room: room.key, index }, maxMarkersOf(state, person.key));
 });
 
-/** An account's limit of read markers. Once bots that share a budget have too many in total, a new marker evicts the bot's own oldest. */
+/** An account's limit of read markers. Once the bots of one owner have too many in total, a bot's new marker evicts its oldest. */
 function maxMarkersOf(state: ChatState, key: PersonKey): number {
   const countOf = (account: PersonKey) => state.table(ReadMarkers).of(account).length;
   const isFull =

@@ -29,7 +29,7 @@ const retain = command(
     const isLess = keepsLess(limits, room.retention);
     const refusal =
       refuseMuted(state, person.key) ??
-      (isLess ? requireStrictModerator : requireModerator)(state, room, person.key, 'set how much is kept') ??
+      (isLess ? requireStrictModerator : requireModerator)(state, room, person.key, 'set how long messages are kept') ??
       (isLess && !requested.confirmed ? refuseDeletion(room, limits, application.monotonicTime) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;

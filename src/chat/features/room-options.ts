@@ -52,11 +52,11 @@ const LISTS = {
   'set-moderator': {
     list: 'moderators',
     name: 'moderators',
-    what: 'name others',
+    what: 'add or remove moderators',
     kinds: ['moderator', 'no-moderator'],
   },
   silence: { list: 'quiet', name: 'muted people', what: 'mute people', kinds: ['mute', 'unmute'] },
-  'let-speak': { list: 'speakers', name: 'speakers', what: 'do that', kinds: ['speaker', 'no-speaker'] },
+  'let-speak': { list: 'speakers', name: 'speakers', what: 'choose who can post', kinds: ['speaker', 'no-speaker'] },
 } as const;
 
 /** Declares a command that adds a person to a room's moderators, muted people or speakers, or with `on: false` removes them. */
@@ -103,7 +103,7 @@ const setRoomOption = command(
   },
 );
 
-/** `watchForMuting` for one room. The work of checking the accounts is charged to the sender's rate limit. */
+/** Call before changing who may post in a room. The returned function posts a notice about the bots that the change has muted. */
 function watchRoom(
   { application, state, person, author }: Request,
   room: Room,
@@ -118,7 +118,7 @@ function watchRoom(
 
 function refuseOption(state: ChatState, room: Room, key: PersonKey, option: RoomOption): Result {
   if (option === 'auto-join') return requireAdmin(state, key, 'choose the rooms that new people start in');
-  return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'do that');
+  return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'change its options');
 }
 
 /** An auto-join room must not be private or archived: any member can invite new people, who would then be in that room. */

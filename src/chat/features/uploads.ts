@@ -53,7 +53,7 @@ export const StoredFile = record({
   id: FileId,
   /** A numeric ID that identifies the file in the history, and is never reused. */
   number: count,
-  /** The person number of the uploader. */
+  /** The numeric account ID of the uploader. */
   author: count,
   /** The account whose quota the file counts against: the uploader's key, or a constant shared by all anonymous users. */
   share: text,
@@ -102,7 +102,8 @@ export class Files implements Table<StoredFile>, Releasing {
     row: StoredFile,
     check({ id, room, messageIndex }, snapshot) {
       snapshot.once('file', id);
-      if (messageIndex > snapshot.messagesOf(room)) throw new SchemaError(`a file is ahead of its room ${room}`);
+      if (messageIndex > snapshot.messagesOf(room))
+        throw new SchemaError(`the snapshot has a file attached to a message that room ${room} does not have`);
     },
     bounds: (limits) => ({ 'files.share': 43, 'files.type': 32, 'files.room': maxRoomKeyUnits(limits) }),
   };

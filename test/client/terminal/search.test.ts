@@ -56,9 +56,9 @@ test('an index that is behind is told, and an error is not hidden behind the res
     type: 'error',
     id: 'search 0 tea',
     code: 'bad-text',
-    message: 'has: takes file or link',
+    message: 'the filter has: must be has:file or has:link',
   });
-  expect(rows(failed).at(-1)).toContain('has: takes file or link');
+  expect(rows(failed).at(-1)).toContain('the filter has: must be has:file or has:link');
 });
 
 test('a file has its name, its size and a link; /save and /open mean the last one', () => {
