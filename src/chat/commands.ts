@@ -167,10 +167,13 @@ const SINCE = new Map<string, number | undefined>(
   GroupCommand.members.map((one) => [one.type, 'since' in one ? one.since : undefined]),
 );
 
-/** The minimum protocol version that the log must have enabled to accept this group; 0 for any. */
-export function versionNeededBy({ commands }: Group): number {
+/** The minimum protocol version that the log must have enabled to accept these commands; 0 for any. */
+export function versionNeededBy({ commands }: { readonly commands: readonly (Command | GroupCommand)[] }): number {
   return commands.flatMap(carriedBy).reduce((needed, { type }) => Math.max(needed, SINCE.get(type) ?? 0), 0);
 }
+
+/** A command that every version decodes, and refuses with `not-allowed` unless a gateway sends it. It only uses up a sequence number. */
+export const PLACEHOLDER: Command = { type: 'pushed', subscription: 0, result: 'done', shown: 0, ended: [] };
 
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
 const LogIdEntry = typed('log-id', {

@@ -1,4 +1,4 @@
-import { type Command, messagesNeededBy, versionNeededBy } from '../../src/chat/commands';
+import { type Command, messagesNeededBy, PLACEHOLDER, versionNeededBy } from '../../src/chat/commands';
 import { MAX_PINS_IN_ROOM, MAX_PINS_OF_ONE, Pins } from '../../src/chat/features/pins';
 import type { SessionId } from '../../src/chat/ids';
 import { BUDGETS_VERSION } from '../../src/chat/limits';
@@ -139,3 +139,13 @@ test('a room has a limit, and so has a person together with their bots', () => {
   expect(verdicts(does(world, BOB, pin(2)))).toEqual(['list-full']);
   expect(verdicts(does(world, ALICE, pin(2)))).toEqual(['ok']);
 });
+
+test.each([BUDGETS_VERSION - 1, BUDGETS_VERSION])(
+  'version %d refuses the placeholder of a pin, and applies later commands',
+  (version) => {
+    const world = World.withTwo({}, version);
+    const group = world.group(BOB, PLACEHOLDER, { type: 'join', room: 'garden' });
+    expect(versionNeededBy(group)).toBe(0);
+    expect(verdicts(world.apply(group))).toEqual(['not-allowed', 'ok']);
+  },
+);

@@ -22,6 +22,8 @@ export interface OutstandingCommand {
   readonly postedMs: number | undefined;
   /** How many times the command has been sent. */
   sends: number;
+  /** Set if a server rejected the command as too new. A placeholder is then sent under its sequence number. */
+  isTooNew?: true;
   /** Set if a session that has since ended sent the command, which may therefore be in the log already. */
   readonly before: EarlierPlace | undefined;
 }

@@ -6,7 +6,7 @@
  * before it sends them, to find out which of them were already committed.
  */
 
-import { Command, type CommandOf, carriedBy } from '../../chat/commands';
+import { Command, type CommandOf, carriedBy, PLACEHOLDER, versionNeededBy } from '../../chat/commands';
 import type { SessionId } from '../../chat/ids';
 import { isPostedMessage } from '../../chat/kinds';
 import { MAX_STRING_BYTES } from '../../chat/limits';
@@ -23,7 +23,7 @@ import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';
 import { fromRow, SchemaError, toRow } from '../../lib/schema';
 import type { AckRun, WireEvent, WireRun } from '../../protocol/wire/client';
-import { countedFrames } from '../../protocol/wire/frames';
+import { countedFrames, OLDEST_VERSION } from '../../protocol/wire/frames';
 import type { EffectQueue } from './effects';
 import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, UNCONFIRMED } from './events';
 import { Outstanding, type OutstandingCommand, type SavedCommands } from './outstanding';
@@ -31,6 +31,7 @@ import { Retry } from './retry';
 
 /** The message of the error `unconfirmed`. */
 export const MAYBE_POSTED = 'not confirmed: the message may or may not have been posted';
+const NOT_UPGRADED = 'this command is not available until all servers are upgraded and running; try again later';
 const FOR_OTHER_LOG = 'the cluster has been restored or recreated since it was written';
 /** About how many UTF-16 units of a command an error quotes. */
 const MAX_QUOTED_UNITS = 80;
@@ -312,10 +313,30 @@ export class Posts {
     this.out.emit(sends > 1 ? { ...ack, resends: sends - 1 } : ack);
   }
 
+  /**
+   * Replaces the commands that need an unfinished upgrade by placeholders, so that they do not block later ones (ADR 26). They
+   * cannot be dropped: another server may have proposed them, so only the log can decide their outcome.
+   * @param code of a server's error: `upgrading`, or `bad-request` from an old server, which cannot decode such a command
+   * @returns whether such commands explain the error
+   */
+  replaceTooNew(code: string, nowMs: number): boolean {
+    if (code !== 'upgrading' && code !== 'bad-request') return false;
+    const tooNew = this.outstanding.openSent.filter(
+      ({ command }) => versionNeededBy({ commands: [command] }) > OLDEST_VERSION,
+    );
+    if (tooNew.some(({ isTooNew }) => !isTooNew)) {
+      for (const pending of tooNew) pending.isTooNew = true;
+      this.outstanding.sendAgain();
+      this.flush(nowMs);
+    }
+    return tooNew.length > 0;
+  }
+
   onFailed(seq: number, code: string, message: string, nowMs: number): void {
     for (const refused of this.outstanding.settle(seq, 1)) {
       if (isPostCommand(refused.command)) this.openPosts -= 1;
-      if (!isSilent(refused)) this.out.emitError(code, message, refused);
+      const wasPlaceholder = refused.isTooNew && code === 'not-allowed';
+      if (!isSilent(refused)) this.out.emitError(code, wasPlaceholder ? NOT_UPGRADED : message, refused);
       this.again.arm(nowMs);
     }
   }
@@ -402,7 +423,7 @@ export class Posts {
       if (!first) return;
       const bytes = group.reduce((sum, open) => sum + open.bytes, GROUP_OVERHEAD_BYTES);
       this.owedFrames = countedFrames(bytes, this.limits.frameBytes);
-      const commands = group.map(({ command }) => command);
+      const commands = group.map(({ command, isTooNew }) => (isTooNew ? PLACEHOLDER : command));
       this.submit(first.seq, this.settledThrough, commands);
       const posts = group
         .filter((open) => isPost(open) && open.id !== '')

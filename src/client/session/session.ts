@@ -635,6 +635,7 @@ export class ClientSession {
         return this.options.onPushesDue?.();
       case 'error':
         if (message.code === 'not-open') return this.open();
+        if (message.id === 0 && this.posts.replaceTooNew(message.code, this.nowMs)) return;
         this.queries.onError(message);
         return this.outages.onProgress(this.progress);
       case 'slowed':

@@ -230,7 +230,7 @@ export class ClientRequests {
       return;
     }
     if (versionNeededBy(group) > this.parts.chat.cluster.version) {
-      // The client sends the group again, so it is applied once the upgrade is complete.
+      // The client then resends the group with placeholders instead of the new commands (ADR 26).
       const message =
         'this command is not available until all servers are upgraded; synod members shows their versions';
       this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'upgrading', message });

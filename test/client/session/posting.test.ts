@@ -157,6 +157,33 @@ describe('posting', () => {
     expect(eventsIn(script.acks(2, 1, 8).look(), 'ack')).toMatchObject([{ id: 'b', seq: 2 }]);
   });
 
+  describe.each(['upgrading', 'bad-request'])('a new command that a server rejects with %s', (code) => {
+    const error = { type: 'error', id: 0, seq: 0, code, message: 'no' } as const;
+    const rejected = () => {
+      const script = new Script().online().command({ type: 'pin', room: 'lobby', index: 1 }, 'pin').post('a');
+      script.look();
+      return script.says(error);
+    };
+
+    test('is refused through the log, and does not hold later messages', () => {
+      const script = rejected();
+      const resent = script.says(error).look();
+      expect(groupsIn(resent)).toEqual([{ session: SESSION, firstSeq: 1, texts: ['pushed', 'a'] }]);
+      expect(eventsIn(resent, 'error')).toEqual([]);
+      script.says({ type: 'failed', seq: 1, code: 'not-allowed', message: 'no', round: 3 }).acks(2, 1, 8);
+      expect(eventsIn(script.look(), 'error')).toMatchObject([
+        { id: 'pin', message: expect.stringContaining('upgraded') },
+      ]);
+      expect(eventsIn(script.says(error).look(), 'error')).toMatchObject([{ code }]);
+    });
+
+    test('is acknowledged if another server had proposed it already', () => {
+      const effects = rejected().acks(1, 2, 8).look();
+      expect(eventsIn(effects, 'ack')).toMatchObject([{ id: 'pin' }, { id: 'a' }]);
+      expect(eventsIn(effects, 'error')).toEqual([]);
+    });
+  });
+
   test('other commands are acknowledged if they have an id', () => {
     const script = new Script().online();
     script.command({ type: 'join', room: 'one' }).command({ type: 'join', room: 'two' }, 'j2').flush();
