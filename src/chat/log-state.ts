@@ -59,8 +59,8 @@ export abstract class LogState {
   protected copyOnWrite<Item extends { edition: number }>(
     items: Map<string, Item>,
     key: string,
-    copy: (item: Item, edition: number) => Item,
-    edited: { push(item: Item): void },
+    copy: (item: NoInfer<Item>, edition: number) => Item,
+    edited: { push(item: NoInfer<Item>): void },
   ): Item {
     let item = items.get(key);
     invariant(item, 'a person, session or room must exist in the chat state before it is modified');
