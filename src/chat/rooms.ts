@@ -27,7 +27,6 @@ const RecentPost = record({
   /** On the log's monotonic clock. */
   time: count,
 });
-export type RecentPost = Of<typeof RecentPost>;
 
 const FormerName = record({
   name: text,
@@ -57,7 +56,7 @@ const facts = {
   /** The retention floor: all events up to this mark are deleted. */
   floor: Mark,
   isDeleted: flag,
-  /** Always 0, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
+  /** Slow mode's minimum time between a person's posts. Only release 0.2.0 has slow mode, so this is 0 after an upgrade. */
   pauseMs: count,
   /** The room options that are turned on, in the order in which they are declared above. */
   options: listOf(RoomOption, ROOM_OPTIONS.length),
@@ -76,9 +75,8 @@ export const StoredRoom = record({
   // These lists are replaced, never mutated, so it is safe to keep a reference to one.
   /** The retention marks: checkpoints up to which the history can be deleted, in ascending order. */
   marks: listOf(Mark),
-  /** Always empty, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
+  /** Who posted recently, for slow mode. Only release 0.2.0 has slow mode, so this is empty after an upgrade. */
   recentPosts: listOf(RecentPost),
-  /** The room's moderators. */
   moderators: listOf(PersonKey),
   /** The people who are muted in this room. */
   quiet: listOf(PersonKey),
@@ -190,12 +188,6 @@ export function namesOf({ key, name, formerNames, isDeleted }: Of<typeof StoredR
   if (isConversation(key) || key === AUDIT_ROOM) return [];
   const held = formerNames.filter(({ isHeld }) => isHeld).map((former) => fold(former.name));
   return isDeleted ? held : [fold(name), ...held];
-}
-
-/** A room's name at a log position. With it, a client that catches up sees the same events as one that was connected. */
-export function nameAt({ name, formerNames }: Room, position: number): string {
-  for (const former of formerNames) if (position <= former.until) return former.name;
-  return name;
 }
 
 /** The key of the conversation between these people, in any order, or of one with themselves. */

@@ -6,17 +6,8 @@
 import { auditTerm } from '../../lib/legacy-names';
 import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
+import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../bot-owners';
 import { OwnBudgets } from '../budgets';
-import {
-  mayManageBot,
-  noSuchRoom,
-  notInRoom,
-  refuseBotMembership,
-  refuseCode,
-  refuseMuted,
-  requireModerator,
-  roomOf,
-} from '../checks';
 import {
   command,
   type DateOf,
@@ -32,15 +23,24 @@ import { HOST_ADMIN, syntheticKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { formatRooms, kindOfBot, nickName } from '../names';
 import { findPerson, noSuchPerson, refuseNick } from '../nicks';
-import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../owners';
 import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
+import {
+  mayManageBot,
+  noSuchRoom,
+  notInRoom,
+  refuseBotMembership,
+  refuseCode,
+  refuseMuted,
+  requireModerator,
+  roomOf,
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { Room } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
 import { mayRead } from '../visibility';
 import { refuseBotName, refuseOneMore } from './invitations';
-import { adminCommand, anyRoom, type Done } from './moderation';
+import { type AdminResult, adminCommand, anyRoom } from './moderation';
 import { lockOut, remove } from './people';
 
 /** How many revoked tokens of a bot the state remembers. */
@@ -56,20 +56,20 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
   const fields = { nick: text, room: withDefault(text, ''), renew: withDefault(flag, false), code: text };
   return command(type, fields, (request, { nick, room: name, renew, code }): Result => {
     const { application, state, person: owner, author } = request;
-    const known = state.people.get(state.nicks.holderOf(nick) ?? '');
-    const own = known?.role === role && mayManageBot(state, owner, known) ? known : undefined;
-    const key = own?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
+    const known = state.personNamed(nick);
+    const existing = known?.role === role && mayManageBot(state, owner, known) ? known : undefined;
+    const key = existing?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
     const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
     const isRoomWanted = !renew && (name !== '' || role === 'webhook');
     const refusal =
       refuseOwner(state, owner) ??
-      (renew ? refuseRenewal(own, role, nick) : refuseNew(request, own, nick)) ??
+      (renew ? refuseRenewal(existing, role, nick) : refuseNew(request, existing, nick)) ??
       (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseMissingRoom(owner, name)) : undefined) ??
-      // The generated key may be taken after an import, which keeps person keys but restarts round numbers. Then refuse.
-      refuseCode(state, !own && state.people.has(key) ? '' : code);
+      // After an import, the generated account key may already exist. Passing '' then forces a refusal.
+      refuseCode(state, !existing && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
-    if (own?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);
-    const bot = own
+    if (existing?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);
+    const bot = existing
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });
     giveToken(request, bot, code);
@@ -92,7 +92,7 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
   state.trimRevoked(bot, KEPT_TOKENS);
   state.setInviter(bot, owner.key);
   state.addDevice(bot, { key: unusedPasswordKey(code), name: 'token', since: application.time, lastUse: 0 });
-  // The owner may have been removed and recovered, and so may no longer be in all of the bot's private rooms.
+  // Remove the bot from private rooms that its owner is no longer in, or the new token would let the owner read them.
   removeStrayBots(application, bot.rooms.keys());
   if (!hadToken && !state.isLegacy) forgetHiddenPast(state, bot);
 }
@@ -105,28 +105,32 @@ function secretOf({ role }: Person): string {
  * Makes an admin the owner of a bot or webhook, keeping its token or URL. A webhook URL that was revoked with its owner's devices
  * works again. A revoked bot token does not, because the former owner could use it to read what was said since.
  */
-const takeOver = adminCommand('take-over-bot', { nick: text }, ({ application, state, person }, { nick }): Done => {
-  const found = findBot(state, nick);
-  if (!('key' in found)) return found;
-  const bot = state.editPerson(found.key);
-  if (bot.devices.length === 0) {
-    const key = bot.role === 'webhook' ? bot.revoked.at(-1) : undefined;
-    if (key === undefined)
-      return {
-        code: 'no-such-device',
-        message: `${bot.nick} has no ${secretOf(bot)} left to take over; /${bot.role} renew ${bot.nick} gives it a new one`,
-      };
-    state.addDevice(bot, { key, name: 'token', since: application.time, lastUse: 0 });
-  }
-  state.setInviter(bot, person.key);
-  return `took over the ${kindOfBot(bot)} ${bot.nick}`;
-});
+const takeOver = adminCommand(
+  'take-over-bot',
+  { nick: text },
+  ({ application, state, person }, { nick }): AdminResult => {
+    const found = findBot(state, nick);
+    if (!('key' in found)) return found;
+    const bot = state.editPerson(found.key);
+    if (bot.devices.length === 0) {
+      const key = bot.role === 'webhook' ? bot.revoked.at(-1) : undefined;
+      if (key === undefined)
+        return {
+          code: 'no-such-device',
+          message: `${bot.nick} has no ${secretOf(bot)} left to take over; /${bot.role} renew ${bot.nick} gives it a new one`,
+        };
+      state.addDevice(bot, { key, name: 'token', since: application.time, lastUse: 0 });
+    }
+    state.setInviter(bot, person.key);
+    return `took over the ${kindOfBot(bot)} ${bot.nick}`;
+  },
+);
 
 /** With `own`, a bot or webhook gets its own rate limits and quotas, equal to a person's. Otherwise it shares its owner's. */
 const setBudget = adminCommand(
   'set-bot-budget',
   { nick: text, own: withDefault(flag, true) },
-  ({ state }, { nick, own }): Done => {
+  ({ state }, { nick, own }): AdminResult => {
     const bot = findBot(state, nick);
     if (!('key' in bot)) return bot;
     state.table(OwnBudgets).set(bot.key, own);
@@ -146,7 +150,7 @@ function findBot(state: ChatState, nick: string): Person | Refusal {
 /** Removes a bot or webhook: its token is revoked and it leaves its rooms. Its messages stay. */
 const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Result => {
   const { application, state, person, author } = request;
-  const found = state.people.get(state.nicks.holderOf(nick) ?? '');
+  const found = state.personNamed(nick);
   if (!found || found.state === 'removed' || !mayManageBot(state, person, found))
     return notYours('bot or webhook', nick);
   application.audit(author, remove(request, state.editPerson(found.key), ''));
@@ -158,14 +162,14 @@ function refuseOwner(state: ChatState, owner: Person): Refusal | undefined {
   return refuseMuted(state, owner.key);
 }
 
-function refuseNew(request: Request, own: Person | undefined, nick: string): Refusal | undefined {
+function refuseNew(request: Request, existing: Person | undefined, nick: string): Refusal | undefined {
   const { state, person } = request;
-  if (own?.state === 'removed') return state.isLegacy ? undefined : refuseOneMore(request);
+  if (existing?.state === 'removed') return state.isLegacy ? undefined : refuseOneMore(request);
   return refuseNick(state, nick, '') ?? refuseOneMore(request) ?? refuseBotName(state, person);
 }
 
-function refuseRenewal(own: Person | undefined, role: string, nick: string): Refusal | undefined {
-  return own?.state === 'active' ? undefined : notYours(role, nick);
+function refuseRenewal(existing: Person | undefined, role: string, nick: string): Refusal | undefined {
+  return existing?.state === 'active' ? undefined : notYours(role, nick);
 }
 
 function refuseMissingRoom({ key }: Person, name: string): Refusal {
@@ -176,7 +180,7 @@ function refuseMissingRoom({ key }: Person, name: string): Refusal {
 function refuseLettingIn(state: ChatState, { key }: Person, room: Room): Refusal | undefined {
   const isPrivate = room.options.includes('invite-only');
   return (
-    (isPrivate ? requireModerator(state, room, key, 'let bots and webhooks in') : undefined) ??
+    (isPrivate ? requireModerator(state, room, key, 'add bots and webhooks') : undefined) ??
     refuseBotMembership(state, key)
   );
 }
@@ -226,7 +230,8 @@ const byAge = (a: Person, b: Person) => a.number - b.number;
 
 /** Declares a query that lists the sender's own bots or webhooks. Admins get everybody's. */
 function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
-  return query(what, BOT_ROW, {
+  return query(what, {
+    row: BOT_ROW,
     answer: (context) => {
       const { state, person, limit } = context;
       return (state.isAdmin(person) ? [...state.people.values()] : ownedBy(state, person))
@@ -239,43 +244,38 @@ function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
     format: (rows, _, dateOf) =>
       listed(
         what,
-        rows.map(
-          (row) =>
-            `${row.name}: in ${formatRooms(row, ' ')}, owned by ${row.owner || 'nobody'}, ${formatUse(row, dateOf)}`,
-        ),
+        rows,
+        (row) =>
+          `${row.name}: in ${formatRooms(row, ' ')}, owned by ${row.owner || 'nobody'}, ${formatUse(row, dateOf)}`,
       ),
   });
 }
 
 /** The bots and webhooks of the person with this nick, the oldest first. Only admins may name somebody else. */
-const owned = query(
-  'owned-bots',
-  { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
-  {
-    answer: (context) => {
-      const { state, person, name, limit } = context;
-      const owner = name === '' ? state.people.get(person) : findPerson(state, name);
-      if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
-      if (!owner) return noSuchPerson(name).message;
-      return ownedBy(state, owner.key)
-        .toSorted(byAge)
-        .slice(0, limit)
-        .map((bot) => ({
-          ...botRow(context, bot),
-          role: bot.role as 'bot' | 'webhook',
-          ownBudget: state.table(OwnBudgets).has(bot.key),
-        }));
-    },
-    format: (rows, name, dateOf) =>
-      listed(
-        name === '' ? 'your webhooks and bots' : `webhooks and bots of ${name}`,
-        rows.map(
-          (row) =>
-            `${row.name}: ${kindOfBot(row)} in ${formatRooms(row)}, ${formatUse(row, dateOf)}${row.ownBudget ? ', own budget' : ''}`,
-        ),
-      ),
+const owned = query('owned-bots', {
+  row: { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
+  answer: (context) => {
+    const { state, person, name, limit } = context;
+    const owner = name === '' ? state.people.get(person) : findPerson(state, name);
+    if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
+    if (!owner) return noSuchPerson(name).message;
+    return ownedBy(state, owner.key)
+      .toSorted(byAge)
+      .slice(0, limit)
+      .map((bot) => ({
+        ...botRow(context, bot),
+        role: bot.role as 'bot' | 'webhook',
+        ownBudget: state.table(OwnBudgets).has(bot.key),
+      }));
   },
-);
+  format: (rows, name, dateOf) =>
+    listed(
+      name === '' ? 'your webhooks and bots' : `webhooks and bots of ${name}`,
+      rows,
+      (row) =>
+        `${row.name}: ${kindOfBot(row)} in ${formatRooms(row)}, ${formatUse(row, dateOf)}${row.ownBudget ? ', own budget' : ''}`,
+    ),
+});
 
 export const bots = feature({
   commands: [

@@ -17,17 +17,6 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { type Application, type Author, type Releasing, type Request, roomOfKey } from '../application';
-import { OwnBudgets, treeOf } from '../budgets';
-import { refuseCode } from '../checks';
-import { HAS_ADMIN } from '../events';
-import { setConsumers } from '../exactly-once';
-import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
-import { endLinksOf, forget } from '../forgetting';
-import { addHostToken } from '../host-admin';
-import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
-import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
-import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
-import { findPerson, findPresent, refuseNick } from '../nicks';
 import {
   announceStopped,
   ownedBy,
@@ -36,20 +25,40 @@ import {
   roomsOfAll,
   watchForMuting,
   workingBotsOf,
-} from '../owners';
-import { type EditablePerson, isBot, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
+} from '../bot-owners';
+import { OwnBudgets, treeOf } from '../budgets';
+import { HAS_ADMIN } from '../events';
+import { setConsumers } from '../exactly-once';
+import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
+import { cancelLinksOf, forget } from '../forgetting';
+import { addHostToken } from '../host-admin';
+import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
+import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
+import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
+import { findPerson, findPresent, noSuchPerson, refuseNick } from '../nicks';
+import {
+  type EditablePerson,
+  isBot,
+  isWorkingBot,
+  MAX_DEVICES_EVER,
+  newPerson,
+  type Person,
+  PersonState,
+  Role,
+} from '../people';
+import { refuseCode } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
-import { excerpt, withReason } from '../text';
+import { formatNames, withReason } from '../text';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
-import { adminCommand, type Done, reason } from './moderation';
+import { type AdminResult, adminCommand, reason } from './moderation';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
-const MAX_TOLD_ROOMS = 768;
-/** How many `quit` events the removal of an invitation tree adds at most. The other members leave their rooms without one. */
+const MAX_NOTIFIED_ROOMS = 768;
+/** The maximum number of `quit` events when a person is removed with all their invitees. Further people leave their rooms silently. */
 const MAX_QUIT_EVENTS = 4096;
 /** The maximum number of nicks listed in a confirmation prompt. */
 const MAX_NAMED = 8;
@@ -63,23 +72,20 @@ const NOT_UPGRADED: Refusal = {
 const setRole = adminCommand(
   'role',
   { who: text, role: oneOf(['admin', 'member']) },
-  (request, { who, role }): Done => {
+  (request, { who, role }): AdminResult => {
     const { application, state } = request;
-    const found = findPerson(state, who) ?? unknown(who);
-    if (!('key' in found)) return found;
+    const found = findPerson(state, who);
+    if (!found) return noSuchPerson(who);
     const refusal =
-      refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLast(state, found));
+      refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLastAdmin(state, found));
     if (refusal) return refusal;
     // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
     if (role === 'member' && found.role === 'admin') {
-      endLinksOf(application, found.key);
+      cancelLinksOf(application, found.key);
       disownInvitees(state, found);
     }
     const bots = ownedBy(state, found.key);
-    const announceMuted = watchForMuting(
-      application,
-      bots.map(({ key }) => key),
-    );
+    const announceMuted = watchForMuting(application, bots);
     state.setRights(state.editPerson(found.key), role);
     announceMuted(request.author, `its owner, ${found.nick}, is no longer an admin`);
     if (role === 'admin') state.editPerson(found.key).muted = '';
@@ -88,21 +94,21 @@ const setRole = adminCommand(
   },
 );
 
-/** When an admin loses the role, makes each of their invitees the root of an invitation tree. Otherwise all would share one quota. */
+/** When an admin loses the role, gives each person whom they invited an independent quota. Otherwise all would share one member's quota. */
 function disownInvitees(state: ChatState, admin: Person): void {
   if (!state.isLegacy)
     for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
 }
 
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
-const recover = adminCommand('recover', { nick: text, code: text }, (request, { nick, code }): Done => {
+const recover = adminCommand('recover', { nick: text, code: text }, (request, { nick, code }): AdminResult => {
   const { application, state, person, author } = request;
-  const found = findPerson(state, nick) ?? unknown(nick);
-  if (!('key' in found)) return found;
+  const found = findPerson(state, nick);
+  if (!found) return noSuchPerson(nick);
   if (found.key === person.key) {
     return {
       code: 'last-device',
-      message: 'that would lock you out; remove a lost device of yours with /devices remove',
+      message: 'recovering your own account would lock you out; remove a lost device with /devices remove',
     };
   }
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
@@ -110,13 +116,17 @@ const recover = adminCommand('recover', { nick: text, code: text }, (request, { 
   return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, by);
 });
 
-/** Removes a person but keeps their messages and nick. An anonymous user, or an invitee who never joined, is forgotten entirely. */
-const removePerson = adminCommand('remove-person', { who: text, text: reason }, (request, { who, text }): Done => {
-  const { state } = request;
-  const found = findPerson(state, who) ? findPresent(state, who) : unknown(who);
-  if (!('key' in found)) return found;
-  return refuseLast(state, found) ?? remove(request, state.editPerson(found.key), text);
-});
+/** Removes a person but keeps their messages and nick. The account of an anonymous user, or of an invitee who never joined, is deleted. */
+const removePerson = adminCommand(
+  'remove-person',
+  { who: text, text: reason },
+  (request, { who, text }): AdminResult => {
+    const { state } = request;
+    const found = findPresent(state, who);
+    if (!('key' in found)) return found;
+    return refuseLastAdmin(state, found) ?? remove(request, state.editPerson(found.key), text);
+  },
+);
 
 /**
  * Removes a person, everybody whom they invited directly or indirectly, and all their bots and webhooks. Invitees who are admins
@@ -126,12 +136,13 @@ const removePerson = adminCommand('remove-person', { who: text, text: reason }, 
 const removeWithInvitees = adminCommand(
   'remove-with-invitees',
   { who: text, text: reason, confirmed: withDefault(flag, false) },
-  (request, { who, text, confirmed }): Done => {
+  (request, { who, text, confirmed }): AdminResult => {
     const { state } = request;
-    const root = findPerson(state, who) ?? unknown(who);
-    if (!('key' in root)) return root;
-    if (root.key === request.person.key) return { code: 'last-device', message: 'ask another admin to remove you' };
-    const refusal = refuseLast(state, root);
+    const root = findPerson(state, who);
+    if (!root) return noSuchPerson(who);
+    if (root.key === request.person.key)
+      return { code: 'last-device', message: 'you cannot remove yourself; ask another admin' };
+    const refusal = refuseLastAdmin(state, root);
     if (refusal) return refusal;
     const tree = treeOf(state, root.key, ({ role }) => role !== 'admin').toSorted();
     const present = tree.map((key) => state.people.get(key) as Person).filter((one) => one.state !== 'removed');
@@ -140,24 +151,21 @@ const removeWithInvitees = adminCommand(
       .filter(({ key }) => key !== root.key)
       .map(({ nick }) => nick)
       .sort();
-    const what = `${root.nick} with ${counted(invitees.length, 'invitee')}, ${counted(bots.filter(({ role }) => role === 'bot').length, 'bot')} and ${counted(bots.filter(({ role }) => role === 'webhook').length, 'webhook')}`;
+    const countOf = (role: Role) => counted(bots.filter((bot) => bot.role === role).length, role);
+    const what = `${root.nick} with ${counted(invitees.length, 'invitee')}, ${countOf('bot')} and ${countOf('webhook')}`;
     if (confirmed) {
       removeAll(request, [...bots, ...present], text);
       return `removed ${what}`;
     }
-    const named = formatNames([...invitees, ...bots.map(({ nick }) => nick)]);
+    const named = formatNames([...invitees, ...bots.map(({ nick }) => nick)], MAX_NAMED);
     return { code: 'needs-confirmation', message: withReason(`this would remove ${what}`, named) };
   },
 );
 
-function formatNames(nicks: readonly string[]): string {
-  return [...nicks.slice(0, MAX_NAMED), ...(nicks.length > MAX_NAMED ? ['…'] : [])].join(', ');
-}
-
 /** Removes many people from the chat at once, with a bounded number of events and one pass over each room. */
 function removeAll(request: Request, people: readonly Person[], text: string): void {
   const { application, state, author } = request;
-  const working = people.filter((one) => isBot(one) && one.devices.length > 0);
+  const working = people.filter(isWorkingBot);
   const formerRooms = new Map(people.map((one) => [one.key, formerRoomsOf(state, one)]));
   const rooms = roomsOfAll(people);
   const inhabited = new Set(
@@ -171,13 +179,7 @@ function removeAll(request: Request, people: readonly Person[], text: string): v
     (bot) => [...bot.rooms.keys()].filter((key) => inhabited.has(key)),
   );
   const quit = { kind: 'quit', text: `was removed by ${author.nick}` } as const;
-  removeMembers(
-    application,
-    rooms,
-    ({ key }) => formerRooms.has(key),
-    () => quit,
-    MAX_QUIT_EVENTS,
-  );
+  removeMembers(application, rooms, MAX_QUIT_EVENTS, ({ key }) => (formerRooms.has(key) ? quit : undefined));
   release(request, new Set(formerRooms.keys()));
   for (const [key, former] of formerRooms) {
     // An invitee who never joined may already have been forgotten when their inviter was removed earlier in this loop.
@@ -188,7 +190,7 @@ function removeAll(request: Request, people: readonly Person[], text: string): v
 /** Removes a person from the chat. @returns the text for the audit room */
 export function remove(request: Request, person: EditablePerson, text: string): string {
   const { application, state, author } = request;
-  if (isBot(person) && person.devices.length > 0 && person.inviter !== request.person.key)
+  if (isWorkingBot(person) && person.inviter !== request.person.key)
     announceStopped(application, author, [person], () => `${author.nick} removed it`);
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
@@ -203,10 +205,13 @@ function expel(
   text: string,
   formerRooms: Person['formerRooms'],
 ): void {
-  const told: Refusal = { code: 'removed', message: withReason(`${author.nick} has removed you from this chat`, text) };
+  const refusal: Refusal = {
+    code: 'removed',
+    message: withReason(`${author.nick} has removed you from this chat`, text),
+  };
   const why = `was removed by ${author.nick}`;
-  if (person.until > 0) return forget(application, person, why, told);
-  lockOut(application, person, told);
+  if (person.until > 0) return forget(application, person, why, refusal);
+  lockOut(application, person, refusal);
   person.formerRooms = formerRooms;
   person.away = '';
   setConsumers(state, person, []);
@@ -230,7 +235,10 @@ function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms
   return Array.from(rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
 }
 
-/** Announces that a person's bots stop. Call it before `lockOut` revokes their tokens. @param what completes `its owner, cleo, …` */
+/**
+ * Posts notices that a person's bots stop working. Call it before their tokens are revoked. @param what happened to the owner,
+ * such as "was removed"
+ */
 function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
   const why = (bot: Person) =>
     `its owner, ${nick}, ${what}. An admin can restore it with ${bot.role === 'webhook' ? '/webhook take-over' : '/bot renew'} ${bot.nick}`;
@@ -241,27 +249,29 @@ function announceOwnerGone(application: Application, by: Author, { key, nick }: 
 const erasePerson = adminCommand(
   'erase-person',
   { who: text, confirmed: withDefault(flag, false) },
-  (request, { who, confirmed }): Done => {
+  (request, { who, confirmed }): AdminResult => {
     const { application, state } = request;
-    const found = findPerson(state, who) ?? unknown(who);
-    if (!('key' in found)) return found;
+    const found = findPerson(state, who);
+    if (!found) return noSuchPerson(who);
     const { key, nick, number } = found;
     const written = counted(
       state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages),
       auditTerm(state, 'message'),
     );
-    if (key === request.person.key) return { code: 'last-device', message: 'ask another admin to erase you' };
+    if (key === request.person.key)
+      return { code: 'last-device', message: 'you cannot erase yourself; ask another admin' };
     if (!confirmed) {
       const message = `${nick} has written ${written}; this would remove ${nick}, and erase all of them for everybody`;
       const bots = state.isLegacy ? [] : workingBotsOf(state, key).map((bot) => bot.nick);
       return {
         code: 'deletes-messages',
-        message: bots.length > 0 ? `${message}; these webhooks and bots would stop: ${formatNames(bots)}` : message,
+        message:
+          bots.length > 0 ? `${message}; these webhooks and bots would stop: ${formatNames(bots, MAX_NAMED)}` : message,
       };
     }
     // Emit an event in the person's rooms, so that clients stop showing the person's messages.
     const rooms = new Set(state.memberships(key).map(({ room }) => room));
-    for (const room of [...rooms].slice(0, MAX_TOLD_ROOMS).flatMap((one) => state.roomsByKey.get(one) ?? [])) {
+    for (const room of [...rooms].slice(0, MAX_NOTIFIED_ROOMS).flatMap((one) => state.roomsByKey.get(one) ?? [])) {
       if (!room.isDeleted) application.addAbout(room, found, { kind: 'erased', person: number }, request.author.number);
     }
     if (found.state !== 'removed') remove(request, state.editPerson(key), '');
@@ -280,7 +290,7 @@ const erased = event('erased', {
 /** A request authorized by a server's key: make `nick` an admin with a new one-time code, or issue a host admin token (host-admin.ts). */
 export const Rescue = record({
   nick: Name,
-  code: textLike(CODE_HASH, 'the hash of a code'),
+  code: textLike(CODE_HASH, 'the hash of a one-time code'),
   /** If set, the request succeeds only while the cluster has no admin and nobody has joined with this nick. */
   isFirst: optional(flag),
 });
@@ -364,11 +374,8 @@ function recoverPerson(
 export function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
   const { state } = application;
   for (const { id } of state.sessionsOf(person.key)) application.end(state.edit(id), refusal);
-  state.revokeDevices(
-    person,
-    person.devices.map(({ key }) => key),
-  );
-  endLinksOf(application, person.key);
+  state.revokeDevices(person, person.devices);
+  cancelLinksOf(application, person.key);
   const message = `this token was revoked together with the devices of its owner, ${person.nick}; an admin can renew it`;
   for (const { key } of workingBotsOf(state, person.key))
     lockOut(application, state.editPerson(key), { code: 'device-removed', message });
@@ -376,13 +383,6 @@ export function lockOut(application: Application, person: EditablePerson, refusa
 
 function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
   return roomsByKey.get(room)?.options.includes('invite-only') ?? false;
-}
-
-function unknown(who: string): Refusal {
-  return {
-    code: 'no-such-person',
-    message: `nobody has the username ${excerpt(who)}; synod people list, or /people list, shows everybody`,
-  };
 }
 
 function refuseNonMember({ nick, role }: Person): Refusal | undefined {
@@ -396,7 +396,7 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
     : undefined;
 }
 
-function refuseLast(state: ChatState, { key, nick }: Person): Refusal | undefined {
+function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
   // An admin without a device cannot take over: they may be waiting on a link from this admin, which would now be cancelled.
   const canTakeOver = (other: string) => other !== key && state.people.get(other)?.devices.length !== 0;
   if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
@@ -405,7 +405,8 @@ function refuseLast(state: ChatState, { key, nick }: Person): Refusal | undefine
 
 /** Refuses to promote an invitee whose link a non-admin created, because that member could use the link and become admin. */
 function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person): Refusal | undefined {
-  if (now === 'removed') return { code: 'no-such-person', message: `${nick} was removed; recover them first` };
+  if (now === 'removed')
+    return { code: 'no-such-person', message: `${nick} was removed; /people recover ${nick} restores the account` };
   if (now === 'active' || codeBy === '' || state.isAdmin(codeBy)) return undefined;
   return {
     code: 'no-such-person',
@@ -458,7 +459,8 @@ function maySee({ state, person, device }: QueryContext): boolean {
 const NOT_ADMIN = 'only admins may see account details';
 
 /** Lists all accounts sorted by nick, one page at a time, starting after the nick in `name`. */
-const accounts = query('accounts', ACCOUNT_ROW, {
+const accounts = query('accounts', {
+  row: ACCOUNT_ROW,
   answer: (context) => {
     if (!maySee(context)) return NOT_ADMIN;
     const [{ state }, after] = [context, fold(context.name)];
@@ -469,42 +471,33 @@ const accounts = query('accounts', ACCOUNT_ROW, {
   },
   scans: (context) => (maySee(context) ? context.state.people.size : 0),
   format: (rows, _, dateOf) => [
-    ...listed(
-      'people',
-      rows.map((row) => formatAccount(row, dateOf)),
-    ),
+    ...listed('people', rows, (row) => formatAccount(row, dateOf)),
     ...(rows.length === PEOPLE_ROWS ? [`more: /people list ${rows.at(-1)?.name}`] : []),
   ],
 });
 
 /** Returns one row with the details of a person. `invited`: the nicks of the people whom they invited. */
-const account = query(
-  'account',
-  { ...ACCOUNT_ROW, formerNicks: listOf(text), invited: listOf(text), devices: listOf(record(DEVICE_ROW)) },
-  {
-    answer: (context) => {
-      if (!maySee(context)) return NOT_ADMIN;
-      const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
-      if (!person) return unknown(name).message;
-      const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key))
-        .sort()
-        .slice(0, PEOPLE_ROWS);
-      return [
-        { ...accountRow(state, person), formerNicks: person.formerNicks, invited, devices: deviceRows(state, person) },
-      ];
-    },
-    format: (rows, _, dateOf) =>
-      rows.flatMap((row) => [
-        formatAccount(row, dateOf),
-        ...(row.formerNicks.length > 0 ? [`earlier usernames: ${row.formerNicks.join(', ')}`] : []),
-        `has invited: ${row.invited.join(', ') || 'nobody'}`,
-        ...listed(
-          'devices',
-          row.devices.map((device) => `${device.name}: ${formatDeviceUse(device, dateOf)}`),
-        ),
-      ]),
+const account = query('account', {
+  row: { ...ACCOUNT_ROW, formerNicks: listOf(text), invited: listOf(text), devices: listOf(record(DEVICE_ROW)) },
+  answer: (context) => {
+    if (!maySee(context)) return NOT_ADMIN;
+    const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
+    if (!person) return noSuchPerson(name).message;
+    const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key))
+      .sort()
+      .slice(0, PEOPLE_ROWS);
+    return [
+      { ...accountRow(state, person), formerNicks: person.formerNicks, invited, devices: deviceRows(state, person) },
+    ];
   },
-);
+  format: (rows, _, dateOf) =>
+    rows.flatMap((row) => [
+      formatAccount(row, dateOf),
+      ...(row.formerNicks.length > 0 ? [`earlier usernames: ${row.formerNicks.join(', ')}`] : []),
+      `has invited: ${row.invited.join(', ') || 'nobody'}`,
+      ...listed('devices', row.devices, (device) => `${device.name}: ${formatDeviceUse(device, dateOf)}`),
+    ]),
+});
 
 export const people = feature({
   commands: [setRole, internal(recover), removePerson, erasePerson, since(BUDGETS_VERSION, removeWithInvitees)],

@@ -1,7 +1,7 @@
 /** Reactions: an emoji or a short word below a message. */
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
-import { messageIn, notInRoom, refuseInRoom, roomOrConversation } from '../checks';
 import { command, event, feature, type Happened, type Result } from '../feature';
+import { messageIn, notInRoom, refuseInRoom, roomOrConversation } from '../preconditions';
 import { refuseText } from '../text';
 
 /** The maximum length of a reaction. It fits the longest emoji, and the names of custom emoji from Slack. */
@@ -79,7 +79,7 @@ function without(all: readonly Reaction[], emoji: string, who: Who): readonly Re
   });
 }
 
-/** Falls back to the nick, because imported authors may have no person number. */
+/** Falls back to the nick, because imported authors may have no numeric account ID. */
 function isSamePerson(one: Who, other: Who): boolean {
   return (one.author ?? one.nick) === (other.author ?? other.nick);
 }

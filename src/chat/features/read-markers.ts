@@ -2,11 +2,11 @@
 
 import { count, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 import { BOTS_FACTOR, botsInBudget, payerOf, totalOf } from '../budgets';
-import { noSuchMessage, notInRoom, roomOrConversation } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people';
+import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
 import { conversationOf, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
@@ -27,7 +27,7 @@ export type ReadMarker = Of<typeof ReadMarker>;
 
 /** The maximum number of read markers per person. Beyond that, the least recently changed marker is evicted. */
 export const MAX_MARKERS_OF_ONE = 256;
-/** The maximum number of read markers in the cluster, under the rules of release 0.2.0. */
+/** The maximum number of read markers in the cluster, in 0.2.0 compatibility mode. */
 export const LEGACY_MAX_MARKERS = 200_000;
 
 /** How far one person has read in each room. */
@@ -43,24 +43,20 @@ export class ReadMarkers implements Table<MarkersOf> {
       if (new Set(markers.map(({ room }) => room)).size < markers.length)
         throw new SchemaError(`the snapshot has a read marker of ${key} in a room twice`);
       if (markers.some(({ room, index }) => index > snapshot.messagesOf(room)))
-        throw new SchemaError(`a read marker of ${key} is ahead of its room`);
+        throw new SchemaError(`the snapshot has a read marker of ${key} beyond the last message of its room`);
     },
     bounds: (limits) => ({ 'markers.markers': MAX_MARKERS_OF_ONE, 'markers.markers.room': maxRoomKeyUnits(limits) }),
   };
 
   /** The markers of each person. People and markers are both ordered by last change. The lists are replaced, never mutated. */
   private readonly byKey = new Map<PersonKey, readonly ReadMarker[]>();
-  private count = 0;
+  /** How many markers all people have together. */
+  size = 0;
 
   constructor(private readonly state: ChatState) {}
 
   restore(rows: readonly MarkersOf[]): void {
     for (const { key, markers } of rows) this.put(key, markers);
-  }
-
-  /** How many markers all people have together. */
-  get size(): number {
-    return this.count;
   }
 
   rows(): readonly MarkersOf[] {
@@ -78,7 +74,7 @@ export class ReadMarkers implements Table<MarkersOf> {
     // Removing the entry first moves the person to the end of the table.
     this.put(key, []);
     this.put(key, [...known.filter((marker) => marker.room !== room), { room, index }].slice(-max));
-    if (this.state.isLegacy && this.count > LEGACY_MAX_MARKERS) this.evictOldest();
+    if (this.state.isLegacy && this.size > LEGACY_MAX_MARKERS) this.evictOldest();
     this.state.note(`${key} read ${room} ${index}`);
     this.state.table(Pushes).touch(key);
   }
@@ -98,14 +94,14 @@ export class ReadMarkers implements Table<MarkersOf> {
     for (const key of conversationOf(room)) this.put(key, this.of(key).filter(isKept));
   }
 
-  /** Under the rules of release 0.2.0, a full table evicts the oldest marker of the person who read least recently. */
+  /** In 0.2.0 compatibility mode, a full table evicts the oldest marker of the person who read least recently. */
   private evictOldest(): void {
     const [key = ''] = this.byKey.keys();
     this.put(key, this.of(key).slice(1));
   }
 
   private put(key: PersonKey, markers: readonly ReadMarker[]): void {
-    this.count += markers.length - this.of(key).length;
+    this.size += markers.length - this.of(key).length;
     if (markers.length > 0) this.byKey.set(key, markers);
     else this.byKey.delete(key);
   }
@@ -119,7 +115,7 @@ const read = command('read', { room: text, index: count }, ({ state, person }, {
   state.table(ReadMarkers).advance(person.key, { room: room.key, index }, maxMarkersOf(state, person.key));
 });
 
-/** An account's limit of read markers. Once bots that share a budget have too many in total, a new marker evicts the bot's own oldest. */
+/** An account's limit of read markers. Once the bots of one owner have too many in total, a bot's new marker evicts its oldest. */
 function maxMarkersOf(state: ChatState, key: PersonKey): number {
   const countOf = (account: PersonKey) => state.table(ReadMarkers).of(account).length;
   const isFull =
@@ -128,23 +124,16 @@ function maxMarkersOf(state: ChatState, key: PersonKey): number {
 }
 
 /** Returns the index of the last message read in each room, in the order in which the rooms were last read. */
-const markers = query(
-  'markers',
-  { room: text, index: count },
-  {
-    answer: ({ state, person }) =>
-      state
-        .table(ReadMarkers)
-        .of(person)
-        .filter(({ room }) => mayRead(state, person, room))
-        .map(({ room, index }) => ({ room: state.nameFor(person, room), index })),
-    format: (rows) =>
-      listed(
-        'how far you have read',
-        rows.map(({ room, index }) => `${room}: message ${index}`),
-      ),
-  },
-);
+const markers = query('markers', {
+  row: { room: text, index: count },
+  answer: ({ state, person }) =>
+    state
+      .table(ReadMarkers)
+      .of(person)
+      .filter(({ room }) => mayRead(state, person, room))
+      .map(({ room, index }) => ({ room: state.nameFor(person, room), index })),
+  format: (rows) => listed('how far you have read', rows, ({ room, index }) => `${room}: message ${index}`),
+});
 
 export const readMarkers = feature({ commands: [internal(read)], queries: [markers], tables: [ReadMarkers] });
 
@@ -158,12 +147,8 @@ export interface OwnRoom {
 
 /** The rooms that a person is in, plus their conversations that have unread messages. */
 export function listOwnRooms(state: ChatState, key: PersonKey): readonly OwnRoom[] {
-  const read = new Map(
-    state
-      .table(ReadMarkers)
-      .of(key)
-      .map(({ room, index }) => [room, index]),
-  );
+  const markers = state.table(ReadMarkers).of(key);
+  const read = new Map(markers.map(({ room, index }) => [room, index]));
   const stateOf = (room: string) => {
     const messages = state.roomsByKey.get(room)?.messages ?? 0;
     return { name: state.nameFor(key, room), messages, read: read.get(room) ?? 0 };

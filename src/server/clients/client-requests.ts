@@ -194,7 +194,7 @@ export class ClientRequests {
       return refuse('bad-request', `one request can have at most ${MAX_SUBMITTED} commands`);
     }
     if (versionNeededBy(group) > this.context.chat.cluster.version) {
-      // The client sends the group again, so it is applied once the upgrade is complete.
+      // The client then resends the group with placeholders instead of the new commands (ADR 26).
       const message =
         'this command is not available until all servers are upgraded; synod members shows their versions';
       return refuse('upgrading', message);
