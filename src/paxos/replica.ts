@@ -40,7 +40,7 @@ import { type ReplicaView, viewOf } from './view';
  */
 export class Replica {
   // `invariants.ts` and tests read these.
-  /** @internal */ readonly parts: Parts;
+  /** @internal */ readonly context: ReplicaContext;
   /** @internal */ acceptor!: Acceptor;
   /** @internal */ proposer!: Proposer;
   /** @internal */ learner!: Learner;
