@@ -106,7 +106,7 @@ describe('a rule sees what breaks it', () => {
     [
       'server/core.ts',
       `import { Journal } from '../store/journal/journal';`,
-      'server may import only storage, work of store/journal',
+      'server may import only storage, file-tasks of store/journal',
     ],
     ['server/core.ts', `const late = import('../cli/server');`, 'server may not import cli'],
     ['server/core.ts', `type Late = import('../cli/server').Server;`, 'server may not import cli'],

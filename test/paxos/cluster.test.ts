@@ -203,7 +203,9 @@ describe('the checks themselves', () => {
     expect(broken(({ replica }) => Object.assign(replica.context.memory.log, { firstRound: 9 }))).toThrow(
       /uncommitted round \d+ was truncated/,
     );
-    expect(broken(({ replica }) => replica.context.memory.promise(ballot(9, 2)))).toThrow(/promised another ballot/);
+    expect(broken(({ replica }) => replica.context.memory.promise(ballot(9, 2)))).toThrow(
+      /promise must be its own ballot/,
+    );
     expect(broken(({ replica }) => replica.context.memory.become('recovering', 2))).toThrow(
       /a non-voter must be a follower/,
     );

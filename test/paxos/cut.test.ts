@@ -43,7 +43,7 @@ describe('a log that is cut', () => {
 
   test('can be cut up to the last committed round, and no further', () => {
     const bench = full();
-    expect(() => bench.replica.cut(6, bench.nowMs)).toThrow(/round 6 is not committed/);
+    expect(() => bench.replica.cut(6, bench.nowMs)).toThrow(/at round 6: only rounds below 5 are committed/);
     bench.cut(5);
     expect(bench.committed).toEqual([]);
     expect(bench.replica.context.memory.log.get(5)?.value).toEqual(bytes('v5'));

@@ -85,7 +85,7 @@ describe('the log', () => {
     log.set(accepted(100, ballot(1, 1), 'a'));
     expect([log.committed, log.end, log.get(99), log.get(100)?.round]).toEqual([100, 101, undefined, 100]);
     expect(log.page(0, TEST_LIMITS).accepted).toHaveLength(1);
-    expect(() => log.set(accepted(99, ballot(1, 1), 'b'))).toThrow(/cut/);
+    expect(() => log.set(accepted(99, ballot(1, 1), 'b'))).toThrow(/truncated/);
   });
 });
 
@@ -155,7 +155,7 @@ describe('the memory', () => {
       vector: [1, 1, 1],
       voteSummary: [],
     } as const;
-    expect(() => new Memory(0, 5, { state, first: 0, accepted: [] })).toThrow(/3 servers, the cluster has 5/);
+    expect(() => new Memory(0, 5, { state, first: 0, accepted: [] })).toThrow(/3 servers, but the cluster has 5/);
     const lacking = { state: { ...state, committed: 1 }, first: 0, accepted: [] };
     expect(() => new Memory(0, 3, lacking)).toThrow(/not here/);
   });
