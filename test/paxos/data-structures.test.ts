@@ -157,7 +157,7 @@ describe('the memory', () => {
     } as const;
     expect(() => new Memory(0, 5, { state, first: 0, accepted: [] })).toThrow(/3 servers, but the cluster has 5/);
     const lacking = { state: { ...state, committed: 1 }, first: 0, accepted: [] };
-    expect(() => new Memory(0, 3, lacking)).toThrow(/not here/);
+    expect(() => new Memory(0, 3, lacking)).toThrow(/missing from the log/);
   });
 
   test('ignores entries of a crash vector that is too long', () => {

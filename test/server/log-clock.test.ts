@@ -159,7 +159,9 @@ describe.each([1, 3])('most clocks of %d are wrong', (count) => {
     cluster.pass(2 * HOUR_MS);
     expect(cluster.error).toEqual([0, 0]);
     const how = aheadMs > 0 ? ['ahead', 'back'] : ['back', 'ahead'];
-    const said = how.map((where) => `the clocks of most servers jumped 60 days ${where}: new messages get the new time`);
+    const said = how.map(
+      (where) => `the clocks of most servers jumped 60 days ${where}: new messages get the new time`,
+    );
     const warnings = [cluster.server(1), cluster.server(count)].map((server) => server.warnings);
     expect(warnings[0]).toContainEqual(expect.stringContaining(said[0] ?? ''));
     expect(warnings[1]).toContainEqual(expect.stringContaining(said[1] ?? ''));
