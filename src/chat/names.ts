@@ -13,13 +13,13 @@
 
 import { counted } from '../lib/format';
 import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../lib/generated/name-data';
-import { rememberingLast } from '../lib/remembering';
+import { memoizeLast } from '../lib/memoize';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import type { Refusal } from './refusals';
 
 const ASCII = /^[\0-\x7f]*$/;
 const GOOD_START = /^[\p{L}\p{N}]/u;
-/** A mark that is not on a letter or digit, the same mark twice, or more than four (UTS #39, 5.4). */
+/** Matches invalid combining marks: one that follows punctuation, the same one twice, or more than four in a row (UTS #39, 5.4). */
 const BAD_MARKS = /[_.-]\p{M}|(\p{Mn})\1|\p{Mn}{5}/u;
 /** The dot above `i` and `j`: names that differ only in it look alike. */
 const DOT_OF_I_AND_J = /(?<=[lj]\p{M}*)\u0307/gu;
@@ -27,7 +27,8 @@ const DOT_OF_I_AND_J = /(?<=[lj]\p{M}*)\u0307/gu;
 /** Longer texts, in UTF-16 units, cannot be names and are not folded: that would take too long. */
 const MAX_COMPARED_UNITS = 1024;
 
-type Verdict = { readonly name: string } | { readonly problem: string };
+/** The result of validating a name: either its normalized form, or what is wrong with it. */
+type Verdict = { readonly name?: string; readonly problem?: string };
 
 /** The room that is used when the user names none. */
 export const DEFAULT_ROOM = 'lobby';
@@ -83,22 +84,22 @@ export function isService(name: string): boolean {
 
 /** The display form of a room name: normalized and without the leading `#`; undefined if the name is invalid. */
 export function roomName(text: string, limits: ChatLimits): string | undefined {
-  return nameOf(judgeRoom(text, limits));
+  return validateRoom(text, limits).name;
 }
 
 /** The normalized display form of a nick; undefined if the nick is invalid. */
 export function nickName(text: string, limits: ChatLimits): string | undefined {
-  return nameOf(judgeNick(text, limits));
+  return validateNick(text, limits).name;
 }
 
 /** Says why a name is not valid for a room. */
 export function badRoom(text: string, limits: ChatLimits): Refusal {
-  return { code: 'bad-room', message: `a room name ${problemOf(judgeRoom(text, limits))}` };
+  return { code: 'bad-room', message: `a room name ${validateRoom(text, limits).problem ?? 'is valid'}` };
 }
 
 /** Says why a nick is not valid. */
 export function badNick(text: string, limits: ChatLimits): Refusal {
-  return { code: 'bad-nick', message: `a username ${problemOf(judgeNick(text, limits))}` };
+  return { code: 'bad-nick', message: `a username ${validateNick(text, limits).problem ?? 'is valid'}` };
 }
 
 /** Case-folds a name for comparison, in every script. `ß` equals `ss`. */
@@ -159,14 +160,14 @@ export function matches(mask: string, text: string): boolean {
 
 // ---- Valid names --------------------------------------------------------------------------------------------------
 
-function judgeRoom(text: string, limits: ChatLimits): Verdict {
-  return judge(text.startsWith('#') ? text.slice(1) : text, limits);
+function validateRoom(text: string, limits: ChatLimits): Verdict {
+  return validateName(text.startsWith('#') ? text.slice(1) : text, limits);
 }
 
 /** Nicks have stricter rules than room names, because a letter from another script could be used to impersonate somebody. */
-function judgeNick(text: string, limits: ChatLimits): Verdict {
-  const verdict = judge(text, limits);
-  if ('problem' in verdict) return verdict;
+function validateNick(text: string, limits: ChatLimits): Verdict {
+  const verdict = validateName(text, limits);
+  if (verdict.name === undefined) return verdict;
   if (!isInOneScript(verdict.name)) {
     return { problem: 'cannot mix scripts, except Latin with Chinese, Japanese or Korean' };
   }
@@ -180,7 +181,7 @@ function serviceLike(nick: string): string | undefined {
   return SERVICES.find((service) => skeletons.includes(skeletonOf(service)));
 }
 
-function judge(text: string, limits: ChatLimits): Verdict {
+function validateName(text: string, limits: ChatLimits): Verdict {
   if (text === '') return { problem: 'cannot be empty' };
   const tooLong = { problem: `can have at most ${limits.nameChars} characters` };
   // Checked first, so that nobody can make a server normalize a long text.
@@ -194,15 +195,7 @@ function judge(text: string, limits: ChatLimits): Verdict {
   return [...name].length <= limits.nameChars ? { name } : tooLong;
 }
 
-function nameOf(verdict: Verdict): string | undefined {
-  return 'name' in verdict ? verdict.name : undefined;
-}
-
-function problemOf(verdict: Verdict): string {
-  return 'problem' in verdict ? verdict.problem : 'is valid';
-}
-
-/** Names the first bad character. Outside of printable ASCII it is written as `U+XXXX`, because it may be invisible. */
+/** Reports the first invalid character. Outside of printable ASCII it is written as `U+XXXX`, because it may be invisible. */
 function badCharacter(text: string, isBad: (character: string) => boolean): Verdict {
   const found = [...text].find(isBad) ?? text;
   const code = `U+${(found.codePointAt(0) as number).toString(16).toUpperCase().padStart(4, '0')}`;
@@ -273,10 +266,10 @@ function parseLooks(table: string): ReadonlyMap<string, string> {
 }
 
 /** Maps each character to the representative of all its lookalikes, in either case. A character without an entry maps to itself. */
-const prototypes = /* @__PURE__ */ rememberingLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
+const prototypes = /* @__PURE__ */ memoizeLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
 
 /** Maps a character to its lookalike in the case in which it is written, where that differs from `prototypes`. */
-const prototypesAsShown = /* @__PURE__ */ rememberingLast<void, ReturnType<typeof parseLooks>>(() =>
+const prototypesAsShown = /* @__PURE__ */ memoizeLast<void, ReturnType<typeof parseLooks>>(() =>
   parseLooks(LOOKS_AS_SHOWN),
 );
 

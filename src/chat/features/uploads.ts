@@ -23,12 +23,12 @@ import {
 import { type Application, type Releasing, type Request, roomOfKey } from '../application';
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../attachments';
 import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
-import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../checks';
 import { command, feature, internal, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { isConversation } from '../names';
-import { isBot, type Person } from '../people';
+import type { Person } from '../people';
+import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits } from '../rooms';
@@ -53,7 +53,7 @@ export const StoredFile = record({
   id: FileId,
   /** A numeric ID that identifies the file in the history, and is never reused. */
   number: count,
-  /** The person number of the uploader. */
+  /** The numeric account ID of the uploader. */
   author: count,
   /** The account whose quota the file counts against: the uploader's key, or a constant shared by all anonymous users. */
   share: text,
@@ -102,7 +102,8 @@ export class Files implements Table<StoredFile>, Releasing {
     row: StoredFile,
     check({ id, room, messageIndex }, snapshot) {
       snapshot.once('file', id);
-      if (messageIndex > snapshot.messagesOf(room)) throw new SchemaError(`a file is ahead of its room ${room}`);
+      if (messageIndex > snapshot.messagesOf(room))
+        throw new SchemaError(`the snapshot has a file attached to a message that room ${room} does not have`);
     },
     bounds: (limits) => ({ 'files.share': 43, 'files.type': 32, 'files.room': maxRoomKeyUnits(limits) }),
   };
@@ -277,8 +278,7 @@ const share = command(
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
     state.edit(request.author.session).messages += 1;
-    const bot = isBot(person) || undefined;
-    request.emit(room, { kind: 'message', text, target: sent.target, bot, file: file && attachmentOf(file, sent) });
+    request.emit(room, { kind: 'message', text, target: sent.target, file: file && attachmentOf(file, sent) });
     if (file) state.table(Files).set({ ...file, room: key, messageIndex: room.messages });
   },
 );
@@ -322,9 +322,8 @@ export function applyChunk(
   // The file may have been erased, and this late chunk has put its bytes into the log again, so another erasure is needed.
   if (file?.number !== number) state.unerased.hasCopies = true;
   else if (index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index)) {
-    state
-      .table(Files)
-      .set({ ...file, chunks: index, type: index === 1 ? typeOf(bytes) : file.type, until: monotonicTime + UPLOAD_MS });
+    const type = index === 1 ? typeOf(bytes) : file.type;
+    state.table(Files).set({ ...file, chunks: index, type, until: monotonicTime + UPLOAD_MS });
     application.addChunk(file, index, bytes);
   }
 }
@@ -380,12 +379,6 @@ function refuseSize({ application, state, person }: Request, size: Pick<StoredFi
   const refusal =
     over(whose, own, limits.fileQuotaPerPerson, `delete some: /search has:file from:${person.nick}`) ??
     over('the files of this cluster', files.used, limits.fileQuota, 'an admin can raise limits.fileQuota');
-  const table = {
-    name: 'file storage',
-    code: 'over-quota',
-    capacity: limits.fileQuota,
-    used: files.used,
-    usedBy,
-  } as const;
-  return refusal ?? refuseTreeShare(application, person.key, table, chargeOf(size));
+  const usage = { capacity: limits.fileQuota, used: files.used, usedBy };
+  return refusal ?? refuseTreeShare(application, person.key, 'file storage', usage, chargeOf(size));
 }

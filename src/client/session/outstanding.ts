@@ -23,6 +23,8 @@ export interface OutstandingCommand {
   readonly postedMs: number | undefined;
   /** How many times the command has been sent. */
   sends: number;
+  /** Set if a server rejected the command as too new. A placeholder is then sent under its sequence number. */
+  isTooNew?: true;
   /** Set if a session that has since ended sent the command, which may therefore be in the log already. */
   readonly before: EarlierSend | undefined;
 }
@@ -89,6 +91,11 @@ export class Outstanding {
   /** The commands that have no outcome yet, in order. */
   get pending(): readonly OutstandingCommand[] {
     return this.commands.slice(this.first).filter(({ seq }) => !this.settled.has(seq));
+  }
+
+  /** The pending commands that were sent at least once. */
+  get inFlight(): readonly OutstandingCommand[] {
+    return this.pending.filter(({ seq }) => seq <= this.everSent);
   }
 
   /** @returns the command's sequence number */

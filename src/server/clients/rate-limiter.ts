@@ -3,11 +3,11 @@
  * Some people are exempt.
  *
  * Each session has a bucket, and a person's sessions and bots share a larger one. The shared bucket is also charged for long
- * commands, and later for fan-out (chat/work.ts). The same cost counts against the person's invitation tree (tree-rate.ts).
+ * commands, and later for fan-out (chat/work-budget.ts). The same cost counts against the person's invitation tree (tree-rate.ts).
  */
 
 import type { PersonKey, SessionId } from '../../chat/ids';
-import { COMMAND_BYTES } from '../../chat/work';
+import { COMMAND_BYTES } from '../../chat/work-budget';
 import type { RateLimits } from '../../config/server-limits';
 import { TokenBucket } from '../../lib/rate';
 import { type Payer, TreeRate } from './tree-rate';
@@ -44,15 +44,15 @@ export class RateLimiter {
   admits(session: SessionId, count: number, bytes: number, nowMs: number): boolean {
     const payer = this.payerOf(session);
     if (payer === undefined) return true;
-    const [own, account] = [this.bucketOf(session, nowMs), this.accountOf(payer.key, nowMs)];
+    const [bucket, account] = [this.bucketOf(session, nowMs), this.accountOf(payer.key, nowMs)];
     const cost = Math.max(count, bytes / COMMAND_BYTES);
-    const ownMs = own.waitMs(count, nowMs);
+    const sessionMs = bucket.waitMs(count, nowMs);
     const sharedMs = Math.max(account.bucket.waitMs(cost, nowMs), this.trees.waitMs(payer, nowMs));
-    if (ownMs === 0 && sharedMs === 0) {
+    if (sessionMs === 0 && sharedMs === 0) {
       this.trees.charge(payer, cost, nowMs);
-      return own.take(count, nowMs) && account.bucket.take(cost, nowMs);
+      return bucket.take(count, nowMs) && account.bucket.take(cost, nowMs);
     }
-    let dueMs = nowMs + ownMs;
+    let dueMs = nowMs + sessionMs;
     if (sharedMs > 0) {
       const turnMs = (1000 * Math.max(1, cost)) / (SESSIONS_AT_FULL_RATE * this.limits.postsPerSecond);
       account.lastDueMs = Math.max(nowMs + sharedMs, account.lastDueMs + turnMs);

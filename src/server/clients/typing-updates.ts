@@ -3,65 +3,64 @@
  * drop them under load.
  */
 import { payerOf } from '../../chat/budgets';
-import { refuseMuted, requireVoice, roomOrConversation } from '../../chat/checks';
 import type { PersonKey } from '../../chat/ids';
+import { refuseMuted, requireVoice, roomOrConversation } from '../../chat/preconditions';
 import { listenersOf } from '../../chat/rooms';
 import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
-import type { ServerParts } from '../parts';
-import { type AssignedClient, address } from './assigned';
+import type { ServerContext } from '../context';
+import type { AssignedClient } from './assigned';
 
-const EVERY_MS = 250;
+const BATCH_INTERVAL_MS = 250;
 /** The maximum number of typing people per room in one batch. Readers have no use for more names. */
 const MAX_IN_ROOM = 2;
 /** Rooms with more members get no typing indicators, because somebody would always be typing. */
 const MAX_LISTENERS = 500;
 
 export class TypingUpdates {
-  /** The latest unsent indicator, by payer: a person and their bots share one slot. */
+  /** The latest unsent typing indicator of each person. A person and their bots share one slot. */
   private readonly waiting = new Map<PersonKey, Typing['people'][number]>();
   private dueMs = 0;
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   /** Queues a client's typing indicator, provided that the person may post in the room. */
   onClient({ person: key }: AssignedClient, name: string, on: boolean): void {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const person = chat.people.get(key);
     const room = person && !refuseMuted(chat, key) && roomOrConversation(chat, person, name);
     if (!room || room.members.length > MAX_LISTENERS || requireVoice(chat, room, key)) return;
     const payer = payerOf(chat, key);
-    const others = [...this.waiting].flatMap(([other, hint]) => (other === payer ? [] : hint));
+    const others = [...this.waiting].flatMap(([other, typing]) => (other === payer ? [] : typing));
     if (others.length >= MAX_TYPING || others.filter((one) => one.room === room.key).length >= MAX_IN_ROOM) return;
     this.waiting.set(payer, { person: key, room: room.key, on });
   }
 
   /** Drops the unsent indicator of a person who has just posted. Arriving after the message, it would show them as typing again. */
   onSubmit({ person }: AssignedClient): void {
-    for (const [payer, hint] of this.waiting) if (hint.person === person) this.waiting.delete(payer);
+    for (const [payer, typing] of this.waiting) if (typing.person === person) this.waiting.delete(payer);
   }
 
   tick(nowMs: number): void {
     if (this.waiting.size === 0 || nowMs < this.dueMs) return;
-    this.dueMs = nowMs + EVERY_MS;
+    this.dueMs = nowMs + BATCH_INTERVAL_MS;
     const message = { type: 'Typing', people: [...this.waiting.values()] } as const;
     this.waiting.clear();
-    this.parts.send({ type: 'broadcast', message });
-    this.tell(message);
+    this.context.send({ type: 'broadcast', message });
+    this.deliver(message);
   }
 
   /** Delivers typing indicators to the clients of this server. */
-  tell({ people }: Typing): void {
-    const { chat, clients, send } = this.parts;
+  deliver({ people }: Typing): void {
+    const { chat, clients, sendToAll } = this.context;
     for (const { person: key, room: where, on } of people) {
       const [person, room] = [chat.people.get(key), chat.roomsByKey.get(where)];
       if (!person || !room) continue;
       const others = listenersOf(room).filter((one) => one !== key);
       // Each member of a direct conversation sees it under a different name, and so gets a separate message.
       for (const readers of room.members.length > 0 ? [others] : others.map((one) => [one])) {
-        const to = readers.flatMap((one) => [...clients.ofPerson(one)].filter(({ live }) => live).map(address));
+        const to = readers.flatMap((one) => clients.liveOf(one));
         const name = chat.nameFor(readers[0] ?? '', where);
-        const message = { type: 'typing', room: name, nick: person.nick, person: person.number, on } as const;
-        if (to.length > 0) send({ type: 'toClients', to, message });
+        sendToAll(to, { type: 'typing', room: name, nick: person.nick, person: person.number, on });
       }
     }
   }

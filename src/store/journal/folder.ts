@@ -34,7 +34,7 @@ const MAX_MARK_BYTES = 256;
 type OwnerState = 'creating' | 'restoring' | 'ready';
 
 export interface FolderOwner extends StorageIdentity {
-  /** `members` is binding only once the state is 'ready'. */
+  /** How far the folder's creation has got. The stored `members` must match the configuration only once this is 'ready'. */
   readonly state: OwnerState;
 }
 
@@ -56,9 +56,9 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
     if (isDeepStrictEqual({ ...owner, members }, identity)) return state;
     throw failure('foreign', place, `holds the data of ${formatIdentity(owner)}, not of ${formatIdentity(identity)}`);
   }
-  const stranger = entries.find(isOfServer);
-  if (stranger !== undefined) {
-    throw failure('corrupt', place, `holds ${stranger} but no ${OWNER}: not a data folder of Synod, or a damaged one`);
+  const entry = entries.find(isOfServer);
+  if (entry !== undefined) {
+    throw failure('corrupt', place, `holds ${entry} but no ${OWNER}: not a data folder of Synod, or a damaged one`);
   }
   return 'new';
 }
@@ -140,7 +140,7 @@ async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
     if (!(cause instanceof SyntaxError || cause instanceof TypeError))
       throw systemFailure(path, 'cannot be read', cause);
   }
-  throw failure('corrupt', path, 'its contents are not what was written');
+  throw failure('corrupt', path, 'the file is damaged');
 }
 
 function otherFormat(place: string, format: number): StorageError {

@@ -68,7 +68,7 @@ interface Part {
 }
 
 export class IndexDatabase {
-  private opened: Opened | undefined;
+  private opened: OpenIndex | undefined;
 
   constructor(private readonly options: DatabaseOptions) {}
 
@@ -76,7 +76,7 @@ export class IndexDatabase {
   run(task: IndexTask): IndexResult {
     try {
       if (task.type === 'clear') this.delete();
-      this.opened ??= new Opened(this.options);
+      this.opened ??= new OpenIndex(this.options);
       const found = this.opened.run(task);
       return { progress: this.opened.progress, isChecked: this.opened.unchecked.length === 0, ...(found && { found }) };
     } catch (error) {
@@ -109,7 +109,7 @@ function attempt(act: () => void): void {
   }
 }
 
-class Opened {
+class OpenIndex {
   progress: Progress;
   /** The tables that existed when the index was opened and have not been checked for damage yet. */
   readonly unchecked: string[];
@@ -125,7 +125,7 @@ class Opened {
       this.db.exec(SETTINGS);
       const version = this.db.get('PRAGMA user_version')?.user_version;
       if (version === 0) this.db.exec(`BEGIN; ${TABLES}; COMMIT`);
-      else if (version !== VERSION) throw new Error('it is of another version');
+      else if (version !== VERSION) throw new Error('the search index was built by another version');
       this.progress =
         this.rows<Progress>('SELECT log_id AS logId, position, epoch, erased FROM progress')[0] ?? NO_PROGRESS;
       this.rooms = new Map(
@@ -165,7 +165,7 @@ class Opened {
   private check(): void {
     const table = this.unchecked.pop();
     const verdict = table === undefined ? 'ok' : this.db.get(`PRAGMA quick_check(${table})`)?.quick_check;
-    if (verdict !== 'ok') throw new Error(`its table ${table} is damaged`);
+    if (verdict !== 'ok') throw new Error(`the search index's table ${table} is damaged`);
   }
 
   /** Runs `act` and updates the stored progress in one transaction. */
@@ -263,8 +263,8 @@ class Opened {
     for (const { author, through } of authors) note('author = ? AND position <= ?', author, through);
     this.parts.forEach((part, at) => {
       const [table, end] = [tableOf(part), this.parts[at + 1]?.first ?? Number.MAX_SAFE_INTEGER];
-      const own = 'SELECT position FROM gone WHERE position >= ? AND position < ?';
-      if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${own})`, part.first, end) > 0)
+      const inTable = 'SELECT position FROM gone WHERE position >= ? AND position < ?';
+      if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${inTable})`, part.first, end) > 0)
         this.db.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`);
     });
     this.db.exec('DELETE FROM messages WHERE position IN gone; DELETE FROM gone');
