@@ -330,7 +330,7 @@ class Headless {
 
   /** Describes the unconfirmed commands or unanswered queries for an error message; '' if there are none. */
   private formatOutstanding(): string {
-    const { unconfirmedMessages: posts, unconfirmed: commands, unanswered: queries } = this.client;
+    const { unconfirmedMessages: posts, unconfirmed: commands, unanswered: queries } = this.client.state;
     if (posts > 0) return `${counted(posts, 'post')} not confirmed`;
     if (commands > 0)
       return this.hasJoined ? `${counted(commands, 'command')} not confirmed` : `could not join #${this.options.room}`;

@@ -130,7 +130,8 @@ export class Queries {
     }
     this.lastId += 1;
     const id = this.lastId;
-    this.pending.set(id, { ...options, query: Object.assign({}, query, { id }), after, onAnswer, isSent: false });
+    const numbered = Object.assign({}, query as SingleQuery, { id });
+    this.pending.set(id, { ...options, query: numbered, after, onAnswer, isSent: false });
     this.retry.arm(this.session.nowMs());
     this.sendNext();
     return id;

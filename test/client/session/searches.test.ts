@@ -95,7 +95,7 @@ test('a text that cannot be sent is refused at once', () => {
 
 describe('a query of several steps continues in a new session, whose commands are numbered from 1 again', () => {
   function interrupted(query: Parameters<Script['sendQuery']>[0]): Script {
-    const script = new Script().online().command({ type: 'leave', room: 'attic' }).flush().acks(1, 1, 1);
+    const script = new Script().online().command({ type: 'leave', room: 'attic', text: '' }).flush().acks(1, 1, 1);
     script.sendQuery(query).assigned(2, 'moved').refused('session-gone').welcome().look();
     return script;
   }
@@ -108,7 +108,14 @@ describe('a query of several steps continues in a new session, whose commands ar
 
   test('a thread', () => {
     const script = interrupted({ type: 'thread', room: 'lobby', index: 8 });
-    script.says({ type: 'history', id: 1, runs: [runOf({ ...message(19, 8), target: 3 })], later: [], more: true });
+    script.says({
+      type: 'history',
+      id: 1,
+      room: 'lobby',
+      runs: [runOf({ ...message(19, 8), target: 3 })],
+      later: [],
+      more: true,
+    });
     expect(requestsIn(script.look(), 'history')).toMatchObject([{ before: 4 }]);
   });
 });
